@@ -1,6 +1,7 @@
 #include "backup/identity.h"
 
 #include "base/text.h"
+#include "session/identity.h"
 
 #include <algorithm>
 #include <array>
@@ -40,12 +41,10 @@ Manifest manifest_for(const Context& context, const fleet::Instance& instance) {
     manifest.context = context.kube_context();
     manifest.ns = instance.ns;
     manifest.instance = instance.name;
+    manifest.identity = object_uids(instance);
     for (const auto* nodes : {&instance.nodes, &instance.sentinels})
         for (const fleet::Node& node : *nodes)
-            manifest.identity.insert(node.pod.empty() ? qualified_address(net::to_string(node.address)) : node.uid);
-    // Services outlive every pod.
-    for (const kube::Service& service : instance.services) manifest.identity.insert(service.meta.uid);
-    manifest.identity.erase("");
+            if (node.pod.empty()) manifest.identity.insert(qualified_address(net::to_string(node.address)));
     return manifest;
 }
 

@@ -15,6 +15,7 @@
 #include "health/one_instance.h"
 #include "health/survey_sentinels.h"
 #include "kube/ownership.h"
+#include "session/identity.h"
 #include "session/journal_directory.h"
 #include "session/node_container.h"
 #include "topology/home.h"
@@ -76,7 +77,7 @@ class Switch {
         // What a killed switch leaves behind looks like a dead master, or like none.
         if (!is_part_ && (facts.master.empty() || mode_of(facts) == Mode::emergency)) {
             supersede(one.facts);
-            const Plan about = failover::begin_plan(facts, result_.command, facts.master);
+            const changes::SystemId about = identify(context_, facts.instance, facts.picture);
             std::set<std::string> superseded;
             for (const changes::Recorded& recorded : superseded_) superseded.insert(recorded.operation);
             if (const Result<void> clear = changes::none_unfinished(context_.environment(), about, superseded); !clear)
@@ -144,7 +145,7 @@ class Switch {
     // at it, in vain.
     void supersede(Facts& facts) {
         superseded_.clear();
-        const changes::SystemId system = changes::system_of(facts.instance, facts.picture);
+        const changes::SystemId system = identify(context_, facts.instance, facts.picture);
         for (changes::Recorded& recorded : changes::read_open_journals(context_.environment())) {
             if (!changes::concerns(recorded, system) || !changes::made_master(recorded, facts.master)) continue;
             for (failover::NodeFacts& node : facts.nodes)

@@ -8,6 +8,7 @@
 #include "health/one_instance.h"
 #include "health/survey_redis.h"
 #include "redis/info_fields.h"
+#include "session/identity.h"
 #include "session/journal_directory.h"
 #include "session/node_names.h"
 
@@ -79,7 +80,7 @@ class Heal {
                 TRY_ASSIGN(input.divergent_writes.emplace_back(),
                            read_divergent_writes(client, one, other, options_.limits));
             }
-        const SystemId system = system_of(facts.instance, facts.picture);
+        const SystemId system = identify(context_, facts.instance, facts.picture);
         // Recent switches name the previous values of temporary settings.
         std::vector<Recorded> journals =
             read_journals(context_.environment(), journals_searched_by_heal, &JournalSummary::names_master);

@@ -3,6 +3,7 @@
 #include "changes/plan/same_system.h"
 #include "changes/runner/new_findings.h"
 #include "migrate/history.h"
+#include "session/identity.h"
 #include "topology/findings.h"
 
 #include <fmt/core.h>
@@ -95,8 +96,7 @@ void explain_migrations(Context& context, Look& seen) {
     const std::vector<changes::Recorded> recorded = recorded_migrations(context.environment());
     for (size_t i = 0; i < seen.pictures.size() && !recorded.empty(); i++) {
         topology::Picture& picture = seen.pictures[i];
-        changes::SystemId system = changes::system_of(seen.found.inventory.instances[i], picture);
-        system.context = context.kube_context();
+        const changes::SystemId system = identify(context, seen.found.inventory.instances[i], picture);
         const auto last = std::ranges::find_if(
             recorded, [&](const changes::Recorded& change) { return changes::concerns(change, system); });
         if (last != recorded.end() && last->ended) explain_migration(last->plan, picture);

@@ -2,6 +2,7 @@
 
 #include "changes/executor/executor.h"
 #include "changes/plan/same_system.h"
+#include "session/identity.h"
 #include "session/journal_directory.h"
 
 #include <utility>
@@ -46,10 +47,10 @@ Sides sides_in(const Plan& plan) {
     return sides;
 }
 
-History history_of(const Environment& environment, const Facts& facts, const Sides& sides) {
-    const SystemId system = system_of(facts.instance, facts.picture);
+History history_of(Context& context, const Facts& facts, const Sides& sides) {
+    const SystemId system = identify(context, facts.instance, facts.picture);
     History history;
-    for (Recorded& change : recorded_migrations(environment)) {
+    for (Recorded& change : recorded_migrations(context.environment())) {
         const Plan& plan = change.plan;
         const bool of_these = plan.addresses.contains(sides.target) || is_among(plan.new_nodes, sides.target);
         if (!concerns(change, system) || !of_these) continue;

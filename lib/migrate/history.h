@@ -6,6 +6,7 @@
 #include "changes/plan/journal.h"
 #include "health/facts.h"
 #include "migrate/sides.h"
+#include "session/context.h"
 
 #include <string_view>
 #include <vector>
@@ -31,6 +32,6 @@ std::vector<changes::Recorded> recorded_migrations(const Environment& environmen
 // The node at the top of each system, as this change named them. Empty for a finish or a cancellation.
 Sides sides_in(const changes::Plan& plan);
 
-History history_of(const Environment& environment, const failover::Facts& facts, const Sides& sides);
+History history_of(Context& context, const failover::Facts& facts, const Sides& sides);
 
 }  // namespace redisctl::migrate

@@ -29,6 +29,7 @@
 #include "migrate/translation.h"
 #include "migrate/user_rules.h"
 #include "migrate/watchers.h"
+#include "session/identity.h"
 
 #include <fmt/core.h>
 
@@ -70,7 +71,7 @@ class Migration {
         const Result<Sides> sides = sides_of(facts, places);
         if (!sides) return change_.refuse(sides.error());
         sides_ = *sides;
-        history_ = history_of(context_.environment(), facts, sides_);
+        history_ = history_of(context_, facts, sides_);
         returned_ = history_.old_one_returned(facts, sides_);
         mark_new_hosts(facts, sides_,
                        history_.changes.empty() ? std::vector<std::string>() : history_.changes.front().plan.new_nodes);
@@ -90,6 +91,11 @@ class Migration {
     }
 
   private:
+    Result<void> none_unfinished() {
+        const Facts& facts = one_->facts;
+        return changes::none_unfinished(context_.environment(), identify(context_, facts.instance, facts.picture));
+    }
+
     // It stands at another point than this command begins at.
     changes::OperationResult not_now(const std::string& message, const std::string& next) {
         return change_.refuse({ErrorCode::refused, message, {}, sides_.line(next), "MIGRATION_STAGE"});
@@ -116,9 +122,7 @@ class Migration {
         const failover::NodeFacts& target = *facts.find(sides_.target);
         // A start that was killed while redisctl passed the copy on leaves it so.
         if (target.view->role != redis::Role::master)
-            if (const Result<void> clear = changes::none_unfinished(context_.environment(), change_.empty_plan());
-                !clear)
-                return change_.refuse(clear.error());
+            if (const Result<void> clear = none_unfinished(); !clear) return change_.refuse(clear.error());
         start_.lending = lending_to(target, target.admitted_by_master, login_at(sides_.target));
         start_.over_tls = has_tls(sides_.source);
         start_.other_password = other_password();
@@ -315,7 +319,7 @@ class Migration {
 
     // The two are apart, which they also are in the middle of a killed change.
     changes::OperationResult nothing_to_end() {
-        const Result<void> clear = changes::none_unfinished(context_.environment(), change_.empty_plan());
+        const Result<void> clear = none_unfinished();
         return clear ? change_.nothing_to_do() : change_.refuse(clear.error());
     }
 

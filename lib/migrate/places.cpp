@@ -2,6 +2,7 @@
 
 #include "changes/plan/same_system.h"
 #include "migrate/history.h"
+#include "session/identity.h"
 #include "session/look.h"
 
 #include <utility>
@@ -15,7 +16,7 @@ namespace {
 Result<net::HostPort> source_by_sentinels(Context& context) {
     Context plain("migrate", context.globals(), context);
     TRY_ASSIGN(const Look seen, look(plain));
-    const changes::SystemId system = changes::system_of(seen.found.inventory.instances.front(), seen.pictures.front());
+    const changes::SystemId system = identify(plain, seen.found.inventory.instances.front(), seen.pictures.front());
     std::string source = seen.pictures.front().master;
     for (const changes::Recorded& change : recorded_migrations(context.environment())) {
         if (!changes::concerns(change, system)) continue;

@@ -71,7 +71,7 @@ void advise(Context& context, const failover::Facts& facts, Progress& progress) 
     };
 
     if (sides.stage == Stage::apart) {
-        if (history_of(context.environment(), facts, sides).old_one_returned(facts, sides)) {
+        if (history_of(context, facts, sides).old_one_returned(facts, sides)) {
             report("SPLIT_BRAIN", Severity::critical, sides.source,
                    fmt::format("{} is a master again, although {} has taken over", sides.source, sides.target),
                    sides.line("finish"));

@@ -10,6 +10,7 @@
 #include "password/plan.h"
 #include "redis/client_list.h"
 #include "redis/info_fields.h"
+#include "session/identity.h"
 #include "session/journal_directory.h"
 
 #include <fmt/core.h>
@@ -104,7 +105,7 @@ class PasswordChange {
             if (found != secret.data.end()) state.since = found->second.reveal();
             return find_secret_readers(state, deadline);
         }
-        const changes::SystemId system = changes::system_of(state.facts.instance, state.facts.picture);
+        const changes::SystemId system = identify(context_, state.facts.instance, state.facts.picture);
         const auto is_rotation = [](const changes::JournalSummary& one) { return one.command == rotate; };
         for (const changes::Recorded& recorded :
              changes::read_journals(context_.environment(), changes::all_journals, is_rotation)) {

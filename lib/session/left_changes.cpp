@@ -2,6 +2,7 @@
 
 #include "changes/executor/live_instance_client.h"
 #include "changes/executor/switch_record.h"
+#include "session/identity.h"
 #include "session/journal_directory.h"
 #include "session/restore_record.h"
 #include "topology/findings.h"
@@ -141,8 +142,7 @@ void add_left_changes(Context& context, Look& seen) {
     const std::vector<changes::Recorded> left = changes::read_unfinished_journals(context.environment());
     for (size_t i = 0; i < seen.pictures.size(); i++) {
         topology::Picture& picture = seen.pictures[i];
-        changes::SystemId system = changes::system_of(seen.found.inventory.instances[i], picture);
-        system.context = context.kube_context();
+        const changes::SystemId system = identify(context, seen.found.inventory.instances[i], picture);
         std::vector<Finding> findings;
         for (const changes::Recorded& one : left) {
             if (!changes::concerns(one, system)) continue;

@@ -418,6 +418,7 @@ struct Plan {
     std::string instance, ns, system;
     std::string full_name() const { return ns.empty() ? instance : ns + "/" + instance; }
     std::string context;                 // of the kubeconfig; empty without Kubernetes
+    std::vector<std::string> identity;   // see session/identity.h; empty on plain hosts and in older journals
     fleet::OtherSystem other;            // the second instance of a migration, if one of the two is in Kubernetes
     std::vector<std::string> new_nodes;  // the nodes of a migration's new instance
     Mode mode = Mode::planned;

@@ -135,7 +135,8 @@ REDISCTL_FIELDS(Plan, f("command", x.command), f("instance", x.instance), f("nam
                 f("checks", x.checks), f("candidates", x.candidates), f("notes", x.notes),
                 f("expectedOutage", x.expected_outage), f("lossBoundBytes", x.loss_bound),
                 f("lossReason", x.loss_reason), f("baseline", x.baseline), f("unshared", x.unshared),
-                f("steps", x.steps), f("instead", x.instead), f("wanted", x.wanted), f("newNodes", x.new_nodes))
+                f("steps", x.steps), f("instead", x.instead), f("wanted", x.wanted), f("newNodes", x.new_nodes),
+                f("identity", x.identity))
 
 #undef REDISCTL_ALTERNATIVE
 #undef REDISCTL_FIELDS

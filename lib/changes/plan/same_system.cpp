@@ -34,6 +34,14 @@ bool has_only_a_name(const SystemId& id) {
     return id.servers.empty() && id.sentinels.empty();
 }
 
+// kubeadm and k3s give the context of every cluster the same name, so that name counts only for older journals.
+bool same_cluster(const SystemId& a, const SystemId& b) {
+    if (share_a_key(a.run_ids, b.run_ids)) return true;
+    if (!a.identity.empty() && !b.identity.empty())
+        return std::ranges::find_first_of(a.identity, b.identity) != a.identity.end();
+    return a.context.empty() || b.context.empty() || a.context == b.context;
+}
+
 }  // namespace
 
 std::string server_key(const net::HostPort& address) {
@@ -51,23 +59,22 @@ SystemId system_of(const Plan& plan) {
     for (const std::string& name : plan.sentinels) id.sentinels.insert(key_of(name));
     for (const auto& [node, addresses] : plan.addresses)
         for (const std::string& address : addresses) add(address);
-    for (const auto& [node, run_id] : plan.baseline.run_ids) add(run_id);
+    for (const auto& [node, run_id] : plan.baseline.run_ids)
+        if (!run_id.empty()) id.run_ids.insert(run_id);
+    id.identity = plan.identity;
     return id;
 }
 
 SystemId system_of(const fleet::Instance& instance, const topology::Picture& picture) {
     SystemId id{"", instance.ns, instance.name, keys_of(instance.nodes), keys_of(instance.sentinels)};
     for (const topology::NodePicture& node : picture.nodes)
-        if (node.view && !node.view->run_id.empty()) id.servers.insert(node.view->run_id);
+        if (node.view && !node.view->run_id.empty()) id.run_ids.insert(node.view->run_id);
     return id;
 }
 
 bool same_system(const SystemId& a, const SystemId& b) {
-    const auto fits = [](const std::string& one, const std::string& other) {
-        return one.empty() || other.empty() || one == other;
-    };
-    if (!a.ns.empty() || !b.ns.empty()) return a.ns == b.ns && a.instance == b.instance && fits(a.context, b.context);
-    if (share_a_key(a.servers, b.servers)) return true;
+    if (!a.ns.empty() || !b.ns.empty()) return a.ns == b.ns && a.instance == b.instance && same_cluster(a, b);
+    if (share_a_key(a.servers, b.servers) || share_a_key(a.run_ids, b.run_ids)) return true;
     const bool same_name = a.instance == b.instance;
     if (has_only_a_name(a) || has_only_a_name(b)) return same_name;
     // Sentinels that monitor nothing, as after a migration, have no master's name to compare.

@@ -9,17 +9,22 @@
 
 #include <set>
 #include <string>
+#include <vector>
 
 namespace redisctl::changes {
 
-// An instance is identified by its names in Kubernetes, and otherwise by its servers. Empty members are unknown.
+// An instance is identified by its names and its cluster in Kubernetes, and otherwise by its servers. Empty members are
+// unknown.
 struct SystemId {
     std::string context, ns, instance;
-    std::set<std::string> servers;         // names, "host:port" of each address, run ids
+    std::set<std::string> servers;         // names, and "host:port" of each address
     std::set<std::string> sentinels = {};  // they can monitor several masters, so they count only with `instance`
+    std::set<std::string> run_ids = {};
+    std::vector<std::string> identity = {};  // as Plan::identity
 };
 
 SystemId system_of(const Plan& plan);
+// Lacks the cluster, which session/identity.h adds.
 SystemId system_of(const fleet::Instance& instance, const topology::Picture& picture);
 
 bool same_system(const SystemId& a, const SystemId& b);

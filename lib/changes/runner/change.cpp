@@ -7,6 +7,7 @@
 #include "changes/runner/new_findings.h"
 #include "changes/runner/plan_run.h"
 #include "changes/runner/watchdog.h"
+#include "session/identity.h"
 #include "session/journal_directory.h"
 
 #include <fmt/core.h>
@@ -96,7 +97,10 @@ OperationResult Change::refuse(const Error& why) const {
 }
 
 Result<Ended> Change::run(Plan plan, const Proposal& proposal, const std::vector<Task>& tasks) {
-    if (!resumed_) plan.context = context_.kube_context();
+    if (!resumed_) {
+        plan.context = context_.kube_context();
+        plan.identity = kubernetes_identity(context_, instance_);
+    }
     result_ = result_for(id_, plan);
     // The checks of a stored plan passed when it started.
     const bool is_stored = resumed_ && tasks.empty();
@@ -157,7 +161,7 @@ Result<void> Change::confirm(const Plan& plan, const Proposal& proposal) {
         std::set<std::string> ignored;
         for (const Recorded& one : proposal.supersedes) ignored.insert(one.operation);
         if (parent_ != nullptr) ignored.insert(parent_->operation());
-        TRY(none_unfinished(context_.environment(), plan, ignored));
+        TRY(none_unfinished(context_.environment(), system_of(plan), ignored));
     }
     return observer_.agree(plan.instance, proposal.consent);
 }
@@ -264,15 +268,15 @@ Result<Ended> ended_by_another(const Recorded& recorded, Continue how) {
     return result;
 }
 
-Result<void> none_unfinished(const Environment& environment, const Plan& plan, const std::set<std::string>& ignored) {
-    const SystemId system = system_of(plan);
+Result<void> none_unfinished(const Environment& environment, const SystemId& system,
+                             const std::set<std::string>& ignored) {
     for (const Recorded& recorded : read_open_journals(environment)) {
         if (!concerns(recorded, system) || ignored.contains(recorded.operation)) continue;
         const Plan& other = recorded.plan;
         const std::string_view at =
             recorded.last_step.empty() ? "the first step" : std::string_view(recorded.last_step);
         if (recorded.running)
-            return fail(Error{ErrorCode::refused, fmt::format("another change to {} is in progress", plan.instance),
+            return fail(Error{ErrorCode::refused, fmt::format("another change to {} is in progress", system.instance),
                               fmt::format("operation {} is running (current step: {})", recorded.operation, at),
                               Hint("history"), reasons::locked});
         if (recorded.unreadable)
@@ -287,7 +291,7 @@ Result<void> none_unfinished(const Environment& environment, const Plan& plan, c
                       "UNFINISHED"});
         if (!recorded.continue_command.empty()) continue;
         return fail(Error{ErrorCode::refused,
-                          fmt::format("operation {} of {} is not finished", recorded.operation, plan.instance),
+                          fmt::format("operation {} of {} is not finished", recorded.operation, system.instance),
                           fmt::format("{}{} stopped at {} (operation started {})", other.command,
                                       other.from.empty() ? "" : fmt::format(" from {} to {}", other.from, other.to), at,
                                       recorded.started),

@@ -115,7 +115,7 @@ Result<Ended> ended_by_another(const Recorded& recorded, Continue how);
 // Refuses a change while another one of its instance runs on this machine, or was killed and may have left temporary
 // settings. `ignored`: operations that the new change cleans up after, or is a part of.
 // Errors: refused (LOCKED, UNFINISHED).
-Result<void> none_unfinished(const Environment& environment, const Plan& plan,
+Result<void> none_unfinished(const Environment& environment, const SystemId& system,
                              const std::set<std::string>& ignored = {});
 
 }  // namespace redisctl::changes

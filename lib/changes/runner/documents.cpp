@@ -66,7 +66,8 @@ ExitCode exit_of(const Report& report) {
 Json plan_document(const ShownPlan& shown) {
     Json json = envelope("Plan");
     json.update(to_json(shown.plan));
-    for (const char* journal_only : {"instead", "wanted", "otherSystem", "newNodes"}) json.erase(journal_only);
+    for (const char* journal_only : {"instead", "wanted", "otherSystem", "newNodes", "identity"})
+        json.erase(journal_only);
     for (const Task& step : shown.steps) json["steps"].push_back(step_json(step));
     if (!shown.baseline.is_null()) json["baseline"] = shown.baseline;
     return json;

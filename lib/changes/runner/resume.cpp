@@ -13,6 +13,7 @@
 #include "changes/runner/read_only.h"
 #include "health/one_instance.h"
 #include "net/endpoint.h"
+#include "session/identity.h"
 #include "session/journal_directory.h"
 #include "session/look.h"
 #include "session/restore_record.h"
@@ -55,6 +56,20 @@ Error needs_own_command(const Recorded& recorded, Continue how) {
     if (recorded.undone_by.empty()) return std::move(error).with_cause("the previous data was not saved");
     error.cause = "the previous data was saved, and can be restored with a separate command";
     error.hint = recorded.undone_by;
+    return error;
+}
+
+Error of_other_instance(const Recorded& recorded, const fleet::Instance& target, Continue how) {
+    const Hint again(command_for(how), recorded.operation);
+    Error error{ErrorCode::refused, fmt::format("operation {} belongs to another instance", recorded.operation),
+                fmt::format("the operation ({} of {}) has no servers in common with {}", recorded.plan.command,
+                            recorded.plan.instance, target.full_name()),
+                again, "OTHER_SYSTEM"};
+    if (target.ns.empty() || recorded.plan.full_name() != target.full_name()) return error;
+    error.cause = fmt::format("it was started for {} in another cluster", target.full_name());
+    error.hint = fmt::format("use the kubeconfig of that cluster: {}\nif that cluster is gone: {}",
+                             again.with("--kubeconfig", "FILE", "--context", recorded.plan.context),
+                             Hint("abort", recorded.operation, "--forget"));
     return error;
 }
 
@@ -123,6 +138,8 @@ Result<Recorded> recorded_on_lease(Context& context, const fleet::Instance& inst
         return fail(ErrorCode::not_found, fmt::format("there is no operation {}", wanted),
                     "the unfinished operation is " + recorded.operation, Hint("resume", recorded.operation));
     recorded.plan = std::move(noted->plan);
+    // The Lease proves that the plan is for this instance, however the other machine reached the cluster.
+    recorded.plan.identity = kubernetes_identity(context, instance);
     if (recorded.plan.steps.empty())
         return fail(ErrorCode::refused, fmt::format("a {} cannot be resumed", recorded.plan.command),
                     "run the command again: it overwrites the interrupted run's changes and continues",
@@ -275,12 +292,8 @@ Result<Ended> end_operation(Context& context, const std::string& wanted, Continu
             TRY_ASSIGN(one, one_instance(context));
         }
     }
-    if (!same_system(system_of(recorded->plan), system_of(one.facts.instance, one.facts.picture)))
-        return fail(Error{ErrorCode::refused,
-                          fmt::format("operation {} belongs to another instance", recorded->operation),
-                          fmt::format("the operation ({} of {}) has no servers in common with {}",
-                                      recorded->plan.command, recorded->plan.instance, one.facts.picture.full_name()),
-                          Hint(command_for(how), recorded->operation), "OTHER_SYSTEM"});
+    if (!same_system(system_of(recorded->plan), identify(context, one.facts.instance, one.facts.picture)))
+        return fail(of_other_instance(*recorded, one.facts.instance, how));
     change.resume(*recorded, how);
     change.examined(one.facts.instance, one.facts.picture);
     LiveInstanceClient client(context.loop(), context.fleet(), one.facts.instance, context.client());
