@@ -214,6 +214,7 @@ struct Page {
 Result<Page<Pod>> parse_pods(std::string_view json);
 Result<Page<Service>> parse_services(std::string_view json);
 Result<Page<EndpointSlice>> parse_endpoint_slices(std::string_view json);
+Result<Page<StatefulSet>> parse_stateful_sets(std::string_view json);
 Result<Page<DisruptionBudget>> parse_disruption_budgets(std::string_view json);
 // One object; same errors.
 Result<Pod> parse_pod(std::string_view json);

@@ -30,6 +30,24 @@ bool meets(const Labels& labels, const LabelSelector::Requirement& requirement) 
     return requirement.op == "DoesNotExist" && !has;
 }
 
+StatefulSet stateful_set(const json& object) {
+    const json& spec = member(object, "spec");
+    const json& status = member(object, "status");
+    StatefulSet out;
+    out.meta = meta_of(object);
+    out.generation = integer_at(member(object, "metadata"), "generation");
+    out.observed_generation = integer_at(status, "observedGeneration");
+    if (member(spec, "replicas").is_number_integer()) out.replicas = integer_at(spec, "replicas");
+    out.ready_replicas = integer_at(status, "readyReplicas");
+    out.updated_replicas = integer_at(status, "updatedReplicas");
+    out.current_revision = text_at(status, "currentRevision");
+    out.update_revision = text_at(status, "updateRevision");
+    out.update_strategy = text_at(member(spec, "updateStrategy"), "type");
+    out.partition = integer_at(member(member(spec, "updateStrategy"), "rollingUpdate"), "partition");
+    out.has_volume_claims = !list_at(spec, "volumeClaimTemplates").empty();
+    return out;
+}
+
 }  // namespace
 
 LabelSelector label_selector(const json& in) {
@@ -56,22 +74,11 @@ bool StatefulSet::settled() const {
 }
 
 Result<StatefulSet> parse_stateful_set(std::string_view text) {
-    TRY_ASSIGN(json object, read_object(text, "StatefulSet"));
-    const json& spec = member(object, "spec");
-    const json& status = member(object, "status");
-    StatefulSet out;
-    out.meta = meta_of(object);
-    out.generation = integer_at(member(object, "metadata"), "generation");
-    out.observed_generation = integer_at(status, "observedGeneration");
-    if (member(spec, "replicas").is_number_integer()) out.replicas = integer_at(spec, "replicas");
-    out.ready_replicas = integer_at(status, "readyReplicas");
-    out.updated_replicas = integer_at(status, "updatedReplicas");
-    out.current_revision = text_at(status, "currentRevision");
-    out.update_revision = text_at(status, "updateRevision");
-    out.update_strategy = text_at(member(spec, "updateStrategy"), "type");
-    out.partition = integer_at(member(member(spec, "updateStrategy"), "rollingUpdate"), "partition");
-    out.has_volume_claims = !list_at(spec, "volumeClaimTemplates").empty();
-    return out;
+    return read_object(text, "StatefulSet").map(stateful_set);
+}
+
+Result<Page<StatefulSet>> parse_stateful_sets(std::string_view text) {
+    return read_page(text, "StatefulSetList", stateful_set);
 }
 
 Result<Page<DisruptionBudget>> parse_disruption_budgets(std::string_view text) {

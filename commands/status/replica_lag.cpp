@@ -124,6 +124,12 @@ Result<ExitCode> run(Context& context, const ReplicaLagOptions& options) {
             good = false;
             document.add_finding(over_limit(picture, node, limits));
         }
+        if (limits.any() && picture.missing_pods > 0) {
+            good = false;
+            document.add_finding({"LAG_UNKNOWN", Severity::critical, picture.full_name(), "",
+                                  fmt::format("the lag of {} is unknown", counted(picture.missing_pods, "missing pod")),
+                                  Hint("status")});
+        }
         document.add_item(std::move(item));
         document.add_table(lag_table(picture, limits));
     }

@@ -46,6 +46,7 @@ std::string why_not_healthy(const topology::Picture& picture) {
 }
 
 std::string why_lagging(const topology::Picture& picture, int64_t limit) {
+    if (picture.missing_pods > 0) return "the lag of a missing pod is unknown";
     size_t replicas = 0;
     for (const topology::NodePicture& node : picture.nodes) {
         if (node.view && node.view->role == redis::Role::master) continue;

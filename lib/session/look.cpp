@@ -1,5 +1,6 @@
 #include "session/look.h"
 
+#include "kube/reads.h"
 #include "redis/sentinel_view.h"
 #include "session/choice.h"
 #include "session/mounted_files.h"
@@ -8,6 +9,7 @@
 #include "session/reported_nodes.h"
 #include "session/views.h"
 #include "topology/join.h"
+#include "topology/missing_pods.h"
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>
@@ -15,6 +17,41 @@
 #include <algorithm>
 
 namespace redisctl {
+
+namespace {
+
+using StatefulSetListing = std::unique_ptr<kube::Listing<kube::StatefulSet>>;
+
+// Runs while the nodes are asked. nullptr if no instance has a StatefulSet.
+StatefulSetListing start_listing_stateful_sets(Context& context, const std::vector<fleet::Instance>& instances) {
+    const auto has_one = [](const fleet::Instance& instance) { return !topology::stateful_sets_of(instance).empty(); };
+    if (std::ranges::none_of(instances, has_one)) return nullptr;
+    const std::string ns = context.globals().all_namespaces ? "" : instances.front().ns;
+    return kube::list_objects(*context.client(), kube::resource::stateful_sets, ns, kube::parse_stateful_sets);
+}
+
+Result<void> count_pods(Context& context, kube::Listing<kube::StatefulSet>& listing, Look& seen) {
+    constexpr Millis timeout{3'000};
+    const auto sets = kube::await(*context.client(), listing, Deadline::after(timeout));
+    if (!sets && sets.error().code == ErrorCode::interrupted) return fail(sets.error());
+    const topology::PodCounts counts(sets, seen.found.inventory.pods);
+    for (size_t i = 0; i < seen.pictures.size(); i++)
+        counts.add_to(seen.pictures[i], seen.found.inventory.instances[i]);
+    return {};
+}
+
+void recognize_by_mounted_files(Context& context, const std::vector<Views>& views, Look& seen) {
+    std::vector<fleet::Instance>& instances = seen.found.inventory.instances;
+    std::vector<fleet::Instance*> unrecognized;
+    for (size_t i = 0; i < instances.size(); i++)
+        if (seen.pictures[i].system == "generic" && !instances[i].pods.empty() && context.in_kubernetes())
+            unrecognized.push_back(&instances[i]);
+    read_mounted_files(context, unrecognized);
+    for (size_t i = 0; i < instances.size(); i++)
+        if (!instances[i].mounted_files.empty()) seen.pictures[i] = picture_of(context, instances[i], views[i]);
+}
+
+}  // namespace
 
 topology::Picture picture_of(const Context& context, const fleet::Instance& instance, const Views& views) {
     return topology::join(instance, views, context.globals().system, context.globals().ignored);
@@ -26,6 +63,7 @@ Result<Look> look(Context& context, LookFor what) {
     std::vector<fleet::Instance>& instances = result.found.inventory.instances;
     std::vector<Views> views(instances.size());
     FailoverSpecs specs(context, instances);
+    const StatefulSetListing stateful_sets = start_listing_stateful_sets(context, instances);
     ask_views(context, instances, views);
     if (context.other_system().given()) TRY(context.join_systems(context, instances, views));
     if (!context.in_kubernetes()) TRY(ask_reported_nodes(context, instances, views));
@@ -33,15 +71,11 @@ Result<Look> look(Context& context, LookFor what) {
     if (what != LookFor::state) ask_proxies(context, instances, views);
     for (size_t i = 0; i < instances.size(); i++)
         result.pictures.push_back(picture_of(context, instances[i], views[i]));
-    if (!context.globals().system.empty()) return result;
-    std::vector<fleet::Instance*> unrecognized;
-    for (size_t i = 0; i < instances.size(); i++)
-        if (result.pictures[i].system == "generic" && !instances[i].pods.empty() && context.in_kubernetes())
-            unrecognized.push_back(&instances[i]);
-    read_mounted_files(context, unrecognized);
-    for (size_t i = 0; i < instances.size(); i++)
-        if (!instances[i].mounted_files.empty()) result.pictures[i] = picture_of(context, instances[i], views[i]);
-    TRY(specs.add_to(result.pictures, instances));
+    if (context.globals().system.empty()) {
+        recognize_by_mounted_files(context, views, result);
+        TRY(specs.add_to(result.pictures, instances));
+    }
+    if (stateful_sets) TRY(count_pods(context, *stateful_sets, result));
     return result;
 }
 

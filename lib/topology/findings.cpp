@@ -66,4 +66,10 @@ void judge(Picture& picture) {
                                                    : Health::healthy;
 }
 
+void add_findings(Picture& picture, Findings& out) {
+    for (Finding& finding : out.take()) picture.findings.push_back(std::move(finding));
+    critical_first(picture.findings);
+    judge(picture);
+}
+
 }  // namespace redisctl::topology

@@ -68,4 +68,7 @@ std::string some_of(const std::vector<std::string>& names);
 // unknown when no Redis node answered.
 void judge(Picture& picture);
 
+// Moves the findings into the picture, and judges it.
+void add_findings(Picture& picture, Findings& out);
+
 }  // namespace redisctl::topology

@@ -13,12 +13,6 @@ namespace redisctl::topology {
 
 namespace {
 
-void put(Picture& picture, Findings& out) {
-    for (Finding& finding : out.take()) picture.findings.push_back(std::move(finding));
-    critical_first(picture.findings);
-    judge(picture);
-}
-
 void about_unread(Findings& out, const Error& error) {
     if (error.code == ErrorCode::not_found)
         out.add(Severity::warning, "OPERATOR_RESOURCE_MISSING", "",
@@ -84,7 +78,7 @@ void add_failover_spec(Picture& picture, const fleet::Instance& instance, const 
         }
     }
     if (!picture.traits().master_outside) about_standing_still(out, instance, picture);
-    put(picture, out);
+    add_findings(picture, out);
 }
 
 void add_operator(Picture& picture, const Result<std::vector<kube::Deployment>>& deployments) {
@@ -109,7 +103,7 @@ void add_operator(Picture& picture, const Result<std::vector<kube::Deployment>>&
                             found.replicas, found.meta.ns, found.meta.name),
                 Hint::kubectl("describe deployment", found.meta.name, "-n", found.meta.ns));
     }
-    put(picture, out);
+    add_findings(picture, out);
 }
 
 std::vector<kube::Access> operator_access(const std::string& ns) {
@@ -137,7 +131,7 @@ void add_operator_rights(Picture& picture, const kube::Deployment& deployment,
             fmt::format("the operator lacks permissions ({}): it cannot repair this instance", some_of(denied)),
             Hint::kubectl("get clusterrolebindings", "-o", "wide") +
                 (" | grep " + shell_word(deployment.meta.ns + "/" + deployment.service_account)));
-    put(picture, out);
+    add_findings(picture, out);
 }
 
 }  // namespace redisctl::topology

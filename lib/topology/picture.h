@@ -85,6 +85,7 @@ struct Picture {
     std::vector<SentinelPicture> sentinels;
     std::vector<ServicePicture> services;
     std::vector<Finding> findings;  // critical first
+    int64_t missing_pods = 0;       // Redis pods that a StatefulSet specifies, but that are absent or terminating
     bool loses_config = false;      // observed, see loses_config() in system.h
 
     // Whether a restarted server reads what CONFIG REWRITE has written.

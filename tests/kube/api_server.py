@@ -175,6 +175,8 @@ class Fake:
             self.changes.append((request.command, url.path, json.loads(request.content)))
             path = f"{request.command} {url.path}"
         known = self.answers.get(path)
+        if not known and path.endswith("/statefulsets"):  # every observation counts the pods
+            return self.say(request, listing("StatefulSet", []))
         if not known:
             self.unexpected.append(f"{request.command} {request.path}")
             return self.say(request, status(500, "InternalError", "nobody announced this request"))
