@@ -5,6 +5,7 @@
 #include "guard/guard.h"
 #include "kube/changes.h"
 #include "topology/home.h"
+#include "topology/sentinel_links.h"
 #include "topology/system.h"
 #include "upgrade/baseline.h"
 #include "upgrade/patient_switch.h"
@@ -21,8 +22,21 @@ namespace redisctl {
 
 namespace {
 
-constexpr Millis roll_request{10'000}, verified_in{30'000};
+constexpr Millis roll_request{10'000}, verified_in{30'000}, sentinels_reconnect_in{45'000};
 constexpr int64_t fewer_percent = 5;
+
+// Describes a link from or to the pod that is not up; empty if there is none.
+std::string missing_sentinel_link(const fleet::Instance& instance, const topology::Picture& picture,
+                                  const std::string& pod) {
+    for (const topology::SentinelLink& link : topology::sentinel_links(instance, picture)) {
+        const fleet::Node& from = instance.sentinels[link.sentinel];
+        const fleet::Node& to = link.to_sentinel ? instance.sentinels[link.target] : instance.nodes[link.target];
+        const bool involves_pod = from.pod == pod || to.pod == pod;
+        if (involves_pod && link.state != topology::LinkState::up)
+            return fmt::format("{} is not connected to {}", from.name, to.name);
+    }
+    return {};
+}
 
 class Roll {
   public:
@@ -189,13 +203,29 @@ class Roll {
         run.mark_changed();
         std::vector<std::string> left = still_to_come();
         std::erase(left, node);
-        return wait_until(run, fmt::format("{} is not an in-sync replica", node), [&] {
+        TRY(wait_until(run, fmt::format("{} is not an in-sync replica", node), [&] {
             if (interrupt::count() > 0 && !std::exchange(said_when_, true))
                 context_.messages().note(
                     "stopping once all replaced pods are in sync; press Ctrl-C again to quit immediately");
             std::string lack = missing_of(instance(), picture(), job_.sets, {node, uid}, job_.max_lag);
             return lack.empty() ? critical_findings(picture(), left) : lack;
+        }));
+        return wait_for_sentinels(run, pod);
+    }
+
+    // A Sentinel keeps its connection to the old pod's IP for 15 s or more (redis src/sentinel.c
+    // sentinelCheckSubjectivelyDown), so replacing the next pod at once would cost it the quorum. A link that stays
+    // down does not stop the update: it may have been down before.
+    Result<void> wait_for_sentinels(changes::TaskRun& run, const std::string& pod) {
+        if (missing_sentinel_link(instance(), picture(), pod).empty()) return {};
+        Result<void> linked = run.wait_until("the Sentinels have not reconnected", sentinels_reconnect_in, [&] {
+            if (interrupt::count() > 0) return std::string();
+            if (const Result<void> looked = look_again(); !looked) return looked.error().message;
+            return missing_sentinel_link(instance(), picture(), pod);
         });
+        if (linked || linked.error().code != ErrorCode::timeout) return linked;
+        context_.messages().note(fmt::format("{}; see: {}", linked.error().cause, Hint("sentinel check")));
+        return {};
     }
 
     // Charts that give out roles at every start make one of their pods a second master when it comes back while the

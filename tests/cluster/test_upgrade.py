@@ -303,6 +303,7 @@ class WatchedBySentinels(Upgrading):
         else:
             self.assertEqual((change.code, change.result["outcome"]), (0, "done"), change)
         self.assertEqual(self.replaced(change)[-1], "eel-redis-node-0", "the master is the last")
+        self.assertNotIn("sentinel check", change.answer.err, "the Sentinels have reconnected to each new pod")
         master = next(name for name, role in self.redis.roles().items() if role == "master")
         self.assertNotEqual(master, "eel-redis-node-0", "there is no home to return to")
         self.check_given_back(NEW, master)
