@@ -54,6 +54,14 @@ class Generated(unittest.TestCase):
         texts = {"help.txt": answer("--help"), "help-all.txt": answer("help", "all"), "help-flags.txt": answer("help", "flags"), "help-exit-codes.txt": answer("help", "exit-codes")}
         self.check_folder("tests/golden", texts | {f"help-{command}.txt": answer(command, "--help") for command in commands()})
 
+    def test_the_schemas_are_as_recorded(self):
+        """Scripts depend on them. The record leaves out the descriptions."""
+        def without_description(pairs):
+            return {name: value for name, value in pairs if name != "description" or not isinstance(value, str)}
+
+        schemas = {kind: json.loads(answer("schema", kind), object_pairs_hook=without_description) for kind in answer("schema").split()}
+        self.check_folder("tests/schemas", {f"{kind}.json": json.dumps(schema) + "\n" for kind, schema in schemas.items()})
+
     def test_the_reference_pages_are_fresh(self):
         pages = [page for page in answer("man").split() if page.endswith(".md")]
         self.assertEqual(pages, ["commands.md", "exit-codes.md", "findings.md", "settings.md"])
