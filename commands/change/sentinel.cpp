@@ -1,6 +1,7 @@
 #include "base/json_values.h"
 #include "commands/command.h"
-#include "health/sentinel_look.h"
+#include "health/link_findings.h"
+#include "observe/observe.h"
 #include "report/answer.h"
 
 #include <fmt/format.h>
@@ -247,13 +248,17 @@ Json item_of(const Picture& picture, const Council& council) {
     return item;
 }
 
+Result<observe::Observation> observe_sentinels(Context& context) {
+    return observe::observe(context, {observe::Depth::details, observe::Scope::with_sentinels});
+}
+
 // The document; `answered` counts the Sentinels.
-output::Document document_of(const Context& context, const SentinelLook& seen, Answered& answered,
+output::Document document_of(const Context& context, const observe::Observation& seen, Answered& answered,
                              std::string_view own_hint = {}) {
     output::Document document("SentinelView", context.kube_context());
-    for (size_t i = 0; i < seen.look.pictures.size(); i++) {
-        const Picture& picture = seen.look.pictures[i];
-        const Council& council = seen.councils[i];
+    for (const failover::Facts& facts : seen.instances) {
+        const Picture& picture = facts.picture;
+        const Council& council = facts.council;
         document.add_item(item_of(picture, council));
         for (size_t n = 0; n < picture.sentinels.size(); n++) {
             const SentinelPicture& sentinel = picture.sentinels[n];
@@ -262,7 +267,7 @@ output::Document document_of(const Context& context, const SentinelLook& seen, A
             if (error) document.add_error({picture.full_name(), sentinel.name, *error});
             document.add_name(sentinel.name);
         }
-        for (Finding& finding : seen.findings(i)) {
+        for (Finding finding : facts.sentinel_findings) {
             if (!own_hint.empty() && finding.hint.starts_with(own_hint)) finding.hint.clear();
             document.add_finding(std::move(finding));
         }
@@ -271,13 +276,13 @@ output::Document document_of(const Context& context, const SentinelLook& seen, A
 }
 
 Result<ExitCode> run_view(Context& context, const std::vector<std::string>& arguments) {
-    TRY_ASSIGN(const SentinelLook seen, look_at_sentinels(context));
+    TRY_ASSIGN(const observe::Observation seen, observe_sentinels(context));
     Answered answered;
     output::Document document = document_of(context, seen, answered);
     const std::string what = arguments.empty() ? "masters" : arguments.front();
-    for (size_t i = 0; i < seen.look.pictures.size(); i++) {
-        const Picture& picture = seen.look.pictures[i];
-        const Council& council = seen.councils[i];
+    for (const failover::Facts& facts : seen.instances) {
+        const Picture& picture = facts.picture;
+        const Council& council = facts.council;
         document.add_table(what == "replicas"    ? memory_table(picture, council, "REPLICA", &CouncilMember::replicas)
                            : what == "sentinels" ? memory_table(picture, council, "SENTINEL", &CouncilMember::sentinels)
                                                  : masters_table(picture, council));
@@ -286,14 +291,15 @@ Result<ExitCode> run_view(Context& context, const std::vector<std::string>& argu
 }
 
 Result<ExitCode> run_check(Context& context) {
-    TRY_ASSIGN(SentinelLook seen, look_at_sentinels(context));
-    TRY(seen.inspect(context));
+    TRY_ASSIGN(observe::Observation seen, observe_sentinels(context));
+    for (failover::Facts& facts : seen.instances)
+        health::explain_link_findings(facts, health::faulty_links(facts), facts.sentinel_findings);
     Answered answered;
     // A finding must not recommend the running command, whatever flags follow its name.
     const std::string own = Hint("sentinel check");
     output::Document document = document_of(context, seen, answered, own.substr(0, own.find(" --")));
-    for (size_t i = 0; i < seen.look.pictures.size(); i++)
-        document.add_table(check_table(seen.look.pictures[i], seen.councils[i]));
+    for (const failover::Facts& facts : seen.instances)
+        document.add_table(check_table(facts.picture, facts.council));
     TRY(context.output().print(document));
     return judged(answered, document.findings(), context.globals());
 }

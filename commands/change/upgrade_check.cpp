@@ -4,7 +4,9 @@
 #include "base/text.h"
 #include "commands/command.h"
 #include "commands/flags.h"
-#include "health/examine.h"
+#include "doctor/examine.h"
+#include "doctor/failover_readiness.h"
+#include "failover/pre_checks.h"
 #include "report/answer.h"
 #include "report/node_columns.h"
 #include "upgrade/baseline.h"
@@ -27,6 +29,7 @@ struct UpgradeOptions {
     std::string max_bytes;
     std::string dir, max_age;  // of check
     std::string fewer_keys;    // of verify
+    std::vector<std::string> overrides;
 };
 
 // Adds the instance; true when every gate is open.
@@ -61,17 +64,18 @@ bool add(output::Document& document, const topology::Picture& picture, const Upg
 // The gates of any time, and those that `more` has for an instance of the look.
 Result<ExitCode> judge(
     Context& context, const UpgradeOptions& options, std::string_view kind,
-    const std::function<std::vector<changes::Check>(const Look&, size_t, const UpgradeState&)>& more) {
+    const std::function<std::vector<changes::Check>(const failover::Facts&, const UpgradeState&)>& more) {
     int64_t max_lag = kMaxLag;
     TRY(read_size(options.max_bytes, max_lag));
-    TRY_ASSIGN(const Look seen, examine(context));
+    TRY_ASSIGN(const observe::Observation examined, examine(context));
+    const Look& seen = examined.roles;
     const std::vector<UpgradeState> states = upgrade_states(context, seen.found.inventory.instances, seen.pictures);
     output::Document document(std::string(kind), context.kube_context());
     bool all = true;
     for (size_t i = 0; i < seen.pictures.size(); i++) {
         const topology::Picture& picture = seen.pictures[i];
         std::vector<changes::Check> gates = gates_of_any_time(picture, states[i], max_lag);
-        for (changes::Check& gate : more(seen, i, states[i])) gates.push_back(std::move(gate));
+        for (changes::Check& gate : more(examined.instances[i], states[i])) gates.push_back(std::move(gate));
         all = add(document, picture, states[i], gates) && all;
     }
     TRY(context.output().print(document));
@@ -79,33 +83,44 @@ Result<ExitCode> judge(
     return shown(count_answers(seen));
 }
 
+// `upgrade run` switches the master, so each check that would refuse the switch is a closed gate.
+std::vector<changes::Check> failover_gates(const failover::Facts& facts, const UpgradeOptions& options) {
+    std::vector<changes::Check> gates = doctor::failover_obstacles(facts, options.overrides);
+    for (changes::Check& gate : gates) {
+        if (gate.hint.empty()) gate.hint = Hint("failover", "--dry-run").text();
+        if (gate.overridable) gate.hint += "; or add --override " + gate.name;
+    }
+    return gates;
+}
+
 Result<ExitCode> check(Context& context, const UpgradeOptions& options) {
     Millis max_age = kMaxAge;
     TRY(read_duration(options.max_age, max_age));
+    std::vector<changes::Check> none;
+    TRY(failover::apply_overrides(none, options.overrides));  // validates the names
     backup::Catalog catalog;
     if (!options.dir.empty()) {
         TRY_ASSIGN(catalog, backup::read_catalog(context, options.dir));
     }
     if (options.dir.empty()) context.output().note("backups were not checked; to check them: --dir DIR");
-    return judge(context, options, "UpgradeCheck", [&](const Look& seen, size_t i, const UpgradeState&) {
-        if (options.dir.empty()) return std::vector<changes::Check>{};
-        const topology::Picture& picture = seen.pictures[i];
-        const backup::Manifest instance = backup::manifest_for(context, seen.found.inventory.instances[i]);
-        return std::vector<changes::Check>{backup_gate(picture, options.dir,
-                                                       backup::newest_with_data(catalog, instance),
-                                                       static_cast<int64_t>(std::time(nullptr)), max_age)};
+    return judge(context, options, "UpgradeCheck", [&](const failover::Facts& facts, const UpgradeState&) {
+        std::vector<changes::Check> gates = failover_gates(facts, options);
+        if (options.dir.empty()) return gates;
+        const backup::Manifest instance = backup::manifest_for(context, facts.instance);
+        gates.push_back(backup_gate(facts.picture, options.dir, backup::newest_with_data(catalog, instance),
+                                    static_cast<int64_t>(std::time(nullptr)), max_age));
+        return gates;
     });
 }
 
 Result<ExitCode> verify(Context& context, const UpgradeOptions& options, const std::string& file) {
     TRY_ASSIGN(const int64_t fewer, number_flag("--fewer-keys", options.fewer_keys, 0, kFewerPercent));
     TRY_ASSIGN(const auto before, read_upgrade_states(file));
-    return judge(context, options, "UpgradeVerify", [&](const Look& seen, size_t i, const UpgradeState& now) {
-        const topology::Picture& picture = seen.pictures[i];
+    return judge(context, options, "UpgradeVerify", [&](const failover::Facts& facts, const UpgradeState& now) {
+        const topology::Picture& picture = facts.picture;
         auto found = before.find(picture.full_name());
         // Plain hosts that were given no name go by their master's address, which may be another one by now.
-        if (found == before.end() && picture.ns.empty() && before.size() == 1 && seen.pictures.size() == 1)
-            found = before.begin();
+        if (found == before.end() && picture.ns.empty() && before.size() == 1) found = before.begin();
         if (found != before.end()) return gates_since(picture, found->second, now, fewer);
         return std::vector<changes::Check>{{"before", changes::Verdict::block, "", "unknown",
                                             fmt::format("{} in {}", picture.full_name(), file), save_state_hint()}};
@@ -122,7 +137,8 @@ void bind_upgrade_check(Spec& spec) {
     auto options = std::make_shared<UpgradeOptions>();
     spec.options = {lag_option(*options),
                     {"--dir", "DIR", "Directory with the backups to check (default: none)", &options->dir},
-                    {"--max-age", "DURATION", "Maximum age of the newest backup (default: 24h)", &options->max_age}};
+                    {"--max-age", "DURATION", "Maximum age of the newest backup (default: 24h)", &options->max_age},
+                    {"--override", "CHECK", "Ignore this failed failover check (repeatable)", &options->overrides}};
     spec.examples = {"redisctl upgrade check --instance redis --dir /var/backups/redis",
                      "redisctl upgrade check --instance redis --json"};
     spec.run = [options](Context& context) { return check(context, *options); };

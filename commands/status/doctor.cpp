@@ -1,6 +1,6 @@
 #include "base/json_values.h"
 #include "commands/command.h"
-#include "health/examine.h"
+#include "doctor/examine.h"
 #include "migrate/explanation.h"
 #include "report/answer.h"
 #include "report/node_columns.h"
@@ -79,7 +79,8 @@ void add_item(output::Document& document, const topology::Picture& picture, bool
 }
 
 Result<ExitCode> run_doctor(Context& context) {
-    TRY_ASSIGN(Look seen, examine(context));
+    TRY_ASSIGN(observe::Observation examined, examine(context));
+    Look& seen = examined.roles;
     migrate::explain_migrations(context, seen);
     const std::vector<fleet::Instance>& instances = seen.found.inventory.instances;
     output::Document document = begin_document("Doctor", context, seen);

@@ -3,7 +3,7 @@
 #include "commands/command.h"
 #include "commands/status/mermaid.h"
 #include "commands/status/status_tables.h"
-#include "health/examine.h"
+#include "doctor/examine.h"
 #include "migrate/explanation.h"
 #include "report/answer.h"
 #include "report/instance_fields.h"

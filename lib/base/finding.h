@@ -18,6 +18,7 @@ struct Finding {
     std::string node;      // empty when it is about the instance
     std::string message, hint;
     std::string hint_command = {};  // if the hint is one redisctl command: its name
+    bool needs_diagnosis = false;   // the details of the nodes can show the cause and the repair
 };
 
 // Else as they were.

@@ -2,9 +2,9 @@
 
 #include "backup/catalog.h"
 #include "backup/identity.h"
+#include "doctor/examine.h"
 #include "drill/mark.h"
 #include "drill/whereabouts.h"
-#include "health/examine.h"
 #include "redis/client_list.h"
 #include "redis/info_fields.h"
 
@@ -71,8 +71,8 @@ std::optional<int64_t> backup_age(Context& context, const std::string& folder, c
 
 // Its data go with its process, or with its pod where that is deleted.
 Result<std::string> why_unsaved(Context& context, const Subject& subject, bool pod_is_deleted) {
-    TRY_ASSIGN(const Look examined, examine(context));
-    for (const topology::Picture& one : examined.pictures) {
+    TRY_ASSIGN(const observe::Observation examined, examine(context));
+    for (const topology::Picture& one : examined.roles.pictures) {
         if (one.full_name() != subject.picture().full_name()) continue;
         for (const Finding& finding : one.findings)
             if (finding.code == "MASTER_NOT_PERSISTENT" ||

@@ -1,8 +1,8 @@
 #include "drill/subject.h"
 
-#include "health/survey_kubernetes.h"
 #include "kube/helper_job.h"
 #include "kube/resource.h"
+#include "observe/kubernetes.h"
 #include "redis/reply_error.h"
 
 #include <fmt/core.h>
@@ -43,8 +43,8 @@ Result<Subject> find_subject(Context& context, const std::optional<Options>& opt
     const auto needed = [&](const failover::Facts&) {
         return options ? access_needed(*options, subject.master) : std::vector<kube::Access>();
     };
-    TRY(failover::survey_kubernetes(*context.client(), subject.look.found.inventory.pods, needed, subject.facts,
-                                    Deadline::after(surveyed_in)));
+    TRY(observe::read_kubernetes(*context.client(), subject.look.found.inventory.pods, needed, subject.facts,
+                                 Deadline::after(surveyed_in)));
     return subject;
 }
 

@@ -39,7 +39,7 @@ std::vector<kube::Access> access_needed(const Facts& facts, const SwitchOptions&
     return needed;
 }
 
-AccessNeeded access_for(SwitchOptions options) {
+observe::AccessNeeded access_for(SwitchOptions options) {
     return [options = std::move(options)](const Facts& facts) { return access_needed(facts, options); };
 }
 

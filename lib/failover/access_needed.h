@@ -3,14 +3,14 @@
 
 #include "failover/switch_options.h"
 #include "health/facts.h"
-#include "health/survey_kubernetes.h"
 #include "kube/access_review.h"
+#include "observe/kubernetes.h"
 
 #include <vector>
 
 namespace redisctl::failover {
 
 std::vector<kube::Access> access_needed(const Facts& facts, const SwitchOptions& options);
-AccessNeeded access_for(SwitchOptions options);  // as a survey wants it
+observe::AccessNeeded access_for(SwitchOptions options);  // as a survey wants it
 
 }  // namespace redisctl::failover

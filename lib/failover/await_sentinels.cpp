@@ -1,7 +1,7 @@
 #include "failover/await_sentinels.h"
 
 #include "failover/check_names.h"
-#include "health/survey_sentinels.h"
+#include "observe/sentinels.h"
 #include "redis/node_view.h"
 
 #include <fmt/core.h>
@@ -15,9 +15,6 @@ namespace {
 using failover::Facts;
 
 constexpr Millis look_every{250}, sentinel_look{2'000};
-// They connect again after a second, and ask each replica every ten (redis src/sentinel.c SENTINEL_PING_PERIOD,
-// SENTINEL_INFO_PERIOD).
-constexpr Millis settled_in{10'000};
 
 Result<void> sentinel_looks_again(Context& context, Facts& facts) {
     std::vector<fleet::Call> calls;
@@ -28,7 +25,7 @@ Result<void> sentinel_looks_again(Context& context, Facts& facts) {
         if (!replies && replies.error().code == ErrorCode::interrupted) return fail(replies.error());
         facts.nodes[i].view = replies ? redis::parse_node_view(*replies) : fail(replies.error());
     }
-    return failover::survey_sentinels(context.fleet(), facts, Deadline::after(sentinel_look));
+    return observe::read_sentinels(context.fleet(), facts, Deadline::after(sentinel_look));
 }
 
 std::string made_master(const Facts& facts) {
@@ -40,7 +37,7 @@ std::string made_master(const Facts& facts) {
 
 }  // namespace
 
-Result<Waited> await_sentinels(Context& context, OneInstance& one, const failover::Awaited& awaited) {
+Result<Waited> await_sentinels(Context& context, observe::OneInstance& one, const failover::Awaited& awaited) {
     const TimePoint began = SteadyClock::now();
     TimePoint end = began + awaited.at_most;
     const auto tell = [&](const failover::Awaited& what) {
@@ -72,7 +69,7 @@ Result<Waited> await_sentinels(Context& context, OneInstance& one, const failove
     }
 }
 
-Result<bool> Settling::look_again(Context& context, const std::vector<changes::Check>& checks, bool were_reset) {
+bool Settling::is_only_obstacle(const std::vector<changes::Check>& checks, bool were_reset) {
     bool refused = false;
     for (const changes::Check& check : checks) {
         if (!changes::refuses(check)) continue;
@@ -83,11 +80,18 @@ Result<bool> Settling::look_again(Context& context, const std::vector<changes::C
             return false;
         refused = true;
     }
-    if (!refused) return false;
+    return refused;
+}
+
+std::string Settling::note() {
+    return fmt::format("the Sentinels have not converged yet; retrying for up to {} s", limit.count() / 1000);
+}
+
+Result<bool> Settling::look_again(Context& context, const std::vector<changes::Check>& checks, bool were_reset) {
+    if (!is_only_obstacle(checks, were_reset)) return false;
     if (!until_) {
-        until_ = Deadline::after(settled_in);
-        context.messages().note(
-            fmt::format("the Sentinels have not converged yet; retrying for up to {} s", settled_in.count() / 1000));
+        until_ = Deadline::after(limit);
+        context.messages().note(note());
     }
     if (until_->passed()) return false;
     TRY(context.loop().pause(Deadline::after(look_every)));

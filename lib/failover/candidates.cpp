@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "failover/check_names.h"
+#include "failover/pre_checks.h"
 #include "failover/pre_checks_parts.h"
 #include "health/comparison.h"
 #include "topology/data_difference.h"
@@ -336,20 +337,38 @@ Choice choose(const Facts& facts, const SwitchOptions& options, Mode mode) {
     return choice;
 }
 
-Result<std::string> prefer_passing(Choice& choice, const SwitchOptions& options, const ChecksFor& checks_for) {
-    if (!choice.node || !options.promote.empty()) return std::string();
-    const std::string best = *choice.node;
-    TRY_ASSIGN(const std::vector<Check> checks_of_best, checks_for(best));
-    const auto failed = std::ranges::find_if(checks_of_best, refuses);
-    if (failed == checks_of_best.end()) return std::string();
-    for (const Score& score : choice.scores) {
+Result<CheckedChoice> choose_passing(const Facts& facts, const SwitchOptions& options) {
+    CheckedChoice result{choose(facts, options, Mode::planned)};
+    if (!result.choice.node) return result;
+    const std::string best = *result.choice.node;
+    TRY_ASSIGN(result.checks, pre_checks(facts, options, best));
+    const auto failed = std::ranges::find_if(result.checks, refuses);
+    if (failed == result.checks.end() || !options.promote.empty()) return result;
+    for (const Score& score : result.choice.scores) {
         if (!score.eligible || score.node == best) continue;
-        TRY_ASSIGN(const std::vector<Check> checks, checks_for(score.node));
+        TRY_ASSIGN(std::vector<Check> checks, pre_checks(facts, options, score.node));
         if (std::ranges::any_of(checks, refuses)) continue;
-        choice.node = score.node;
-        return fmt::format("{} is not chosen, because it fails the check {}: {}", best, failed->name, failed->value);
+        result.note =
+            fmt::format("{} is not chosen, because it fails the check {}: {}", best, failed->name, failed->value);
+        result.choice.node = score.node;
+        result.checks = std::move(checks);
+        break;
     }
-    return std::string();
+    return result;
+}
+
+Result<std::vector<Check>> readiness_checks(const Facts& facts, const SwitchOptions& options) {
+    TRY_ASSIGN(CheckedChoice checked, choose_passing(facts, options));
+    if (checked.choice.node) return std::move(checked.checks);
+    const Error& why = checked.choice.node.error();
+    return std::vector<Check>{{"switch", Verdict::block, facts.master, fmt::format("{} ({})", why.message, why.cause),
+                               "a replica that can become the master", why.hint}};
+}
+
+Mode mode_of(const Facts& facts) {
+    const NodeView* master = facts.view_of(facts.master);
+    const bool serves = master != nullptr && master->role == Role::master && master->loading != true;
+    return serves ? Mode::planned : Mode::emergency;
 }
 
 }  // namespace redisctl::failover

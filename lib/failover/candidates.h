@@ -6,7 +6,6 @@
 #include "failover/switch_options.h"
 #include "health/facts.h"
 
-#include <functional>
 #include <string>
 #include <vector>
 
@@ -27,10 +26,19 @@ struct Choice {
 };
 Choice choose(const Facts& facts, const SwitchOptions& options, Mode mode);
 
-// Without --promote, replaces a chosen node that the checks refuse by the best one that passes them, if there is one.
-// Returns a note for the plan; empty if the choice stays. Errors: those of `checks_for`.
-using ChecksFor = std::function<Result<std::vector<Check>>(const std::string& target)>;
-Result<std::string> prefer_passing(Choice& choice, const SwitchOptions& options, const ChecksFor& checks_for);
+struct CheckedChoice {
+    Choice choice;
+    std::vector<Check> checks = {};  // of choice.node; empty if no node is eligible
+    std::string note = {};           // why the node with the most points was passed over
+};
+// For a planned switch: the best node that passes the checks, or else the best one. Errors: usage (--override).
+Result<CheckedChoice> choose_passing(const Facts& facts, const SwitchOptions& options);
+
+// What a planned switch would find now. If no node is eligible, the only check is `switch`. Errors: as above.
+Result<std::vector<Check>> readiness_checks(const Facts& facts, const SwitchOptions& options);
+
+// Planned while the master serves clients. One that is loading does not, and its replicas would copy its older data.
+Mode mode_of(const Facts& facts);
 
 // The history that a replica must have to be promoted: the master's own; a dead one's is what those that followed it
 // agree on. Empty, with the reason, when they do not.

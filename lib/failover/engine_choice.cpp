@@ -1,6 +1,7 @@
 #include "failover/engine_choice.h"
 
 #include "base/text.h"
+#include "changes/plan/engines.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -10,6 +11,47 @@
 namespace redisctl::failover {
 
 using redis::NodeView;
+
+namespace {
+
+bool has_valkey_9_sentinel(const Facts& facts) {
+    return std::ranges::any_of(facts.sentinels, [](const SentinelFacts& sentinel) {
+        return sentinel.word && sentinel.word->server == "valkey" && at_least(sentinel.word->version, "9.0") == true;
+    });
+}
+
+EngineChoice engine_without_sentinels(const Facts& facts, const SwitchOptions& options, std::string_view target) {
+    if (options.engine == engines::failover_command) return {engines::failover_command};
+    const std::string no_command = why_no_failover_command(facts, target, options.overrides);
+    if (!no_command.empty()) return {engines::fenced, {"FAILOVER is not used: " + no_command}};
+    if (options.engine == engines::fenced) return {engines::fenced};
+    return {engines::failover_command};
+}
+
+EngineChoice engine_with_sentinels(const Facts& facts, const SwitchOptions& options, std::string_view target) {
+    if (options.engine == engines::sentinel_ahead || options.engine == engines::sentinel_coordinated)
+        return {options.engine};
+    if (!options.engine.empty() || options.hold) return {engines::sentinel};
+
+    const std::string no_command = why_no_failover_command(facts, target, options.overrides);
+    if (!no_command.empty()) return {engines::sentinel, {"FAILOVER is not used: " + no_command}};
+    const std::string no_hello = why_no_hello(facts);
+    if (no_hello.empty()) return {engines::sentinel_ahead};
+
+    const std::string note =
+        "a Sentinel performs the failover, because redisctl cannot notify the Sentinels: " + no_hello;
+    if (!has_valkey_9_sentinel(facts)) return {engines::sentinel, {note}};
+    const std::string no_coordination = why_no_coordination(facts, target, options.overrides);
+    if (no_coordination.empty()) return {engines::sentinel_coordinated};
+    return {engines::sentinel, {note, "COORDINATED is not used: " + no_coordination}};
+}
+
+}  // namespace
+
+EngineChoice choose_engine(const Facts& facts, const SwitchOptions& options, std::string_view target) {
+    if (watched_by_sentinels(facts)) return engine_with_sentinels(facts, options, target);
+    return engine_without_sentinels(facts, options, target);
+}
 
 std::string why_no_failover_command(const Facts& facts, std::string_view target,
                                     const std::vector<std::string>& overrides) {
@@ -42,12 +84,6 @@ std::string why_no_hello(const Facts& facts) {
     for (const SentinelFacts& sentinel : facts.sentinels)
         if (!sentinel.hello_refusal.empty()) return fmt::format("{}: {}", sentinel.name, sentinel.hello_refusal);
     return {};
-}
-
-bool speak_of_coordination(const Facts& facts) {
-    return std::ranges::any_of(facts.sentinels, [](const SentinelFacts& sentinel) {
-        return sentinel.word && sentinel.word->server == "valkey" && at_least(sentinel.word->version, "9.0") == true;
-    });
 }
 
 std::string missing_sentinel_rights(const Facts& facts) {

@@ -1,6 +1,7 @@
 // Which engines can make a switch: what the servers and their Sentinels know and permit.
 #pragma once
 
+#include "failover/switch_options.h"
 #include "health/facts.h"
 
 #include <string>
@@ -8,6 +9,14 @@
 #include <vector>
 
 namespace redisctl::failover {
+
+struct EngineChoice {
+    std::string engine;
+    std::vector<std::string> notes = {};  // why an engine that clients notice less is not used
+};
+
+// The engine of a planned switch. If options.engine does not fit the instance, the checks refuse the switch.
+EngineChoice choose_engine(const Facts& facts, const SwitchOptions& options, std::string_view target);
 
 // Why FAILOVER TO cannot be used for this pair; empty when it can. Else the fenced engine is what is left. Modules do
 // not count when that check is overridden.
@@ -22,7 +31,6 @@ std::string why_no_hello(const Facts& facts);
 // it did not need before.
 std::string why_no_coordination(const Facts& facts, std::string_view target,
                                 const std::vector<std::string>& overrides = {});
-bool speak_of_coordination(const Facts& facts);  // is any of them Valkey 9?
 
 // What the Sentinels' users are not known to be permitted at the master, as ACL rules: "+failover +client|pause".
 std::string missing_sentinel_rights(const Facts& facts);

@@ -1,5 +1,4 @@
-// The participants of a switch and its options → a plan. Pure. switching.cpp chooses the engine: FAILOVER inside a
-// pause wherever the servers have it; otherwise a fence, and a promotion by redisctl or by a Sentinel.
+// The participants of a switch and its options → a plan. Pure. engine_choice.h chooses the engine.
 #pragma once
 
 #include "changes/plan/plan.h"

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "failover/check_names.h"
+#include "failover/engine_choice.h"
 #include "failover/pre_checks_parts.h"
 
 #include <fmt/format.h>
@@ -59,7 +60,7 @@ Result<std::vector<Check>> pre_checks(const Facts& facts, const SwitchOptions& o
     const NodeFacts nobody = absent_node();
     const NodeFacts *master = facts.find(facts.master), *replica = facts.find(target);
     const Pair pair{facts, options, target, master != nullptr ? *master : nobody,
-                    replica != nullptr ? *replica : nobody};
+                    replica != nullptr ? *replica : nobody, choose_engine(facts, options, target).engine};
     std::vector<Check> checks;
     check_master(pair, checks);
     check_target(pair, checks);
@@ -67,6 +68,7 @@ Result<std::vector<Check>> pre_checks(const Facts& facts, const SwitchOptions& o
     check_differences(pair, checks);
     check_surroundings(pair, checks);
     if (facts.kubernetes) check_kubernetes(pair, checks);
+    if (options.skips_check != nullptr) std::erase_if(checks, options.skips_check);
     TRY(apply_overrides(checks, options.overrides));
     return checks;
 }

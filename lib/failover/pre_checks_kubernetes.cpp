@@ -2,7 +2,6 @@
 #include "changes/plan/steps.h"
 #include "failover/check_names.h"
 #include "failover/pre_checks_parts.h"
-#include "health/survey_kubernetes.h"
 #include "kube/api_error.h"
 #include "topology/home.h"
 

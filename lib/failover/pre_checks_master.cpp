@@ -110,9 +110,9 @@ void check_latency(const Pair& pair, Checks& out) {
 }
 
 void check_engine(const Pair& pair, Checks& out) {
-    const bool ahead = pair.options.engine == engines::sentinel_ahead;
-    const bool coordinated = pair.options.engine == engines::sentinel_coordinated;
-    const bool by_command = ahead || coordinated || pair.options.engine == engines::failover_command;
+    const bool ahead = pair.engine == engines::sentinel_ahead;
+    const bool coordinated = pair.engine == engines::sentinel_coordinated;
+    const bool by_command = ahead || coordinated || pair.engine == engines::failover_command;
     Verdicts modules(out, "modules", pair.master_name(), "no modules that may write in the background",
                      "this module can crash the server during CLIENT PAUSE; --engine fenced avoids the pause");
     if (!pair.master.modules)
@@ -140,7 +140,7 @@ void check_engine(const Pair& pair, Checks& out) {
     const std::string found =
         why_not.empty() ? std::string(engines::failover_command) : fmt::format("fenced: {}", why_not);
     const bool asked_for = pair.options.engine == engines::fenced || ((ahead || coordinated) && why_not.empty());
-    engine.good_if(!by_command || why_not.empty(), asked_for ? pair.options.engine : found);
+    engine.good_if(!by_command || why_not.empty(), asked_for ? pair.engine : found);
 }
 
 }  // namespace

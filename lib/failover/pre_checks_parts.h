@@ -23,6 +23,7 @@ struct Pair {
     const std::string& target_name;
     const NodeFacts& master;
     const NodeFacts& target;
+    std::string engine = {};  // of a planned switch, from choose_engine(); options.engine is the user's request
 
     const std::string& master_name() const { return facts.master; }
 };

@@ -259,14 +259,14 @@ void check_sentinels(const Pair& pair, Checks& out) {
     Verdicts(out, check_names::sentinels, {}, "the Sentinels perform the failover",
              "omit --engine: the Sentinels would revert a failover that they did not perform, and may promote another "
              "replica")
-        .good_if(engine.empty() || engine.starts_with("sentinel"), engine.empty() ? "sentinel" : engine);
+        .good_if(engine.empty() || engine.starts_with("sentinel"), engine.empty() ? pair.engine : engine);
     check_agreement(pair.facts, out);
     check_quorum(pair.facts, out);
     check_calm(pair.facts, out);
     check_ghosts(pair.facts, out);
-    if (engine == engines::sentinel_ahead) check_reachable(pair.facts, out);
+    if (pair.engine == engines::sentinel_ahead) check_reachable(pair.facts, out);
     check_promotable(pair, out);
-    if (engine != engines::sentinel_ahead) check_orders(pair, out);
+    if (pair.engine != engines::sentinel_ahead) check_orders(pair, out);
 }
 
 }  // namespace redisctl::failover

@@ -1,5 +1,4 @@
 #include "changes/plan/engines.h"
-#include "failover/engine_choice.h"
 #include "failover/pre_checks_parts.h"
 
 #include <fmt/format.h>
@@ -37,11 +36,7 @@ void check_other_nodes(const Pair& pair, Checks& out) {
 // What is needed is known by engine; both are asked for what is left of the way when one of them fails in the middle.
 std::vector<std::string_view> commands_for(const Pair& pair, bool master, Mode mode) {
     if (mode == Mode::emergency) return {"replicaof"};
-    const std::string& engine = pair.options.engine;
-    const bool by_sentinel = watched_by_sentinels(pair.facts) && engine != engines::sentinel_ahead &&
-                             engine != engines::sentinel_coordinated;
-    const bool fenced = by_sentinel || pair.options.engine == engines::fenced ||
-                        !why_no_failover_command(pair.facts, pair.target_name, pair.options.overrides).empty();
+    const bool fenced = pair.engine == engines::fenced || pair.engine == engines::sentinel;
     std::vector<std::string_view> names = {"replicaof", "psync"};
     if (master) {
         names.insert(names.end(), {"client|kill", "multi", "exec"});

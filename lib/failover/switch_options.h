@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/time.h"
+#include "changes/plan/check.h"
 
 #include <optional>
 #include <string>
@@ -33,6 +34,8 @@ struct SwitchOptions {
     bool waited = false;      // it was waited for already
     Millis timeout = default_timeout;  // of the hand-over itself: FAILOVER … TIMEOUT, or the wait for equal offsets
     Millis settle{1'200};     // after the endpoints moved, for kube-proxy on other nodes
+    // For a report, which has not observed what some checks need.
+    bool (*skips_check)(const changes::Check&) = nullptr;
 };
 
 }  // namespace redisctl::failover

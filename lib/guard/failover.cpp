@@ -50,7 +50,7 @@ const changes::DeletePod* pod_deletion(const Plan& plan) {
 
 }  // namespace
 
-Result<std::optional<Error>> why_no_failover_by_guard(Context& context, OneInstance& one) {
+Result<std::optional<Error>> why_no_failover_by_guard(Context& context, observe::OneInstance& one) {
     const topology::Picture& picture = one.facts.picture;
     const auto refused = [&](std::string cause, std::string hint, std::string reason) {
         return std::optional(Error{ErrorCode::refused, fmt::format("guard cannot fail over {}", picture.full_name()),
@@ -68,7 +68,7 @@ Result<std::optional<Error>> why_no_failover_by_guard(Context& context, OneInsta
                        "off, and run: " +
                            Hint("failover", "--accept-data-loss"),
                        "NO_FENCE");
-    TRY(survey(context, one, failover::access_for(unattended_options())));
+    TRY_ASSIGN(one, observe::for_change(context, failover::access_for(unattended_options())));
     std::vector<changes::Check> checks;
     failover::check_permissions(one.facts.kubernetes->reviews, checks);
     if (std::ranges::any_of(checks, changes::refuses))

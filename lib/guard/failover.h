@@ -9,7 +9,7 @@
 #include "changes/runner/observer.h"
 #include "fleet/node.h"
 #include "guard/outage.h"
-#include "health/one_instance.h"
+#include "observe/observe.h"
 #include "session/context.h"
 #include "session/views.h"
 
@@ -20,7 +20,7 @@ namespace redisctl::guard {
 
 // Why automatic failover is refused: something else elects the master, a dead master cannot be fenced, or a permission
 // is missing. nullopt: it is allowed. Errors: those of the survey.
-Result<std::optional<Error>> why_no_failover_by_guard(Context& context, OneInstance& one);
+Result<std::optional<Error>> why_no_failover_by_guard(Context& context, observe::OneInstance& one);
 
 class GuardFailover {
   public:

@@ -9,7 +9,7 @@
 #include "guard/attach.h"
 #include "guard/failover.h"
 #include "guard/guard.h"
-#include "health/one_instance.h"
+#include "observe/observe.h"
 #include "session/look.h"
 #include "session/views.h"
 #include "topology/system_traits.h"
@@ -54,7 +54,7 @@ class GuardLoop {
         context_.answer_within(node_timeout);
         result_.operation = id_;
         result_.command = "guard";
-        TRY_ASSIGN(OneInstance one, one_instance(context_));
+        TRY_ASSIGN(observe::OneInstance one, observe::roles_of_one(context_));
         const topology::Picture& picture = one.facts.picture;
         result_.instance = name_ = picture.name;
         result_.ns = ns_ = picture.ns;
@@ -72,7 +72,7 @@ class GuardLoop {
             failover_.emplace(context_, *options_.failover_after, ns_, name_, observer_);
             // Ending the change makes the first poll stale.
             if (failover_->end_unfinished()) {
-                TRY_ASSIGN(one, one_instance(context_));
+                TRY_ASSIGN(one, observe::roles_of_one(context_));
             }
         }
         guard_.observe(one.facts.instance, picture, routed_node(picture));

@@ -60,7 +60,7 @@ Diagnosis diagnose(const Facts& facts, const HealInput& input);
 std::vector<std::string> followers_without_tls(const Facts& facts, const Diagnosis& diagnosis);
 
 // Blocks the heal if a follower cannot log in to the survivor, or would use TLS where the instance does not. Call
-// survey_logins() for the survivor first.
+// try_logins() for the survivor first.
 void check_logins(const Facts& facts, Diagnosis& diagnosis);
 
 // Blocks the heal if a loser has divergent writes that cannot be read, unless the user named it in `given_up`.

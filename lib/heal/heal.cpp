@@ -5,8 +5,8 @@
 #include "changes/plan/same_system.h"
 #include "failover/access_needed.h"
 #include "heal/diagnosis.h"
-#include "health/one_instance.h"
-#include "health/survey_redis.h"
+#include "observe/measurements.h"
+#include "observe/observe.h"
 #include "redis/info_fields.h"
 #include "session/identity.h"
 #include "session/journal_directory.h"
@@ -33,9 +33,8 @@ class Heal {
     }
 
     Result<Healed> run() {
-        TRY_ASSIGN(OneInstance one, one_instance(context_));
+        TRY_ASSIGN(observe::OneInstance one, observe::for_change(context_, access_for({})));
         Facts& facts = one.facts;
-        TRY(survey(context_, one, access_for({})));
         change_.examined(facts.instance, facts.picture);
         if (const Error* denied = denied_everywhere(facts)) return fail(*denied);
         LiveInstanceClient client(context_.loop(), context_.fleet(), facts.instance, context_.client());
@@ -43,7 +42,7 @@ class Heal {
         Diagnosis diagnosis = diagnose(facts, input);
         if (!diagnosis.survivor.empty()) {
             facts.master = diagnosis.survivor;
-            TRY(survey_logins(context_.fleet(), facts, Deadline::after(Millis(5'000))));
+            TRY(observe::try_logins(context_.fleet(), facts, Deadline::after(Millis(5'000))));
             check_logins(facts, diagnosis);
             check_saving(facts, diagnosis, options_.give_up);
             check_routes(facts, diagnosis);

@@ -11,8 +11,8 @@
 #include "fleet/replication_stream.h"
 #include "heal/diagnosis.h"
 #include "health/links.h"
-#include "health/one_instance.h"
-#include "health/survey_redis.h"
+#include "observe/measurements.h"
+#include "observe/observe.h"
 #include "redis/history.h"
 #include "redis/node_view.h"
 #include "session/node_names.h"
@@ -276,15 +276,14 @@ Result<Ended> resync_replica(Context& context, ResyncOptions options, ChangeObse
     Change change(context, "resync-replica", observer);
     options.operation = change.id();
     options.directory = journal_directory(context.environment());
-    TRY_ASSIGN(OneInstance one, one_instance(context));
-    TRY(survey(context, one, access_for({})));
+    TRY_ASSIGN(observe::OneInstance one, observe::for_change(context, access_for({})));
     Facts& facts = one.facts;
     change.examined(facts.instance, facts.picture);
     change.result().replica = options.node;
     if (facts.find(options.node) == nullptr) return fail(unknown_node(options.node, facts.names()));
     if (const Result<void> found = find_only_master(facts, options.node); !found) return change.refuse(found.error());
     change.result().to = facts.master;
-    TRY(survey_logins(context.fleet(), facts, Deadline::after(Millis(5'000))));
+    TRY(observe::try_logins(context.fleet(), facts, Deadline::after(Millis(5'000))));
 
     const std::vector<Check> checks = resync_checks(facts, options);
     // A plan needs the state of the replica.

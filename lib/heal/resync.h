@@ -23,7 +23,7 @@ struct ResyncOptions {
 // Errors: not_found, for an unknown node; those of the observation, the survey and the output.
 Result<changes::Ended> resync_replica(Context& context, ResyncOptions options, changes::ChangeObserver& observer);
 
-// The pure parts of resync_replica(). facts.master must be the only master that answers, survey_logins() must have
+// The pure parts of resync_replica(). facts.master must be the only master that answers, try_logins() must have
 // run, and options.node must be in the facts.
 std::vector<changes::Check> resync_checks(const failover::Facts& facts, const ResyncOptions& options);
 changes::Plan plan_resync(const failover::Facts& facts, const ResyncOptions& options);

@@ -1,6 +1,5 @@
-// What a switch decides by: the picture of one instance, and of each node what the picture does not need but a switch
-// does. Plain values, gathered by survey_redis.h and survey_kubernetes.h, read by the checks, the choice of a candidate
-// and the planner. What could not be read says why and is never taken for good.
+// Everything that is known about one instance: its picture, and the details of each node. Plain values, filled by
+// observe/observe.h and read by the rules and the planners. A fact that could not be read carries the reason.
 #pragma once
 
 #include "base/hint.h"
@@ -16,6 +15,7 @@
 #include "redis/node_view.h"
 #include "redis/sentinel_memory.h"
 #include "redis/sentinel_view.h"
+#include "topology/council.h"
 #include "topology/join.h"
 #include "topology/picture.h"
 
@@ -62,11 +62,15 @@ struct OffsetSample {
     int64_t offset = 0;
 };
 
+// The value of a fact until it is read. A default Result would mean "read, and there is none".
+inline tl::unexpected<Error> not_read() {
+    return fail(ErrorCode::unreachable, "it was not read");
+}
+
 struct NodeFacts {
     Result<redis::NodeView> view;  // of the survey, newer than the picture's; Errors: as of any look
-    // The rest is empty or default when there is no view.
     redis::InfoFields info, info_before;  // every field of INFO, at the end of the survey and at its beginning
-    Result<Settings> settings;
+    Result<Settings> settings = not_read();
     // "failover" "replicaof" "replconf" "psync" "config|set" "client|kill" "client|pause" "multi" "exec" "wait" "set"
     std::map<std::string, Ability, std::less<>> abilities;
     std::map<std::string, std::vector<std::string>, std::less<>> categories;  // ACL categories of those commands
@@ -74,8 +78,8 @@ struct NodeFacts {
     // May all users of Sentinels that are connected run these: "multi" "slaveof" "config|rewrite" "client|kill" "exec"
     // "failover" "client|pause" "client|unpause"? Empty where it is not known.
     std::map<std::string, Ability, std::less<>> sentinel_abilities;
-    Result<std::vector<std::string>> modules;  // those that may write by themselves
-    Result<Company> company;
+    Result<std::vector<std::string>> modules = not_read();  // those that may write by themselves
+    Result<Company> company = not_read();
     std::optional<Latency> latency;
     std::optional<OffsetSample> earlier, later;
     std::optional<Millis> health_check_interval = {};  // of a proxy that polls the node
@@ -100,6 +104,9 @@ struct SentinelFacts {
     Result<SentinelWord> word;       // Errors: it does not answer, or watches none of ours
     std::string hello_refusal = {};  // why it accepts no hello from redisctl; empty: it does, or was not asked
 };
+
+// The longest that a switch may take with everything going wrong once.
+inline constexpr int64_t shortest_credential_seconds = 300;
 
 // The facts that only Kubernetes knows.
 struct KubernetesFacts {
@@ -126,6 +133,9 @@ struct Facts {
     // took its place.
     bool lost_role = false;
     health::Inspections inspections;  // empty in an emergency
+    // The Sentinels compared with each other. Both are empty for a change of the nodes, which has its own checks.
+    topology::Council council;
+    std::vector<Finding> sentinel_findings;
 
     const health::Inspection* inspection_of(std::string_view name) const;  // nullptr: it was not inspected
     std::optional<size_t> index_of(std::string_view name) const;

@@ -1,4 +1,4 @@
-// What the deep checks know of one process, Redis or Sentinel. Plain values; health/inspect reads them.
+// What the deep checks know of one process, Redis or Sentinel. Plain values; observe/ reads them.
 #pragma once
 
 #include "base/result.h"
@@ -38,7 +38,7 @@ struct Inspection {
     Result<std::set<std::string>> modules;
     // The commands that links need, and those that any node of the instance has run: "set", "config|rewrite".
     std::map<std::string, CommandEntry, std::less<>> commands;
-    std::optional<int64_t> write_rate;  // replicated bytes per second; measured only while a link is not up
+    std::optional<int64_t> write_rate;  // replicated bytes per second; measured at least while a link is down
     std::optional<net::Validity> certificate;
     AnnouncedAddress announced = AnnouncedAddress::unknown;
     std::vector<std::string> log;  // recent lines of its container, if one of its links is in trouble

@@ -38,6 +38,7 @@ bool explain_lockout(const failover::Facts& facts, const std::vector<LinkFault>&
     if (found->node == finding.node && !found->why.empty()) finding.message += "; " + found->why;
     finding.hint = found->fix;
     finding.hint_command.clear();
+    finding.needs_diagnosis = false;
     return finding.code.starts_with("NODE_");
 }
 
@@ -79,7 +80,7 @@ void explain_link_findings(const failover::Facts& facts, const std::vector<Fault
     for (Finding& finding : findings) {
         if (explain_lockout(facts, locked_out, finding)) continue;
         const bool own = is_about_own_link(finding), of_sentinels = follows_from_sentinel_links(finding);
-        const bool asks_for_diagnosis = finding.hint_command == "doctor";
+        const bool asks_for_diagnosis = finding.needs_diagnosis;
         if (!own && !of_sentinels && !asks_for_diagnosis) continue;
         std::vector<std::string> causes, fixes;
         for (const auto& [link, fault] : faulty) {
@@ -103,6 +104,7 @@ void explain_link_findings(const failover::Facts& facts, const std::vector<Fault
             finding.message += fmt::format(": {}", fmt::join(causes, "; "));
         finding.hint = fixes.empty() ? log_to_read(facts, finding) : fmt::format("{}", fmt::join(fixes, "\n"));
         finding.hint_command.clear();
+        finding.needs_diagnosis = false;
     }
 }
 

@@ -9,8 +9,6 @@
 #include "failover/engine_choice.h"
 #include "failover/pre_checks.h"
 #include "failover/switch_steps.h"
-#include "health/one_instance.h"
-#include "health/survey_redis.h"
 #include "kube/reads.h"
 #include "kube/request.h"
 #include "migrate/checks.h"
@@ -29,6 +27,8 @@
 #include "migrate/translation.h"
 #include "migrate/user_rules.h"
 #include "migrate/watchers.h"
+#include "observe/measurements.h"
+#include "observe/observe.h"
 #include "session/identity.h"
 
 #include <fmt/core.h>
@@ -59,14 +59,13 @@ class Migration {
 
     Result<changes::Ended> run() {
         TRY_ASSIGN(const Places places, places_of(context_, options_.target));
-        TRY_ASSIGN(one_, one_instance(context_));
-        Facts& facts = one_->facts;
-        const failover::AccessNeeded needed = [&](const Facts& known) {
+        const observe::AccessNeeded needed = [&](const Facts& known) {
             std::vector<kube::Access> all = failover::access_needed(known, options_.of_switch);
             std::ranges::move(access_to_led(known, options_.target.in_same_cluster()), std::back_inserter(all));
             return all;
         };
-        TRY(survey(context_, *one_, needed));
+        TRY_ASSIGN(one_, observe::for_change(context_, needed));
+        Facts& facts = one_->facts;
         change_.examined(facts.instance, facts.picture);
         const Result<Sides> sides = sides_of(facts, places);
         if (!sides) return change_.refuse(sides.error());
@@ -83,7 +82,7 @@ class Migration {
                 "finish");
         // While both are masters the survey cannot know which one it is about.
         facts.master = returned_ ? sides_.target : sides_.master();
-        TRY(failover::survey_logins(context_.fleet(), facts, Deadline::after(Millis(5'000))));
+        TRY(observe::try_logins(context_.fleet(), facts, Deadline::after(Millis(5'000))));
         if (verb_ == Verb::start) return start();
         if (verb_ == Verb::move) return move(Stage::follows, sides_.source, sides_.target);
         if (verb_ == Verb::back) return move(Stage::moved, sides_.target, sides_.source);
@@ -387,7 +386,7 @@ class Migration {
     const Options& options_;
     Verb verb_;
     changes::Change change_;
-    std::optional<OneInstance> one_;
+    std::optional<observe::OneInstance> one_;
     Sides sides_;
     History history_;
     bool returned_ = false;  // History::old_one_returned

@@ -5,6 +5,7 @@
 #include "migrate/history.h"
 #include "migrate/led_systems.h"
 #include "migrate/places.h"
+#include "observe/observe.h"
 #include "redis/client_list.h"
 #include "redis/info_fields.h"
 #include "redis/rdb_version.h"
@@ -117,15 +118,7 @@ void advise(Context& context, const failover::Facts& facts, Progress& progress) 
 }  // namespace
 
 failover::Facts facts_of(const Look& seen) {
-    failover::Facts facts;
-    facts.instance = seen.found.inventory.instances.front();
-    facts.picture = seen.pictures.front();
-    for (const topology::NodePicture& node : facts.picture.nodes) {
-        const Error silent{ErrorCode::unreachable, node.name + " does not respond", {}, {}, {}};
-        facts.nodes.emplace_back().view =
-            node.view ? Result<redis::NodeView>(*node.view) : fail(node.error.value_or(silent));
-    }
-    return facts;
+    return observe::facts_of(seen.found.inventory.instances.front(), seen.pictures.front());
 }
 
 std::string Progress::sentence() const {

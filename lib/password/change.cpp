@@ -3,10 +3,10 @@
 #include "base/text.h"
 #include "changes/executor/passwords.h"
 #include "changes/lock/lease_lock.h"
-#include "health/one_instance.h"
 #include "kube/reads.h"
 #include "kube/request.h"
 #include "kube/resource.h"
+#include "observe/observe.h"
 #include "password/plan.h"
 #include "redis/client_list.h"
 #include "redis/info_fields.h"
@@ -58,10 +58,12 @@ class PasswordChange {
         : context_(context), change_(context, std::string(command), observer) {}
 
     Result<PasswordFacts> observe(const std::string& user) {
-        TRY_ASSIGN(one_, one_instance(context_));
         const std::string own_user = user_or_default(context_.globals().redis.user);
-        if (user.empty() || user == own_user) find_secret();
-        TRY(survey(context_, one_, [this](const Facts& facts) { return access(facts); }));
+        const auto needed = [&](const Facts& facts) {
+            if (user.empty() || user == own_user) find_secret(facts.instance);
+            return access(facts);
+        };
+        TRY_ASSIGN(one_, observe::for_change(context_, needed));
         change_.examined(one_.facts.instance, one_.facts.picture);
         PasswordFacts state{.facts = std::move(one_.facts), .user = user.empty() ? own_user : user, .secret = secret_};
         TRY(read_since(state));
@@ -78,8 +80,8 @@ class PasswordChange {
     }
 
   private:
-    void find_secret() {
-        for (const fleet::Node& node : one_.facts.instance.nodes)
+    void find_secret(const fleet::Instance& instance) {
+        for (const fleet::Node& node : instance.nodes)
             if (const fleet::SecretRef* secret = context_.password_secret(node); secret && !secret_) secret_ = *secret;
     }
 
@@ -199,7 +201,7 @@ class PasswordChange {
 
     Context& context_;
     changes::Change change_;
-    OneInstance one_;
+    observe::OneInstance one_;
     std::optional<fleet::SecretRef> secret_;
 };
 

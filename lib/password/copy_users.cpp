@@ -3,7 +3,7 @@
 #include "changes/plan/steps.h"
 #include "failover/access_needed.h"
 #include "failover/switch_input.h"
-#include "health/one_instance.h"
+#include "observe/observe.h"
 #include "password/change.h"
 #include "session/node_names.h"
 
@@ -54,8 +54,7 @@ Result<const health::Inspection*> source_of_users(const failover::Facts& facts, 
 Result<changes::Ended> copy_users(Context& context, const std::vector<std::string>& users, std::string like,
                                   changes::ChangeObserver& observer) {
     changes::Change change(context, "password sync", observer);
-    TRY_ASSIGN(OneInstance one, one_instance(context));
-    TRY(survey(context, one, failover::access_for({})));
+    TRY_ASSIGN(observe::OneInstance one, observe::for_change(context, failover::access_for({})));
     const failover::Facts& facts = one.facts;
     change.examined(facts.instance, facts.picture);
     if (like.empty()) like = facts.master;

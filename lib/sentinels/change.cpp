@@ -1,8 +1,8 @@
 #include "sentinels/change.h"
 
 #include "base/text.h"
-#include "health/sentinel_look.h"
 #include "kube/ownership.h"
+#include "observe/observe.h"
 #include "redis/command_facts.h"
 #include "sentinels/reset.h"
 #include "sentinels/set.h"
@@ -39,23 +39,24 @@ class SentinelChange {
 
     // Waits for a running Sentinel failover first: it ends by itself, and no change can begin before that.
     Result<GroupFacts> observe() {
-        TRY_ASSIGN(state_, look_at_sentinels(context_));
+        const observe::Options with_sentinels{observe::Depth::details, observe::Scope::with_sentinels};
+        TRY_ASSIGN(state_, observe::observe(context_, with_sentinels));
         const Millis timeout = std::min(failover_timeout, context_.globals().timeout.value_or(failover_timeout));
         for (const Deadline end = Deadline::after(change_.is_dry_run() ? Millis(0) : timeout);
              is_failing_over() && !end.passed();) {
             context_.messages().progress("waiting until the Sentinels finish their failover");
             TRY(context_.loop().pause(Deadline::after(poll_interval)));
-            TRY_ASSIGN(state_, look_at_sentinels(context_));
+            TRY_ASSIGN(state_, observe::observe(context_, with_sentinels));
         }
         context_.messages().progress({});
-        const auto& instances = state_.look.found.inventory.instances;
+        const auto& instances = state_.instances;
         if (instances.size() != 1)
             return fail(ErrorCode::not_found,
                         fmt::format("found {} instances with Sentinels, but this command works on one at a time",
                                     instances.size()),
-                        list_choices(instances, &fleet::Instance::full_name),
-                        Hint::again("--instance", instances.front().name));
-        GroupFacts facts{state_.look.pictures.front(), state_.councils.front()};
+                        list_choices(instances, [](const failover::Facts& one) { return one.instance.full_name(); }),
+                        Hint::again("--instance", instance().name));
+        GroupFacts facts{instances.front().picture, instances.front().council};
         if (std::ranges::none_of(facts.picture.sentinels,
                                  [](const auto& sentinel) { return sentinel.view.has_value(); }))
             return fail(*facts.picture.sentinels.front().error);
@@ -74,14 +75,14 @@ class SentinelChange {
     }
 
     bool is_failing_over() const {
-        return std::ranges::any_of(state_.look.pictures, [](const topology::Picture& picture) {
-            return std::ranges::any_of(picture.sentinels, [](const topology::SentinelPicture& sentinel) {
+        return std::ranges::any_of(state_.instances, [](const failover::Facts& facts) {
+            return std::ranges::any_of(facts.picture.sentinels, [](const topology::SentinelPicture& sentinel) {
                 return sentinel.master && redis::has_flag(sentinel.master->flags, "failover_in_progress");
             });
         });
     }
 
-    const fleet::Instance& instance() const { return state_.look.found.inventory.instances.front(); }
+    const fleet::Instance& instance() const { return state_.instances.front().instance; }
 
     // `kept`: by name, why an entry that looks stale is not removed.
     changes::OperationResult nothing_to_do(const std::map<std::string, std::string>& kept = {}) {
@@ -100,7 +101,7 @@ class SentinelChange {
     Context& context_;
     const SentinelChangeOptions& options_;
     changes::Change change_;
-    SentinelLook state_;
+    observe::Observation state_;
     changes::OperationResult& result_ = change_.result();
 };
 

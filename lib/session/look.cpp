@@ -67,6 +67,12 @@ Result<Look> look(Context& context, LookFor what) {
     ask_views(context, instances, views);
     if (context.other_system().given()) TRY(context.join_systems(context, instances, views));
     if (!context.in_kubernetes()) TRY(ask_reported_nodes(context, instances, views));
+    // The views of joined systems have been edited, and cannot be replaced.
+    if (std::ranges::any_of(views, has_timeout) && !context.other_system().given()) {
+        for (size_t i = 0; i < instances.size(); i++)
+            result.outdated.push_back(picture_of(context, instances[i], views[i]));
+        refresh_views(context, instances, views);
+    }
     ask_for_refused_writes(context, instances, views, what == LookFor::everything);
     if (what != LookFor::state) ask_proxies(context, instances, views);
     for (size_t i = 0; i < instances.size(); i++)

@@ -16,7 +16,8 @@ namespace redisctl {
 
 struct Look {
     fleet::Found found;
-    std::vector<topology::Picture> pictures;  // one an instance, in the order of found.inventory.instances
+    std::vector<topology::Picture> pictures;       // one an instance, in the order of found.inventory.instances
+    std::vector<topology::Picture> outdated = {};  // earlier pictures of this observation, oldest first
 };
 
 // routes: also which server each proxy leads to. everything: also what takes one more question to the servers.

@@ -90,6 +90,12 @@ std::vector<fleet::Outcome> ask_patiently(Context& context, const std::vector<fl
     return outcomes;
 }
 
+std::string expected_master_name(const Context& context) {
+    return context.globals().master_name.empty() ? "mymaster" : context.globals().master_name;
+}
+
+constexpr auto has_timed_out = [](const auto& view) { return !view && view.error().code == ErrorCode::timeout; };
+
 }  // namespace
 
 // Asking for the expected name at once saves most instances a second round trip.
@@ -145,7 +151,7 @@ void ask_proxies(Context& context, const std::vector<fleet::Instance>& instances
 }
 
 void ask_views(Context& context, std::vector<fleet::Instance>& instances, std::vector<Views>& views) {
-    const std::string expected = context.globals().master_name.empty() ? "mymaster" : context.globals().master_name;
+    const std::string expected = expected_master_name(context);
     std::vector<fleet::Call> calls;
     for (size_t i = 0; i < instances.size(); i++) {
         for (size_t n = views[i].nodes.size(); n < instances[i].nodes.size(); n++)
@@ -162,6 +168,33 @@ void ask_views(Context& context, std::vector<fleet::Instance>& instances, std::v
         }
         while (views[i].sentinels.size() < instances[i].sentinels.size())
             views[i].sentinels.push_back(sentinel_view(outcomes[next++], expected));
+    }
+}
+
+bool has_timeout(const Views& views) {
+    return std::ranges::any_of(views.nodes, has_timed_out) || std::ranges::any_of(views.sentinels, has_timed_out);
+}
+
+void refresh_views(Context& context, const std::vector<fleet::Instance>& instances, std::vector<Views>& views) {
+    const std::string expected = expected_master_name(context);
+    std::vector<fleet::Call> calls;
+    for (size_t i = 0; i < instances.size(); i++) {
+        for (size_t n = 0; n < views[i].nodes.size(); n++)
+            if (views[i].nodes[n]) calls.push_back({&instances[i].nodes[n], questions_to_node()});
+        for (size_t n = 0; n < views[i].sentinels.size(); n++)
+            if (views[i].sentinels[n]) calls.push_back(sentinel_call(instances[i].sentinels[n], expected));
+    }
+    const std::vector<fleet::Outcome> outcomes = ask_patiently(context, calls);
+    // This round has less time than the first, so a timeout in it is no evidence against the node.
+    const auto replace = [](auto& view, auto fresh) {
+        if (!has_timed_out(fresh)) view = std::move(fresh);
+    };
+    size_t next = 0;
+    for (size_t i = 0; i < instances.size(); i++) {
+        for (size_t n = 0; n < views[i].nodes.size(); n++)
+            if (views[i].nodes[n]) replace(views[i].nodes[n], node_view(outcomes[next++], instances[i].nodes[n]));
+        for (Result<redis::SentinelView>& view : views[i].sentinels)
+            if (view) replace(view, sentinel_view(outcomes[next++], expected));
     }
 }
 

@@ -15,6 +15,11 @@ using Views = topology::Answers;
 // instances[i].
 void ask_views(Context& context, std::vector<fleet::Instance>& instances, std::vector<Views>& views);
 
+bool has_timeout(const Views& views);
+
+// Asks again those that have answered: while redisctl waited for a silent node, the Sentinels may have replaced it.
+void refresh_views(Context& context, const std::vector<fleet::Instance>& instances, std::vector<Views>& views);
+
 // Fills in Views::proxies by sending INFO through each proxy that can be probed.
 void ask_proxies(Context& context, const std::vector<fleet::Instance>& instances, std::vector<Views>& views);
 

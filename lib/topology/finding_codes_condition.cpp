@@ -169,6 +169,12 @@ std::vector<FindingCode> condition_finding_codes() {
          "failover",
          "set the same value on all nodes",
          {"redisctl config set NAME VALUE"}},
+        {"FAILOVER_REFUSED",
+         warning,
+         "a check would refuse a planned failover to every replica, and no other finding reports the cause",
+         "follow the hint of the check that the finding names",
+         {"redisctl failover --dry-run"},
+         "info if the condition passes by itself, could not be read, or depends on your user's permissions"},
         {"FAILOVER_CAN_LOSE_WRITES",
          info,
          "Sentinels or an operator handle failover, and `min-replicas-to-write` is 0: a master that is cut off from "

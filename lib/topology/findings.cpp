@@ -20,6 +20,11 @@ void Findings::add(Severity severity, std::string code, std::string node, std::s
     list_.back().hint_command = hint.command();
 }
 
+void Findings::add_undiagnosed(Severity severity, std::string code, std::string node, std::string message) {
+    add(severity, std::move(code), std::move(node), std::move(message), command("doctor"));
+    list_.back().needs_diagnosis = true;
+}
+
 Hint Findings::cure_or(std::string_view subcommand) const {
     // Under Sentinels it does what they are about to do, at once and with what would be lost saved before.
     const bool has_master = std::ranges::any_of(picture_.nodes, &NodePicture::is_master);

@@ -19,6 +19,8 @@ class Findings {
 
     void add(Severity severity, std::string code, std::string node, std::string message, std::string hint = {});
     void add(Severity severity, std::string code, std::string node, std::string message, const Hint& hint);
+    // A symptom whose cause `status` and `doctor` then look for. Other commands refer to `doctor`.
+    void add_undiagnosed(Severity severity, std::string code, std::string node, std::string message);
     // A command for this instance: "redisctl role -n default --instance redis".
     template <typename... Arguments>
     Hint command(std::string_view name, const Arguments&... arguments) const {

@@ -110,10 +110,11 @@ void about_writes(Findings& out, const fleet::Node& asked, const NodePicture& no
         const auto missing = std::ranges::find_if(picture.nodes, [&](const NodePicture& other) {
             return &other != &node && (!other.view || other.view->link_up == false || other.lag_seconds > 1);
         });
-        if (missing != picture.nodes.end()) why += fmt::format("; recover replica {}", missing->name);
-        fix = missing != picture.nodes.end()
-                  ? out.command("doctor")
-                  : out.command("config set", "min-replicas-to-write", follow, "--node", node.name);
+        if (missing != picture.nodes.end())
+            return out.add_undiagnosed(Severity::critical, "WRITES_REFUSED", node.name,
+                                       fmt::format("{} refuses every write with {}: {}; recover replica {}", node.name,
+                                                   word, why, missing->name));
+        fix = out.command("config set", "min-replicas-to-write", follow, "--node", node.name);
     }
     std::string message = fmt::format("{} refuses every write with {}: {}", node.name, word, why);
     if (fix) return out.add(Severity::critical, "WRITES_REFUSED", node.name, std::move(message), *fix);
@@ -134,7 +135,7 @@ void about_link(Findings& out, const fleet::Node& asked, const NodePicture& node
     auto since = view.link_down_seconds ? fmt::format(" (for {} s)", *view.link_down_seconds) : std::string();
     std::string message = fmt::format("{} is disconnected from its master {}{}", node.name, master_text(node), since);
     if (master && master->view)
-        return out.add(Severity::critical, "REPLICA_LINK_DOWN", node.name, std::move(message), out.command("doctor"));
+        return out.add_undiagnosed(Severity::critical, "REPLICA_LINK_DOWN", node.name, std::move(message));
     out.add(Severity::critical, "REPLICA_LINK_DOWN", node.name, std::move(message), out.look_at(asked));
 }
 

@@ -64,10 +64,9 @@ void about_broken_links(Findings& out, const fleet::Instance& instance, const Pi
             broken[link.sentinel].push_back(link.to_sentinel ? picture.sentinels[link.target].name
                                                              : picture.nodes[link.target].name);
     for (const auto& [sentinel, targets] : broken)
-        out.add(Severity::warning, "SENTINEL_LINK_DOWN", picture.sentinels[sentinel].name,
-                fmt::format("Sentinel {} marks {} as down, although redisctl can connect",
-                            picture.sentinels[sentinel].name, some_of(targets)),
-                out.command("doctor"));
+        out.add_undiagnosed(Severity::warning, "SENTINEL_LINK_DOWN", picture.sentinels[sentinel].name,
+                            fmt::format("Sentinel {} marks {} as down, although redisctl can connect",
+                                        picture.sentinels[sentinel].name, some_of(targets)));
 }
 
 }  // namespace
@@ -141,14 +140,13 @@ void find_about_sentinel_links(Findings& out, const fleet::Instance& instance, c
     if (picture.master.empty() || watched.empty()) return;
     if (!out.has("SENTINEL_NO_QUORUM") &&
         std::ranges::none_of(watched, [](const auto* master) { return can_collect_votes(*master); }))
-        out.add(Severity::critical, "SENTINEL_NO_QUORUM", "",
-                "no Sentinel can reach enough other Sentinels to form both a quorum and a majority",
-                out.command("doctor"));
+        out.add_undiagnosed(Severity::critical, "SENTINEL_NO_QUORUM", "",
+                            "no Sentinel can reach enough other Sentinels to form both a quorum and a majority");
     if (!out.has("SENTINEL_CANNOT_FAIL_OVER") &&
         std::ranges::none_of(watched, [](const auto* master) { return can_promote_a_replica(*master); }))
-        out.add(picture.nodes.size() > 1 ? Severity::critical : Severity::warning, "SENTINEL_CANNOT_FAIL_OVER", "",
-                "no replica can take over if the master fails: the Sentinels cannot reach any replica",
-                out.command("doctor"));
+        out.add_undiagnosed(picture.nodes.size() > 1 ? Severity::critical : Severity::warning,
+                            "SENTINEL_CANNOT_FAIL_OVER", "",
+                            "no replica can take over if the master fails: the Sentinels cannot reach any replica");
 }
 
 }  // namespace redisctl::topology

@@ -3,9 +3,9 @@
 #include "base/text.h"
 #include "failover/access_needed.h"
 #include "failover/pre_checks.h"
-#include "health/one_instance.h"
 #include "kube/changes.h"
 #include "kube/request.h"
+#include "observe/observe.h"
 #include "sentinels/change.h"
 #include "session/look.h"
 #include "upgrade/patient_switch.h"
@@ -45,8 +45,7 @@ class Scale {
         // A slip of the pen is not to be found out in the middle.
         std::vector<Check> none;
         TRY(failover::apply_overrides(none, of_switch_));
-        TRY_ASSIGN(OneInstance one, one_instance(context_));
-        TRY(survey(context_, one, failover::access_for({})));
+        TRY_ASSIGN(observe::OneInstance one, observe::for_change(context_, failover::access_for({})));
         change_.examined(one.facts.instance, one.facts.picture);
         const Result<ScaleTarget> target = find_scale_target(*context_.client(), one.facts, options_);
         if (!target && target.error().code != ErrorCode::refused) return fail(target.error());

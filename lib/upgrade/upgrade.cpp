@@ -1,15 +1,17 @@
 #include "upgrade/upgrade.h"
 
 #include "base/text.h"
+#include "doctor/examine.h"
 #include "failover/access_needed.h"
 #include "failover/await_sentinels.h"
 #include "failover/candidates.h"
 #include "failover/pre_checks.h"
-#include "health/examine.h"
-#include "health/one_instance.h"
 #include "kube/managed_by.h"
 #include "kube/ownership.h"
 #include "kube/resource.h"
+#include "observe/observe.h"
+#include "observe/sentinels.h"
+#include "session/identity.h"
 #include "session/node_names.h"
 #include "upgrade/baseline.h"
 #include "upgrade/checks.h"
@@ -49,12 +51,16 @@ class ImageChange {
 
     Result<changes::Ended> run() {
         TRY(check_options());
-        TRY_ASSIGN(OneInstance one, one_instance(context_));
+        observe::OneInstance one;
         const Facts& facts = one.facts;
-        change_.examined(facts.instance, facts.picture);
         failover::SwitchOptions of_switch;
         of_switch.overrides = job_.overrides;
-        const auto look = [&] { return survey(context_, one, failover::access_for(of_switch)); };
+        const auto look = [&]() -> Result<void> {
+            TRY_ASSIGN(one, observe::for_change(context_, failover::access_for(of_switch)));
+            observe::probe_hellos(context_.fleet(), one.facts, Deadline::after(upgrade_review_in));
+            change_.examined(facts.instance, facts.picture);
+            return {};
+        };
         TRY(look());
         const Result<void> found = find_work(facts);
         if (!found && found.error().code == ErrorCode::refused) return change_.refuse(found.error());
@@ -64,7 +70,11 @@ class ImageChange {
         for (Settling settling; !change_.is_dry_run();) {
             TRY_ASSIGN(const bool again, settling.look_again(context_, plan.checks));
             if (!again) break;
+            const std::set<std::string> planned_for = object_uids(facts.instance);
             TRY(look());
+            if (object_uids(facts.instance) != planned_for)
+                return change_.refuse({ErrorCode::refused, "a pod or Service was replaced during the preflight checks",
+                                       "", context_.line_with({}), "CHECK_FAILED"});
             TRY_ASSIGN(plan, plan_for(facts, of_switch));
         }
         changes::Proposal proposal{.what = restarts() ? "the restart" : "the upgrade",
@@ -207,8 +217,8 @@ class ImageChange {
     // Those of `upgrade check`, by all that can be found. Where an upgrade is not over they cannot hold.
     Result<std::vector<changes::Check>> gates_before(const Facts& facts, const UpgradeState& now) {
         if (begun_) return std::vector<changes::Check>{};
-        TRY_ASSIGN(const Look seen, examine(context_));
-        for (topology::Picture picture : seen.pictures) {
+        TRY_ASSIGN(const observe::Observation seen, examine(context_));
+        for (topology::Picture picture : seen.roles.pictures) {
             if (picture.full_name() != facts.picture.full_name()) continue;
             // The master's pod is replaced after a replica with all data is the master.
             if (restarts())
@@ -235,17 +245,10 @@ class ImageChange {
     // What would refuse the switch later is better known before anything is changed.
     static Result<void> look_at_switch(const Facts& facts, const failover::SwitchOptions& wish,
                                        std::vector<Check>& checks) {
-        failover::Choice choice = failover::choose(facts, wish, changes::Mode::planned);
-        if (!choice.node) {
-            checks.push_back({"switch", changes::Verdict::block, facts.master, choice.node.error().message,
-                              "a replica that can become the master", choice.node.error().hint, false, false});
-            return {};
-        }
-        const auto checks_for = [&](const std::string& target) { return failover::pre_checks(facts, wish, target); };
-        TRY(failover::prefer_passing(choice, wish, checks_for));
-        TRY_ASSIGN(const std::vector<Check> of_switch, checks_for(*choice.node));
-        for (const Check& check : of_switch)
-            if (std::ranges::count(checks, check.name, &Check::name) == 0) checks.push_back(check);
+        TRY_ASSIGN(std::vector<Check> of_switch, failover::readiness_checks(facts, wish));
+        const auto is_listed = [&](const Check& one) { return std::ranges::count(checks, one.name, &Check::name) > 0; };
+        std::erase_if(of_switch, is_listed);
+        checks.insert(checks.end(), of_switch.begin(), of_switch.end());
         return {};
     }
 

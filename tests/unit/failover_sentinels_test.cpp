@@ -39,7 +39,8 @@ struct Watched : FactsWorld {
     }
 
     SentinelWord& word(size_t i) { return *facts.sentinels.at(i).word; }
-    std::vector<Check> checks(const SwitchOptions& options = {}) {
+    std::vector<Check> checks(SwitchOptions options = {}) {
+        if (options.engine.empty() && !options.hold) options.engine = "sentinel";  // as in plan()
         return *pre_checks(facts, options, "10.0.0.2:6379");
     }
     Plan plan(const SwitchOptions& options = {}) {

@@ -1,5 +1,4 @@
 #include "health/facts.h"
-#include "health/survey_kubernetes.h"
 #include "tests/unit/healthy_facts.h"
 
 #include <doctest/doctest.h>

@@ -16,6 +16,9 @@ namespace redisctl::testing {
 inline failover::NodeFacts healthy_node(const redis::NodeView& view) {
     failover::NodeFacts node;
     node.view = view;
+    node.settings = failover::Settings();
+    node.company = failover::Company();
+    node.modules = std::vector<std::string>();
     node.view->backlog_active = true;
     node.view->backlog_size = 1 << 20;
     node.info = {{"redis_version", view.version},  {"rdb_bgsave_in_progress", "0"}, {"aof_rewrite_in_progress", "0"},

@@ -11,8 +11,8 @@
 #include "changes/runner/instance_lock.h"
 #include "changes/runner/other_choice.h"
 #include "changes/runner/read_only.h"
-#include "health/one_instance.h"
 #include "net/endpoint.h"
+#include "observe/observe.h"
 #include "session/identity.h"
 #include "session/journal_directory.h"
 #include "session/look.h"
@@ -176,7 +176,7 @@ bool answers_as_master(const topology::Picture& picture, const std::string& name
 
 // Fence the old master before anything else: the killed run's pause expires by itself, and taking the lock is a write.
 // Both resume and abort restore the setting later.
-void fence_paused_master(InstanceClient& client, const OneInstance& one, const Recorded& recorded) {
+void fence_paused_master(InstanceClient& client, const observe::OneInstance& one, const Recorded& recorded) {
     const SentinelFailover* held = held_by(recorded.plan);
     if (!held || !recorded.intended.contains("hold") || !answers_as_master(one.facts.picture, held->from)) return;
     (void)client.ask_one({held->from, held->refuse}, Millis(2'000));
@@ -281,7 +281,7 @@ Result<Ended> end_operation(Context& context, const std::string& wanted, Continu
         TRY_ASSIGN(recorded, read_journal(recorded->path));
         if (recorded->ended) return ended_by_another(*recorded, how);
     }
-    TRY_ASSIGN(OneInstance one, one_instance(context));
+    TRY_ASSIGN(observe::OneInstance one, observe::roles_of_one(context));
     if (!recorded) {
         if (!context.client())
             return fail(ErrorCode::not_found, "no unfinished operation found", unfinished_elsewhere(context),
@@ -289,7 +289,7 @@ Result<Ended> end_operation(Context& context, const std::string& wanted, Continu
         TRY_ASSIGN(recorded, recorded_on_lease(context, one.facts.instance, wanted));
         if (recorded->plan.other.given()) {
             context.add_system(recorded->plan.other);
-            TRY_ASSIGN(one, one_instance(context));
+            TRY_ASSIGN(one, observe::roles_of_one(context));
         }
     }
     if (!same_system(system_of(recorded->plan), identify(context, one.facts.instance, one.facts.picture)))

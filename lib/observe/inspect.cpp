@@ -1,9 +1,9 @@
-#include "health/inspect.h"
+#include "observe/inspect.h"
 
 #include "health/comparison.h"
 #include "health/links.h"
-#include "health/node_questions.h"
 #include "kube/pod_log.h"
+#include "observe/node_requests.h"
 #include "session/node_container.h"
 #include "topology/addresses.h"
 
@@ -13,10 +13,12 @@
 #include <set>
 #include <utility>
 
-namespace redisctl::health {
+namespace redisctl::observe {
 
 namespace {
 
+using health::AnnouncedAddress;
+using health::Inspection;
 using redis::Request;
 using redis::Value;
 
@@ -24,42 +26,12 @@ constexpr Millis inspection_round_timeout{3'000}, write_rate_interval{250};
 // A replica that cannot create the file for a full resync blocks for 5 s at each attempt.
 constexpr Millis stalled_replica_timeout{7'000};
 
-std::vector<Request> inspection_requests(const fleet::Node& node) {
-    const auto of_server = [&](Request request) {
-        return node.kind == fleet::NodeKind::sentinel ? Request{"PING"} : std::move(request);
-    };
-    return {{"INFO", "all"},
-            node.kind == fleet::NodeKind::sentinel ? Request{"SENTINEL", "CONFIG", "GET", "*"}
-                                                   : Request{"CONFIG", "GET", "*"},
-            {"ACL", "LIST"},
-            {"ACL", "LOG"},
-            {"CLIENT", "LIST"},
-            of_server({"MODULE", "LIST"}),
-            {"ACL", "WHOAMI"},
-            of_server({"CONFIG", "GET", "rdb-key-save-delay"})};  // from 7.0 on, no pattern matches it
-}
-
-Result<Inspection> read_inspection(const std::vector<Value>& replies) {
-    Inspection found;
-    TRY_ASSIGN(found.info, redis::read_info(replies[0], "server"));
-    failover::Settings settings = failover::read_settings(replies[1]).value_or(failover::Settings());
-    found.settings = std::move(settings.values);
-    found.settings.merge(redis::read_pairs(replies[7], "CONFIG GET").value_or(redis::InfoFields()));
-    found.link_password = std::move(settings.master_password);
-    if (!replies[6].is_error()) found.own_user = replies[6].text;
-    found.users = redis::read_acl_users(replies[2]);
-    found.denials = redis::read_acl_log(replies[3]);
-    found.clients = redis::read_client_list(replies[4]).value_or(std::vector<redis::ConnectedClient>());
-    found.modules = failover::read_module_names(replies[5]);
-    return found;
-}
-
 class Inspector {
   public:
-    Inspector(Context& context, failover::Facts& facts) : context_(context), facts_(facts) {}
+    Inspector(Context& context, failover::Facts& facts, TimePoint first_read)
+        : context_(context), facts_(facts), first_read_(first_read) {}
 
     Result<void> run() {
-        facts_.inspections.clear();
         TRY(read_processes());
         if (std::ranges::any_of(facts_.picture.nodes,
                                 [](const auto& node) { return node.view && node.view->link_up == false; }))
@@ -81,7 +53,7 @@ class Inspector {
     }
 
     bool fell_silent(const fleet::Node& node) const {
-        const failover::NodeFacts* surveyed = facts_.nodes.empty() ? nullptr : facts_.find(node.name);
+        const failover::NodeFacts* surveyed = facts_.find(node.name);
         return surveyed != nullptr && !surveyed->view;
     }
 
@@ -93,14 +65,18 @@ class Inspector {
     Result<void> read_processes() {
         std::vector<fleet::Call> calls;
         const auto add = [&](const std::vector<fleet::Node>& nodes, const auto& states) {
-            for (size_t i = 0; i < nodes.size(); i++)
-                if (states[i].view && (!fell_silent(nodes[i]) || may_stall(nodes[i])))
-                    calls.push_back({&nodes[i], inspection_requests(nodes[i])});
+            for (size_t i = 0; i < nodes.size(); i++) {
+                const fleet::Node& node = nodes[i];
+                if (!states[i].view || fell_silent(node)) facts_.inspections.erase(node.name);
+                if (facts_.inspections.contains(node.name))
+                    nodes_.push_back(&node);
+                else if (states[i].view && (!fell_silent(node) || may_stall(node)))
+                    calls.push_back({&node, inspection_requests(node.kind)});
+            }
         };
         add(facts_.instance.nodes, facts_.picture.nodes);
         add(facts_.instance.sentinels, facts_.picture.sentinels);
         const bool stalls = std::ranges::any_of(calls, [&](const fleet::Call& call) { return may_stall(*call.node); });
-        first_read_ = SteadyClock::now();
         TRY_ASSIGN(const auto outcomes, ask(calls, stalls ? stalled_replica_timeout : inspection_round_timeout));
         for (size_t i = 0; i < calls.size(); i++)
             if (Result<Inspection> found = outcomes[i].replies.and_then(read_inspection)) {
@@ -111,16 +87,16 @@ class Inspector {
     }
 
     Result<void> read_commands() {
-        std::set<std::string> names = commands_of_links();
+        std::set<std::string> names = health::commands_of_links();
         for (const auto& [node, found] : facts_.inspections)
             for (std::string& name : redis::commands_run(found.info)) names.insert(std::move(name));
-        for (const char* name : implied_commands()) names.insert(name);
+        for (const char* name : health::implied_commands()) names.insert(name);
         for (const std::string& name : std::set(names)) names.insert(name.substr(0, name.find('|')));
         std::vector<fleet::Call> calls;
         calls.reserve(nodes_.size());
         Request command_info{"COMMAND", "INFO"};
         command_info.insert(command_info.end(), names.begin(), names.end());
-        for (const fleet::Node* node : nodes_) calls.push_back({node, {command_info, {"INFO"}}});
+        for (const fleet::Node* node : nodes_) calls.push_back({node, {command_info, {"INFO", "all"}}});
 
         const auto elapsed = std::chrono::duration_cast<Millis>(SteadyClock::now() - first_read_);
         TRY_ASSIGN(const std::vector<fleet::Outcome> outcomes, ask(calls));
@@ -129,11 +105,11 @@ class Inspector {
             Inspection& found = of(*nodes_[i]);
             const std::vector<Value>& entries = outcomes[i].replies->front().elements;
             if (auto entry = entries.begin(); entries.size() == names.size())
-                for (const std::string& name : names)
-                    found.commands.emplace(name, failover::read_command_entry(*entry++));
+                for (const std::string& name : names) found.commands.emplace(name, read_command_entry(*entry++));
             const auto before = found.counter("master_repl_offset");
-            const auto after =
-                redis::count_of(redis::parse_info(outcomes[i].replies->back().text), "master_repl_offset");
+            // The comparison of replicas needs a reading that is later than the picture's.
+            if (auto info = redis::read_info(outcomes[i].replies->back(), "server")) found.info = std::move(*info);
+            const auto after = found.counter("master_repl_offset");
             if (before && after && elapsed >= write_rate_interval)
                 found.write_rate = (*after - *before) * 1000 / elapsed.count();
         }
@@ -175,7 +151,7 @@ class Inspector {
     void read_logs() {
         constexpr size_t most_logs = 16;
         std::map<std::string, std::unique_ptr<kube::PodLog>> logs;
-        for (const Link& link : links_of(facts_))
+        for (const health::Link& link : health::links_of(facts_))
             for (const fleet::Node* node : {link.from.node, link.to.node}) {
                 if (!link.is_in_trouble() || node == nullptr || logs.size() == most_logs) continue;
                 const kube::Pod* pod = pod_of(facts_.instance, *node);
@@ -200,16 +176,8 @@ class Inspector {
 
 }  // namespace
 
-failover::Facts facts_of(const Look& seen, size_t instance) {
-    failover::Facts facts;
-    facts.instance = seen.found.inventory.instances[instance];
-    facts.picture = seen.pictures[instance];
-    return facts;
+Result<void> inspect(Context& context, failover::Facts& facts, TimePoint details_read) {
+    return Inspector(context, facts, details_read).run();
 }
 
-Result<void> inspect(Context& context, failover::Facts& facts) {
-    context.fleet().keep_connections();
-    return Inspector(context, facts).run();
-}
-
-}  // namespace redisctl::health
+}  // namespace redisctl::observe

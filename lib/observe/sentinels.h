@@ -7,14 +7,14 @@
 #include "fleet/fleet.h"
 #include "health/facts.h"
 
-namespace redisctl::failover {
+namespace redisctl::observe {
 
 // Fills facts.sentinels, in the order of instance.sentinels; facts.picture tells under which name they watch it.
 // Errors: interrupted; a dead Sentinel is a fact.
-Result<void> survey_sentinels(fleet::Fleet& fleet, Facts& facts, Deadline deadline);
+Result<void> read_sentinels(fleet::Fleet& fleet, failover::Facts& facts, Deadline deadline);
 
 // Fills hello_refusal. A Sentinel checks the permission, and then ignores a hello that lacks its fields (redis
 // src/sentinel.c sentinelProcessHelloMessage), so this changes nothing.
-void probe_hellos(fleet::Fleet& fleet, Facts& facts, Deadline deadline);
+void probe_hellos(fleet::Fleet& fleet, failover::Facts& facts, Deadline deadline);
 
-}  // namespace redisctl::failover
+}  // namespace redisctl::observe

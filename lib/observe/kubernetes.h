@@ -14,18 +14,15 @@
 #include <functional>
 #include <vector>
 
-namespace redisctl::failover {
+namespace redisctl::observe {
 
 // What a change will ask of the API server, by what is known of its instance.
-using AccessNeeded = std::function<std::vector<kube::Access>(const Facts&)>;
+using AccessNeeded = std::function<std::vector<kube::Access>(const failover::Facts&)>;
 
-// Fills facts.kubernetes; after survey_redis. `pods`: all that were listed (fleet::Inventory::pods), because those that
+// Fills facts.kubernetes; after the nodes are read. `pods`: all that were listed (fleet::Inventory::pods), because those that
 // are being deleted belong to no instance. A credential that would end too soon is renewed first, where it can be: not
 // in the middle of the switch. Errors: interrupted; what could not be read says why in the facts.
-Result<void> survey_kubernetes(kube::Client& client, const std::vector<kube::Pod>& pods, const AccessNeeded& needed,
-                               Facts& facts, Deadline deadline);
+Result<void> read_kubernetes(kube::Client& client, const std::vector<kube::Pod>& pods, const AccessNeeded& needed,
+                               failover::Facts& facts, Deadline deadline);
 
-// The longest that a switch may take with everything going wrong once.
-inline constexpr int64_t shortest_credential_seconds = 300;
-
-}  // namespace redisctl::failover
+}  // namespace redisctl::observe

@@ -1,11 +1,9 @@
-#include "health/examine.h"
+#include "doctor/examine.h"
 
+#include "doctor/failover_readiness.h"
 #include "health/findings.h"
-#include "health/inspect.h"
 #include "health/link_findings.h"
 #include "health/lockout.h"
-#include "health/sentinel_look.h"
-#include "health/survey_redis.h"
 #include "health/unfinished_upgrades.h"
 #include "kube/reads.h"
 #include "session/left_changes.h"
@@ -71,7 +69,7 @@ void add_new(std::vector<Finding>& all, std::vector<Finding> more) {
 void add_sentinel_findings(std::vector<Finding>& findings, std::vector<Finding> more) {
     constexpr std::string_view code = "SENTINEL_CANNOT_FAIL_OVER";
     if (std::ranges::count(more, code, &Finding::code) > 0)
-        std::erase_if(findings, [&](const Finding& one) { return one.code == code && one.hint_command == "doctor"; });
+        std::erase_if(findings, [&](const Finding& one) { return one.code == code && one.needs_diagnosis; });
     add_new(findings, std::move(more));
 }
 
@@ -81,11 +79,8 @@ void replace_data_findings(std::vector<Finding>& findings, std::vector<Finding> 
     add_new(findings, std::move(deep));
 }
 
-// Errors: interrupted.
-Result<void> examine_instance(Context& context, Facts facts, std::vector<Finding>& findings) {
-    TRY(failover::survey_redis(context.loop(), context.fleet(), facts, "redisctl:doctor",
-                               Deadline::after(examination_in)));
-    TRY(health::inspect(context, facts));
+void examine_instance(Context& context, const Facts& facts, std::vector<Finding>& findings) {
+    add_sentinel_findings(findings, facts.sentinel_findings);
     Surroundings around = look_around(context, facts);
     around.open_nodes = open_nodes(context, facts);
     const std::vector<health::FaultyLink> faulty = health::faulty_links(facts);
@@ -94,12 +89,12 @@ Result<void> examine_instance(Context& context, Facts facts, std::vector<Finding
     add_new(findings, find_unfinished_upgrades(context, facts.instance, facts.picture));
     health::explain_link_findings(facts, faulty, findings);
     add_new(findings, health::find_link_faults(facts, faulty, findings));
-    return {};
+    add_new(findings, doctor::find_failover_obstacles(facts, findings));
 }
 
 bool has_trouble_to_diagnose(const topology::Picture& picture) {
     const auto asks_for_diagnosis = [](const Finding& finding) {
-        return finding.hint_command == "doctor" || finding.code == "REPLICA_SYNCING";
+        return finding.needs_diagnosis || finding.code == "REPLICA_SYNCING";
     };
     const auto locks_out = [](const auto& one) { return one.error && health::may_be_lockout(*one.error); };
     return std::ranges::any_of(picture.findings, asks_for_diagnosis) || std::ranges::any_of(picture.nodes, locks_out) ||
@@ -111,38 +106,28 @@ bool has_trouble_to_diagnose(const topology::Picture& picture) {
 
 }  // namespace
 
-Result<Look> examine(Context& context) {
-    // Connections stay open: the survey asks over them.
+Result<observe::Observation> examine(Context& context) {
+    // Keeps the connections open between the round trips.
     if (!context.wired()) context.begin_operation("doctor");
-    TRY_ASSIGN(Look seen, look(context, LookFor::everything));
+    TRY_ASSIGN(observe::Observation observed, observe::observe(context, {observe::Depth::measurements}));
+    Look& seen = observed.roles;
     TRY(look_for_operator(context, seen.pictures, OperatorRights::reviewed));
-    SentinelLook sentinels;
-    if (std::ranges::any_of(seen.pictures, [](const topology::Picture& one) { return !one.sentinels.empty(); })) {
-        TRY_ASSIGN(sentinels, look_at_sentinels(context));
-    }
     for (size_t i = 0; i < seen.pictures.size(); i++) {
         topology::Picture& picture = seen.pictures[i];
-        const auto& others = sentinels.look.pictures;
-        const auto k = static_cast<size_t>(
-            std::ranges::find(others, picture.full_name(), &topology::Picture::full_name) - others.begin());
-        // On plain hosts that observation has also found the Sentinels and replicas that nobody named.
-        if (k < others.size()) add_sentinel_findings(picture.findings, sentinels.findings(k));
-        TRY(examine_instance(context,
-                             k < others.size() ? health::facts_of(sentinels.look, k) : health::facts_of(seen, i),
-                             picture.findings));
+        examine_instance(context, observed.instances[i], picture.findings);
         critical_first(picture.findings);
         topology::judge(picture);
     }
     add_left_changes(context, seen);
-    return seen;
+    return observed;
 }
 
 Result<void> diagnose_trouble(Context& context, Look& seen) {
     for (size_t i = 0; i < seen.pictures.size(); i++) {
         topology::Picture& picture = seen.pictures[i];
         if (!has_trouble_to_diagnose(picture)) continue;
-        Facts facts = health::facts_of(seen, i);
-        TRY(health::inspect(context, facts));
+        Facts facts = observe::facts_of(seen.found.inventory.instances[i], picture);
+        TRY(observe::add_details(context, facts));
         const std::vector<health::FaultyLink> faulty = health::faulty_links(facts);
         std::vector<Finding> about_data = health::find_about_candidates(facts, faulty);
         // What else differs is shown only as the possible cause of different data.

@@ -1,7 +1,8 @@
-#include "health/survey_redis.h"
+#include "observe/measurements.h"
 
-#include "health/node_questions.h"
 #include "net/own_address.h"
+#include "observe/details.h"
+#include "observe/node_requests.h"
 #include "redis/client_list.h"
 #include "redis/reply_error.h"
 #include "topology/addresses.h"
@@ -12,11 +13,16 @@
 #include <utility>
 #include <vector>
 
-namespace redisctl::failover {
+namespace redisctl::observe {
 
 namespace {
 
-constexpr Millis round_limit{3'000};
+using failover::Company;
+using failover::Facts;
+using failover::Latency;
+using failover::NodeFacts;
+using failover::OffsetSample;
+
 // Logins are new connections to nodes that have just answered: they get all the time that a port-forward may take.
 constexpr Millis login_limit{6'000};
 // Through a port-forward a server hears up to a second later that a connection was closed (containerd), so a run that
@@ -30,13 +36,17 @@ class Survey {
   public:
     Survey(fleet::Fleet& fleet, Facts& facts, Deadline deadline) : fleet_(fleet), facts_(facts), deadline_(deadline) {}
 
-    Result<void> run(net::Loop& loop, const std::string& client_name) {
-        TRY(meet(client_name));
-        find_master(facts_);
-        TRY(ask_permissions());
-        TRY_ASSIGN(const QuitCounts before, count_quits());
-        TRY(measure(loop));
-        TRY(measure_health_checks(before));
+    Result<void> run(net::Loop& loop, Timings timings) {
+        for (NodeFacts& node : facts_.nodes)
+            if (node.view) node.earlier = sample(*node.view, now());
+        TRY(logins());
+        if (timings == Timings::measured) {
+            TRY_ASSIGN(const QuitCounts before, count_quits());
+            TRY(measure_latency(loop));
+            TRY(measure_health_checks(before));
+        } else {
+            TRY(loop.pause(Deadline::after(sample_spacing)));
+        }
         TRY(let_ended_runs_leave(loop));
         TRY(look_again());
         find_master(facts_);
@@ -46,8 +56,9 @@ class Survey {
     using Replies = Result<std::vector<redis::Value>>;
     using Take = std::function<void(const Replies&)>;  // what an outcome is about
 
-    // Tries the logins, in one round with `calls`.
-    Result<void> logins(std::vector<fleet::Call> calls = {}, std::vector<Take> take = {}) {
+    Result<void> logins() {
+        std::vector<fleet::Call> calls;
+        std::vector<Take> take;
         add_logins(calls, take);
         TRY_ASSIGN(const std::vector<fleet::Outcome> outcomes, ask(calls, login_limit));
         for (size_t i = 0; i < outcomes.size(); i++) take[i](outcomes[i].replies);
@@ -56,7 +67,7 @@ class Survey {
 
   private:
     // One outcome a call. Nodes that fell silent wait for nobody but themselves.
-    Result<std::vector<fleet::Outcome>> ask(const std::vector<fleet::Call>& calls, Millis limit = round_limit) {
+    Result<std::vector<fleet::Outcome>> ask(const std::vector<fleet::Call>& calls, Millis limit = round_timeout) {
         return fleet_.exec_unless_interrupted(calls, Deadline::after(limit).earlier(deadline_));
     }
 
@@ -84,23 +95,6 @@ class Survey {
         std::map<size_t, fleet::Outcome> by_node;
         for (size_t i = 0; i < nodes.size(); i++) by_node.emplace(nodes[i], std::move(outcomes[i]));
         return by_node;
-    }
-
-    Result<void> meet(const std::string& client_name) {
-        std::vector<fleet::Call> calls;
-        for (const fleet::Node& node : facts_.instance.nodes) calls.push_back({&node, first_questions()});
-        TRY_ASSIGN(const std::vector<fleet::Outcome> outcomes, ask(calls));
-        facts_.nodes.clear();
-        for (const fleet::Outcome& outcome : outcomes) {
-            NodeFacts& node = facts_.nodes.emplace_back();
-            auto read = outcome.replies ? read_first(*outcome.replies, client_name) : fail(outcome.replies.error());
-            if (read)
-                node = std::move(*read);
-            else
-                node.view = fail(read.error());
-            if (node.view) node.earlier = sample(*node.view, now());
-        }
-        return {};
     }
 
     // What a replica says when it connects, with the password of `from`, as `from` will do when `to` is its master. An
@@ -142,22 +136,7 @@ class Survey {
         return {};
     }
 
-    Result<void> ask_permissions() {
-        std::vector<fleet::Call> calls;
-        std::vector<Take> take;
-        for (const size_t i : present()) {
-            NodeFacts& node = facts_.nodes[i];
-            if (auto questions = permission_questions(node); !questions.empty()) {
-                calls.push_back({&facts_.instance.nodes[i], std::move(questions)});
-                take.emplace_back([&node](const Replies& replies) {
-                    if (replies) read_permissions(*replies, node);
-                });
-            }
-        }
-        return logins(std::move(calls), std::move(take));
-    }
-
-    Result<void> measure(net::Loop& loop) {
+    Result<void> measure_latency(net::Loop& loop) {
         const TimePoint until = SteadyClock::now() + sample_spacing;
         std::vector<std::vector<Micros>> took(facts_.nodes.size());
         for (int64_t i = 0; i < survey_pings; i++) {
@@ -280,13 +259,12 @@ class Survey {
 
 }  // namespace
 
-Result<void> survey_redis(net::Loop& loop, fleet::Fleet& fleet, Facts& facts, const std::string& client_name,
-                          Deadline deadline) {
-    return Survey(fleet, facts, deadline).run(loop, client_name);
+Result<void> measure(net::Loop& loop, fleet::Fleet& fleet, Facts& facts, Timings timings, Deadline deadline) {
+    return Survey(fleet, facts, deadline).run(loop, timings);
 }
 
-Result<void> survey_logins(fleet::Fleet& fleet, Facts& facts, Deadline deadline) {
+Result<void> try_logins(fleet::Fleet& fleet, Facts& facts, Deadline deadline) {
     return Survey(fleet, facts, deadline).logins();
 }
 
-}  // namespace redisctl::failover
+}  // namespace redisctl::observe

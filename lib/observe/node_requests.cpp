@@ -1,4 +1,4 @@
-#include "health/node_questions.h"
+#include "observe/node_requests.h"
 
 #include "base/text.h"
 #include "changes/lock/lock.h"
@@ -15,10 +15,15 @@
 #include <algorithm>
 #include <utility>
 
-namespace redisctl::failover {
+namespace redisctl::observe {
 
 namespace {
 
+using failover::Ability;
+using failover::at_least;
+using failover::Company;
+using failover::NodeFacts;
+using failover::Settings;
 using redis::Request;
 using redis::Value;
 
@@ -61,8 +66,24 @@ const std::vector<Needed>& needed_by_sentinels() {
     return list;
 }
 
-// In the order of first_questions().
-enum Question : size_t { info, role, command_info, whoami, modules, command_calls, clients, listeners, config };
+// The index of each reply. inspection_requests() ends before `role`.
+namespace reply_to {
+enum : size_t {
+    info,
+    config,
+    users,
+    denials,
+    clients,
+    modules,
+    whoami,
+    save_delay,
+    role,
+    commands,
+    module_info,
+    listeners,
+    count,
+};
+}  // namespace reply_to
 
 Request command_info_request() {
     Request request = {"COMMAND", "INFO"};
@@ -119,6 +140,7 @@ Result<Company> read_company(const Value& clients, const Value& listeners, std::
     TRY_ASSIGN(const std::vector<redis::ConnectedClient> list, redis::read_client_list(clients));
     Company company;
     for (const redis::ConnectedClient& client : list) {
+        if (client.type != "normal") continue;
         if (!company.local_address)
             if (const auto local = net::parse_host_port(client.local_address, 0);
                 local && local->port != 0 && !topology::is_loopback(local->host))
@@ -128,7 +150,7 @@ Result<Company> read_company(const Value& clients, const Value& listeners, std::
             if (!client.user.empty()) company.sentinel_users.push_back(printable(client.user));
         } else if (names_operation(client.name) && client.name != own_name &&
                    // The server keeps the connections of a vanished machine for a quarter of an hour.
-                   Millis(1000 * client.idle_seconds.value_or(0)) < lock_lifetime)
+                   Millis(1000 * client.idle_seconds.value_or(0)) < changes::lock_lifetime)
             company.operations.push_back(client.name);
     }
     for (auto* names : {&company.operations, &company.sentinels, &company.sentinel_users}) {
@@ -194,6 +216,25 @@ const std::vector<std::string>& sentinel_users(const NodeFacts& facts) {
     return facts.company ? facts.company->sentinel_users : none;
 }
 
+bool is_unrestricted(const redis::AclUsers& users, const std::string& name) {
+    const auto user = users.find(name);
+    if (user == users.end() || user->second.selectors.empty()) return false;
+    const redis::AclSelector& rules = user->second.selectors.front();
+    return trim(rules.commands) == "+@all" && rules.keys.contains("~*");
+}
+
+// If ACL LIST shows that redisctl and the Sentinels may run everything, the server need not be asked for each command.
+void allow_unrestricted_users(const Value& acl_list, NodeFacts& facts) {
+    const Result<redis::AclUsers> users = redis::read_acl_users(acl_list);
+    if (!users || facts.abilities.empty() || !is_unrestricted(*users, facts.user)) return;
+    for (const std::string& name : sentinel_users(facts))
+        if (!is_unrestricted(*users, name)) return;
+    for (auto& [command, can] : facts.abilities)
+        if (can == Ability::unknown) can = Ability::yes;
+    if (sentinel_users(facts).empty()) return;
+    for (const Needed& one : needed_by_sentinels()) take_for_sentinels(facts, one, Ability::yes);
+}
+
 }  // namespace
 
 // [name, arity, [flag…], first key, last key, step, [category…], …]
@@ -230,36 +271,64 @@ Result<Settings> read_settings(const Value& reply) {
     return Settings{std::move(values), std::move(password)};
 }
 
-std::vector<Request> first_questions() {
-    return {{"INFO"},
-            {"ROLE"},
-            command_info_request(),
-            {"ACL", "WHOAMI"},
-            {"MODULE", "LIST"},
-            {"INFO", "everything"},
-            {"CLIENT", "LIST", "TYPE", "normal"},
-            {"PUBSUB", "NUMSUB", "__sentinel__:hello"},
-            {"CONFIG", "GET", "*"}};
+std::vector<Request> inspection_requests(fleet::NodeKind kind) {
+    std::vector<Request> requests{
+        {"INFO", "all"},    {"CONFIG", "GET", "*"},
+        {"ACL", "LIST"},    {"ACL", "LOG"},
+        {"CLIENT", "LIST"}, {"MODULE", "LIST"},
+        {"ACL", "WHOAMI"},  {"CONFIG", "GET", "rdb-key-save-delay"},  // from 7.0 on, no pattern matches it
+    };
+    if (kind != fleet::NodeKind::sentinel) return requests;
+    requests[reply_to::config] = {"SENTINEL", "CONFIG", "GET", "*"};
+    requests[reply_to::modules] = {"PING"};
+    requests[reply_to::save_delay] = {"PING"};
+    return requests;
 }
 
-Result<NodeFacts> read_first(const std::vector<Value>& replies, std::string_view own_name) {
-    if (replies.size() != config + 1)
+Result<health::Inspection> read_inspection(const std::vector<Value>& replies) {
+    health::Inspection found;
+    TRY_ASSIGN(found.info, redis::read_info(replies[reply_to::info], "server"));
+    Settings settings = read_settings(replies[reply_to::config]).value_or(Settings());
+    found.settings = std::move(settings.values);
+    found.settings.merge(redis::read_pairs(replies[reply_to::save_delay], "CONFIG GET").value_or(redis::InfoFields()));
+    found.link_password = std::move(settings.master_password);
+    if (!replies[reply_to::whoami].is_error()) found.own_user = replies[reply_to::whoami].text;
+    found.users = redis::read_acl_users(replies[reply_to::users]);
+    found.denials = redis::read_acl_log(replies[reply_to::denials]);
+    found.clients = redis::read_client_list(replies[reply_to::clients]).value_or(std::vector<redis::ConnectedClient>());
+    found.modules = read_module_names(replies[reply_to::modules]);
+    return found;
+}
+
+std::vector<Request> detail_requests() {
+    std::vector<Request> requests = inspection_requests(fleet::NodeKind::redis);
+    requests.push_back({"ROLE"});
+    requests.push_back(command_info_request());
+    requests.push_back({"INFO", "everything"});
+    requests.push_back({"PUBSUB", "NUMSUB", "__sentinel__:hello"});
+    return requests;
+}
+
+Result<NodeFacts> read_node_facts(const std::vector<Value>& replies, std::string_view own_name) {
+    constexpr size_t expected = reply_to::count;
+    if (replies.size() != expected)
         return fail(ErrorCode::protocol,
-                    fmt::format("the node sent {} replies to {} requests", replies.size(), config + 1));
+                    fmt::format("the node sent {} replies to {} requests", replies.size(), expected));
     NodeFacts facts;
-    TRY_ASSIGN(redis::NodeView view, read_view(replies[info], replies[role]));
-    facts.view = std::move(view);
-    TRY_ASSIGN(facts.info, redis::read_info(replies[info], "server"));
-    if (const auto user = replies[whoami].as_text(); user && !replies[whoami].is_error()) facts.user = *user;
-    read_allowed_commands(replies[command_info], facts);
-    facts.modules = read_modules(replies[modules], replies[command_calls], *facts.view);
-    facts.company = read_company(replies[clients], replies[listeners], own_name);
-    facts.settings = read_settings(replies[config]);
+    TRY_ASSIGN(facts.view, read_view(replies[reply_to::info], replies[reply_to::role]));
+    TRY_ASSIGN(facts.info, redis::read_info(replies[reply_to::info], "server"));
+    if (!replies[reply_to::whoami].is_error()) facts.user = replies[reply_to::whoami].text;
+    read_allowed_commands(replies[reply_to::commands], facts);
+    facts.modules = read_modules(replies[reply_to::modules], replies[reply_to::module_info], *facts.view);
+    facts.company = read_company(replies[reply_to::clients], replies[reply_to::listeners], own_name);
+    facts.settings = read_settings(replies[reply_to::config]);
+    allow_unrestricted_users(replies[reply_to::users], facts);
     return facts;
 }
 
 std::vector<Request> permission_questions(const NodeFacts& facts) {
-    if (!facts.view || facts.user.empty() || facts.abilities.empty()) return {};
+    const auto is_unknown = [](const auto& entry) { return entry.second == Ability::unknown; };
+    if (!facts.view || facts.user.empty() || std::ranges::none_of(facts.abilities, is_unknown)) return {};
     std::vector<Request> questions;
     if (!has_dry_run(facts)) {
         questions.push_back({"ACL", "GETUSER", facts.user});
@@ -314,4 +383,4 @@ bool names_operation(std::string_view client_name) {
     return id.size() == 12 && id.find_first_not_of("0123456789abcdef") == id.npos;
 }
 
-}  // namespace redisctl::failover
+}  // namespace redisctl::observe

@@ -1,12 +1,16 @@
-#include "health/survey_sentinels.h"
+#include "observe/sentinels.h"
 
 #include "redis/reply_error.h"
 
 #include <fmt/core.h>
 
-namespace redisctl::failover {
+namespace redisctl::observe {
 
 namespace {
+
+using failover::Facts;
+using failover::SentinelFacts;
+using failover::SentinelWord;
 
 Result<SentinelWord> read(const std::vector<redis::Value>& replies) {
     if (replies.size() != 6) return fail(ErrorCode::protocol, "the Sentinel did not reply to every request");
@@ -36,10 +40,10 @@ void probe_hellos(fleet::Fleet& fleet, Facts& facts, Deadline deadline) {
     const std::vector<fleet::Outcome> outcomes = fleet.exec(calls, deadline);
     for (size_t i = 0; i < outcomes.size(); i++)
         if (const auto& replies = outcomes[i].replies; replies && replies->front().is_error())
-            asked[i]->hello_refusal = shown(redis::reply_error(replies->front(), "PUBLISH"));
+            asked[i]->hello_refusal = failover::shown(redis::reply_error(replies->front(), "PUBLISH"));
 }
 
-Result<void> survey_sentinels(fleet::Fleet& fleet, Facts& facts, Deadline deadline) {
+Result<void> read_sentinels(fleet::Fleet& fleet, Facts& facts, Deadline deadline) {
     facts.sentinels.clear();
     std::vector<fleet::Call> calls;
     for (size_t i = 0; i < facts.picture.sentinels.size(); i++) {
@@ -71,4 +75,4 @@ Result<void> survey_sentinels(fleet::Fleet& fleet, Facts& facts, Deadline deadli
     return {};
 }
 
-}  // namespace redisctl::failover
+}  // namespace redisctl::observe

@@ -1,4 +1,4 @@
-#include "health/node_questions.h"
+#include "observe/node_requests.h"
 
 #include <doctest/doctest.h>
 
@@ -7,6 +7,7 @@
 
 using namespace redisctl;
 using namespace redisctl::failover;
+using namespace redisctl::observe;
 using redis::Request;
 using redis::Value;
 
@@ -44,7 +45,7 @@ Value command(const std::string& name, std::vector<Value> categories) {
 // What a 7.0 answers to the first questions.
 struct Answers {
     Answers() {
-        for (const Request& question : first_questions()) {
+        for (const Request& question : detail_requests()) {
             if (question[0] == "COMMAND") {
                 std::vector<Value> commands;
                 for (size_t i = 2; i < question.size(); i++)
@@ -54,7 +55,7 @@ struct Answers {
                 replies.push_back(list({text("maxmemory"), text("of maxmemory"), text("masterauth"), text("s3cret"),
                                         text("requirepass"), text("s3cret")}));
             } else {
-                replies.push_back(question == Request{"INFO"} ? text(info_of_master)
+                replies.push_back(question == Request{"INFO", "all"} ? text(info_of_master)
                                   : question[0] == "ROLE"     ? list({text("master"), number(42), list({})})
                                   : question[0] == "ACL"      ? text("default")
                                   : question[0] == "MODULE"   ? list({})
@@ -66,27 +67,27 @@ struct Answers {
         }
     }
     Value& to(const Request& question) {
-        const auto questions = first_questions();
+        const auto questions = detail_requests();
         for (size_t i = 0; i < questions.size(); i++)
             if (questions[i] == question) return replies[i];
         throw std::out_of_range("not asked");
     }
     Value& to_command(const std::string& name) {
-        const auto questions = first_questions();
+        const auto questions = detail_requests();
         for (size_t i = 0; i < questions.size(); i++)
             for (size_t n = 2; questions[i][0] == "COMMAND" && n < questions[i].size(); n++)
                 if (questions[i][n] == name) return replies[i].elements[n - 2];
         throw std::out_of_range("not asked");
     }
     NodeFacts read() const {
-        auto facts = read_first(replies, "redisctl:0123456789ab");
+        auto facts = read_node_facts(replies, "redisctl:0123456789ab");
         REQUIRE(facts);
         return std::move(*facts);
     }
     std::vector<Value> replies;
 };
 
-const Request client_list = {"CLIENT", "LIST", "TYPE", "normal"};
+const Request client_list = {"CLIENT", "LIST"};
 
 }  // namespace
 
@@ -119,10 +120,10 @@ TEST_CASE("What a node does not permit stays unknown with its reason, the rest c
 
 TEST_CASE("A node that cannot say what it is, is no node") {
     Answers answers;
-    answers.to({"INFO"}) = error("LOADING Redis is loading the dataset in memory");
-    CHECK(read_first(answers.replies, "").error().reason == "LOADING");
+    answers.to({"INFO", "all"}) = error("LOADING Redis is loading the dataset in memory");
+    CHECK(read_node_facts(answers.replies, "").error().reason == "LOADING");
     answers.replies.pop_back();
-    CHECK(read_first(answers.replies, "").error().code == ErrorCode::protocol);
+    CHECK(read_node_facts(answers.replies, "").error().code == ErrorCode::protocol);
 }
 
 TEST_CASE("Others at work are known by the names of their connections") {
@@ -157,7 +158,7 @@ TEST_CASE("The vector sets of Redis 8 count as a module once they were used") {
 
 TEST_CASE("The modules that come with Redis 8 count only if they can write outside a command") {
     Answers answers;
-    answers.to({"INFO"}) = text(
+    answers.to({"INFO", "all"}) = text(
         "# Server\r\nredis_version:8.2.1\r\nrun_id:abc\r\n# Persistence\r\nloading:0\r\n"
         "# Replication\r\nrole:master\r\n");
     std::vector<Value> modules;
@@ -184,7 +185,7 @@ TEST_CASE("The engine of EVAL is no module of Valkey 9, a file of its name is on
 
 TEST_CASE("What the users of connected Sentinels may do is asked too: all of them must") {
     Answers answers;
-    answers.to({"CLIENT", "LIST", "TYPE", "normal"}) = text(
+    answers.to({"CLIENT", "LIST"}) = text(
         "id=3 name=sentinel-8f2a1b3c-cmd user=one\nid=4 name=sentinel-11111111-cmd user=two\nid=5 name= user=app\n");
     NodeFacts facts = answers.read();
     CHECK(facts.company->sentinel_users == std::vector<std::string>{"one", "two"});
@@ -204,7 +205,7 @@ TEST_CASE("What the users of connected Sentinels may do is asked too: all of the
 
 TEST_CASE("A node refuses the orders of Sentinels whose user lacks a right, or that do not know a command's new name") {
     Answers answers;
-    answers.to({"CLIENT", "LIST", "TYPE", "normal"}) = text("id=3 name=sentinel-8f2a1b3c-cmd user=watcher\n");
+    answers.to({"CLIENT", "LIST"}) = text("id=3 name=sentinel-8f2a1b3c-cmd user=watcher\n");
     NodeFacts facts = answers.read();
     std::vector<Value> replies(permission_questions(facts).size(), status("OK"));
     read_permissions(replies, facts);
@@ -224,8 +225,8 @@ TEST_CASE("A node refuses the orders of Sentinels whose user lacks a right, or t
     Answers old;
     std::string info = info_of_master;
     info.replace(info.find("7.0.15"), 6, "6.0.16");
-    old.to({"INFO"}) = text(info);
-    old.to({"CLIENT", "LIST", "TYPE", "normal"}) = text("id=3 name=sentinel-8f2a1b3c-cmd user=watcher\n");
+    old.to({"INFO", "all"}) = text(info);
+    old.to({"CLIENT", "LIST"}) = text("id=3 name=sentinel-8f2a1b3c-cmd user=watcher\n");
     facts = old.read();
     REQUIRE(permission_questions(facts) ==
             std::vector<Request>{{"ACL", "GETUSER", "default"}, {"ACL", "GETUSER", "watcher"}});
@@ -261,7 +262,7 @@ TEST_CASE("On 6.x the user's rules decide, the last that fits, before 6.0 everyb
     Answers answers;
     std::string old_info = info_of_master;
     old_info.replace(old_info.find("7.0.15"), 6, "6.0.16");
-    answers.to({"INFO"}) = text(old_info);
+    answers.to({"INFO", "all"}) = text(old_info);
     answers.to_command("CONFIG") = command("config", {status("@admin"), status("@dangerous")});
     answers.to_command("CLIENT") = command("client", {status("@admin")});
     answers.to_command("SET") = command("set", {status("@write")});
@@ -282,9 +283,26 @@ TEST_CASE("On 6.x the user's rules decide, the last that fits, before 6.0 everyb
     CHECK(ability(silent, "set") == Ability::unknown);
 
     old_info.replace(old_info.find("6.0.16"), 6, "5.0.14");
-    answers.to({"INFO"}) = text(old_info);
+    answers.to({"INFO", "all"}) = text(old_info);
     answers.to({"ACL", "WHOAMI"}) = error("ERR unknown command `ACL`");
     facts = answers.read();
     CHECK(permission_questions(facts).empty());
     CHECK(ability(facts, "config|set") == Ability::yes);
+}
+
+TEST_CASE("Permissions are not asked for one by one if every user is unrestricted") {
+    Answers answers;
+    answers.to_command("FAILOVER") = nil();
+    answers.to(client_list) = text("id=3 name=sentinel-8f2a1b3c-cmd user=watcher\n");
+    const auto with_watcher = [&](const std::string& rules) {
+        answers.to({"ACL", "LIST"}) = list({text("user default on nopass ~* &* +@all"), text("user watcher " + rules)});
+        return answers.read();
+    };
+    const NodeFacts facts = with_watcher("on nopass ~* &* +@all");
+    CHECK(permission_questions(facts).empty());
+    CHECK(ability(facts, "replicaof") == Ability::yes);
+    CHECK(ability(facts, "failover") == Ability::missing);
+    CHECK(facts.sentinel_abilities.at("slaveof") == Ability::yes);
+    CHECK_FALSE(permission_questions(with_watcher("on nopass ~* &* +@all -slaveof")).empty());
+    CHECK_FALSE(permission_questions(with_watcher("on nopass ~app:* &* +@all")).empty());
 }

@@ -1,4 +1,4 @@
-#include "health/survey_kubernetes.h"
+#include "observe/kubernetes.h"
 
 #include "changes/lock/lease_lock.h"
 #include "fleet/grouping.h"
@@ -10,9 +10,12 @@
 #include <string>
 #include <utility>
 
-namespace redisctl::failover {
+namespace redisctl::observe {
 
 namespace {
+
+using changes::LeaseLock;
+using failover::Facts;
 
 using Workload = std::pair<std::string, std::string>;  // kind, name
 
@@ -49,11 +52,11 @@ auto taken(Reading& reading, const Result<void>& waited) -> decltype(reading.tak
 
 }  // namespace
 
-Result<void> survey_kubernetes(kube::Client& client, const std::vector<kube::Pod>& pods, const AccessNeeded& needed,
+Result<void> read_kubernetes(kube::Client& client, const std::vector<kube::Pod>& pods, const AccessNeeded& needed,
                                Facts& facts, Deadline deadline) {
-    KubernetesFacts found;
+    failover::KubernetesFacts found;
     found.terminating = terminating_among(pods, facts);
-    if (const auto left = client.credential_seconds(); left && *left < shortest_credential_seconds) {
+    if (const auto left = client.credential_seconds(); left && *left < failover::shortest_credential_seconds) {
         // What cannot be renewed is told as it is; it is still good for the questions below.
         (void)client.refresh(client.identity_number());
     }
@@ -93,9 +96,11 @@ Result<void> survey_kubernetes(kube::Client& client, const std::vector<kube::Pod
     found.budgets = taken(*budgets, waited);
     if (found.budgets)
         std::erase_if(*found.budgets, [&](const kube::DisruptionBudget& one) { return !covers(one, facts.instance); });
-    TRY_ASSIGN(found.reviews, kube::review_access(client, needed(facts), deadline));
+    if (needed) {
+        TRY_ASSIGN(found.reviews, kube::review_access(client, needed(facts), deadline));
+    }
     facts.kubernetes = std::move(found);
     return {};
 }
 
-}  // namespace redisctl::failover
+}  // namespace redisctl::observe

@@ -1,0 +1,188 @@
+#include "failover/decision.h"
+
+#include "failover/await_sentinels.h"
+#include "failover/candidates.h"
+#include "failover/emergency_checks.h"
+#include "topology/system.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+namespace redisctl::failover {
+
+namespace {
+
+using decision::Refuse;
+using decision::Retry;
+
+// A Sentinel's ping or a replica's last byte can be 3 s old, and the kubelet's report of a restart a little older.
+constexpr Millis recent_contact_limit{5'000};
+constexpr Millis election_limit{30'000};
+
+Refuse refuse_switch(const char* reason, std::string message, std::string cause, std::string hint) {
+    return {{ErrorCode::refused, std::move(message), std::move(cause), std::move(hint), reason}};
+}
+
+bool may_retry(const SwitchProgress& progress, Retry::Reason reason, Millis limit) {
+    const auto first = progress.first_retry.find(reason);
+    return first == progress.first_retry.end() || progress.elapsed - first->second < limit;
+}
+
+bool leads_failover(const topology::SentinelPicture& sentinel) {
+    return sentinel.master && redis::has_flag(sentinel.master->flags, "failover_in_progress");
+}
+
+bool sentinels_have_replaced(const std::string& failed_master, const Facts& facts) {
+    const bool has_other_master = !failed_master.empty() && facts.master != failed_master;
+    return has_other_master && mode_of(facts) == Mode::planned && watched_by_sentinels(facts);
+}
+
+Refuse refuse_bootstrap(const Facts& facts) {
+    return refuse_switch(
+        "BOOTSTRAP", fmt::format("{} is in bootstrap mode: its master is external", facts.picture.name),
+        "the operator makes every node replicate from spec.bootstrapNode of the RedisFailover, so none can be promoted",
+        "remove bootstrapNode from the RedisFailover: the operator then makes the oldest pod the master");
+}
+
+// During a Sentinel's failover, some replicas still follow the old master although a new one exists.
+Decision without_master(const Facts& facts, const SwitchOptions& options, const SwitchProgress& progress) {
+    const bool is_being_replaced =
+        !progress.failed_master.empty() && std::ranges::any_of(facts.picture.sentinels, leads_failover);
+    if (is_being_replaced && !options.only_plan && may_retry(progress, Retry::Reason::election, election_limit))
+        return Retry{Retry::Reason::election, fmt::format("the Sentinels are replacing {}; waiting up to {} s",
+                                                          progress.failed_master, election_limit.count() / 1'000)};
+    std::string hint = topology::way_to_one_master(facts.picture.system);
+    if (const std::optional<size_t> denying = keeps_us_out(facts)) hint = facts.nodes[*denying].view.error().hint;
+    return refuse_switch("NO_MASTER",
+                         fmt::format("cannot determine which node of {} is the master", facts.picture.name),
+                         facts.why_no_master, hint);
+}
+
+// The master may be the cause: it can be busy with a script, or require another password.
+Result<Decision> without_candidate(const Facts& facts, Error why) {
+    if (why.code == ErrorCode::not_found) return fail(why);
+    const NodeFacts* master = facts.find(facts.master);
+    if (master == nullptr || master->view || master->view.error().code == ErrorCode::unreachable) return Refuse{why};
+    const Error& error = master->view.error();
+    why.cause = fmt::format("{}: {}; {}", facts.master, error.message, why.cause);
+    if (why.hint.empty()) why.hint = error.hint;
+    return Refuse{why};
+}
+
+Result<Decision> with_live_master(const Facts& facts, const SwitchRequest& request, const SwitchProgress& progress) {
+    const SwitchOptions& options = request.options;
+    if (options.promote == facts.master || options.emergency_only) return decision::NothingToDo{};
+    TRY_ASSIGN(CheckedChoice checked, choose_passing(facts, options));
+    if (!checked.choice.node) return without_candidate(facts, checked.choice.node.error());
+
+    const bool may_converge = !options.only_plan && Settling::is_only_obstacle(checked.checks);
+    if (may_converge && may_retry(progress, Retry::Reason::sentinels_converge, Settling::limit))
+        return Retry{Retry::Reason::sentinels_converge, Settling::note()};
+
+    Plan plan = plan_switch(facts, request, *checked.choice.node);
+    plan.checks = std::move(checked.checks);
+    plan.candidates = std::move(checked.choice.scores);
+    if (!checked.note.empty()) plan.notes.push_back(checked.note);
+    return decision::Execute{std::move(plan)};
+}
+
+// Waits for evidence that the master is down, or for the Sentinels.
+std::optional<Decision> wait_before_emergency(const Facts& facts, const SwitchOptions& options,
+                                              const SwitchProgress& progress) {
+    if (options.only_plan) return std::nullopt;
+    std::vector<Evidence> alive = hear_evidence(facts);
+    std::erase_if(alive, [](const Evidence& one) { return one.says_dead != SaysDead::no; });
+    const bool seen_only_by_others = !alive.empty() && std::ranges::count(alive, "redisctl", &Evidence::witness) == 0;
+    if (seen_only_by_others && may_retry(progress, Retry::Reason::recent_contact, recent_contact_limit))
+        return Retry{
+            Retry::Reason::recent_contact,
+            fmt::format(
+                "{} does not respond, but {} was in contact with it a moment ago; checking again for up to {} s",
+                facts.master, alive.back().witness, recent_contact_limit.count() / 1'000)};
+
+    if (alive.empty() && !options.waited && watched_by_sentinels(facts))
+        if (const std::optional<Awaited> awaited = outlook(facts).awaited) return decision::AwaitSentinels{*awaited};
+
+    // An idle master sends its replicas only a PING every repl-ping-replica-period. A replica that has heard from it
+    // since this command began proves that it runs, so there is nothing to wait for.
+    const std::optional<OpenLink> link = open_link(facts);
+    if (!link || link->silent_for + Millis(2'000) < progress.elapsed) return std::nullopt;
+    return Retry{
+        Retry::Reason::replication_ping,
+        fmt::format("{} does not respond, but the link of {} is up; waiting up to {} s for its next replication ping",
+                    facts.master, link->replica, (link->limit - link->silent_for).count() / 1'000)};
+}
+
+// The replica with the most data, even if a check refuses it: only the user may decide to lose more. Among equal ones,
+// the one that a Sentinel would promote.
+std::string emergency_target(const Facts& facts, const SwitchOptions& options, const Choice& choice) {
+    if (!options.promote.empty()) return options.promote;
+    for (const Election& election : elections(facts))
+        for (const Score& score : choice.scores) {
+            const bool is_among_best = score.eligible && score.points == choice.scores.front().points;
+            if (is_among_best && score.node == election.choice) return score.node;
+        }
+    return *choice.node;
+}
+
+Result<Decision> with_failed_master(const Facts& facts, const SwitchRequest& request, const SwitchProgress& progress) {
+    const SwitchOptions& options = request.options;
+    constexpr const char* condition = "is unreachable, is loading its data, or is no longer a master";
+    if (options.planned_only)
+        return refuse_switch("MASTER_DEAD", fmt::format("{} {}", facts.master, condition),
+                             "a planned failover needs a running master",
+                             "if it is really down: " + Hint("failover", "--accept-data-loss"));
+    if (facts.lost_role && options.promote == facts.master)
+        return refuse_switch(
+            "OLD_MASTER",
+            fmt::format("{} was restarted and is no longer the master, and other nodes may have more data",
+                        facts.master),
+            "", Hint("failover", "--dry-run"));
+    if (std::optional<Decision> wait = wait_before_emergency(facts, options, progress)) return std::move(*wait);
+
+    Choice choice = choose(facts, options, Mode::emergency);
+    if (!choice.node) return without_candidate(facts, choice.node.error());
+    if (options.hold)
+        return refuse_switch("HOLD", "--hold needs a running master",
+                             fmt::format("{} cannot pause writes: it {}", facts.master, condition), "omit --hold");
+
+    const std::string target = emergency_target(facts, options, choice);
+    Plan plan = plan_switch(facts, request, target);
+    TRY_ASSIGN(plan.checks, emergency_checks(facts, options, target));
+    plan.candidates = std::move(choice.scores);
+    return decision::Execute{std::move(plan)};
+}
+
+}  // namespace
+
+std::string failed_master_in(const topology::Picture& picture, const SwitchOptions& options) {
+    const bool has_master = std::ranges::any_of(picture.nodes, &topology::NodePicture::is_master);
+    for (const topology::SentinelPicture& sentinel : picture.sentinels) {
+        const topology::NodePicture* monitored = picture.node(sentinel.master_node);
+        if (monitored == nullptr || monitored->view) continue;
+        // Once the successor is promoted, only an emergency command can still refer to the old master.
+        if (!has_master || (options.accept_data_loss && leads_failover(sentinel))) return monitored->name;
+    }
+    return {};
+}
+
+Result<Decision> decide(const Facts& facts, const SwitchRequest& request, const SwitchProgress& progress) {
+    const SwitchOptions& options = request.options;
+    if (sentinels_have_replaced(progress.failed_master, facts)) return decision::AlreadyReplaced{};
+    if (const Error* denied = denied_everywhere(facts)) return fail(*denied);
+    if (facts.picture.traits().master_outside) return refuse_bootstrap(facts);
+    if (facts.master.empty()) return without_master(facts, options, progress);
+    if (!options.from.empty() && options.from != facts.master)
+        return refuse_switch("OTHER_MASTER", fmt::format("the master is {}, not {}", facts.master, options.from), "",
+                             Hint("status"));
+    if (options.to_home && options.promote.empty())
+        return fail(ErrorCode::refused, fmt::format("{} has no pod that always starts as master", facts.picture.name),
+                    fmt::format("its deployment type is {}, which has no fixed master pod", facts.picture.system));
+    if (mode_of(facts) == Mode::planned) return with_live_master(facts, request, progress);
+    return with_failed_master(facts, request, progress);
+}
+
+}  // namespace redisctl::failover

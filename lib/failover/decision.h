@@ -1,0 +1,60 @@
+// What a failover does about one observation of the instance. Pure.
+#pragma once
+
+#include "base/result.h"
+#include "base/time.h"
+#include "failover/election.h"
+#include "failover/switch_plan.h"
+#include "health/facts.h"
+
+#include <map>
+#include <string>
+#include <variant>
+
+namespace redisctl::failover {
+
+namespace decision {
+
+struct NothingToDo {};
+
+struct Refuse {
+    Error why;
+};
+
+// The Sentinels have replaced the failed master by facts.master since the command started.
+struct AlreadyReplaced {};
+
+// Pause, and observe again.
+struct Retry {
+    enum class Reason { recent_contact, replication_ping, election, sentinels_converge };
+    Reason reason;
+    std::string note;  // for the user, the first time
+};
+
+struct AwaitSentinels {
+    Awaited awaited;
+};
+
+struct Execute {
+    Plan plan;  // its checks may still refuse it
+};
+
+}  // namespace decision
+
+using Decision = std::variant<decision::NothingToDo, decision::Refuse, decision::AlreadyReplaced, decision::Retry,
+                              decision::AwaitSentinels, decision::Execute>;
+
+// What the command has seen and done so far.
+struct SwitchProgress {
+    Millis elapsed{0};
+    std::string failed_master = {};
+    std::map<decision::Retry::Reason, Millis> first_retry = {};  // `elapsed` at that time
+};
+
+// The silent master that the picture shows to be in need of a successor; empty if there is none.
+std::string failed_master_in(const topology::Picture& picture, const SwitchOptions& options);
+
+// Errors: usage and not_found for the options; the nodes' error if all of them deny access.
+Result<Decision> decide(const Facts& facts, const SwitchRequest& request, const SwitchProgress& progress);
+
+}  // namespace redisctl::failover

@@ -1,0 +1,112 @@
+#include "failover/switch_plan.h"
+
+#include "changes/plan/engines.h"
+#include "changes/runner/other_choice.h"
+#include "failover/candidates.h"
+#include "failover/election.h"
+#include "failover/engine_choice.h"
+#include "failover/planner.h"
+#include "failover/switch_input.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace redisctl::failover {
+
+namespace {
+
+SwitchInput requested_input(const Facts& facts, const SwitchRequest& request, const std::string& target) {
+    SwitchInput input = switch_input_for(facts, target);
+    input.command = request.command;
+    input.operation = request.operation;
+    if (!request.options.move_services) {
+        input.services.clear();
+        input.labels.clear();
+        input.notes.emplace_back("Services and labels are not changed, because --keep-services is set");
+    }
+    return input;
+}
+
+Plan plan_with_engine(const std::string& engine, const SwitchInput& input, const SwitchOptions& options) {
+    if (engine == engines::fenced) return plan_fenced(input, options);
+    if (engine == engines::sentinel) return plan_sentinel(input, options);
+    if (engine == engines::sentinel_coordinated) return plan_sentinel_coordinated(input, options);
+    return plan_failover_command(input, options);
+}
+
+Plan plan_for_live_master(const Facts& facts, const SwitchRequest& request, const std::string& target) {
+    SwitchInput input = requested_input(facts, request, target);
+    const EngineChoice choice = choose_engine(facts, request.options, target);
+    input.notes.insert(input.notes.end(), choice.notes.begin(), choice.notes.end());
+    return plan_with_engine(choice.engine, input, request.options);
+}
+
+bool may_set_priorities(const Facts& facts) {
+    return std::ranges::all_of(facts.nodes, [](const NodeFacts& node) {
+        const Ability can = ability(node, "config|set");
+        return !node.view || (can != Ability::missing && can != Ability::denied);
+    });
+}
+
+bool may_promote_another(const Outlook& sentinels, const std::string& leader, const std::string& target) {
+    const auto election = std::ranges::find(sentinels.elections, leader, &Election::sentinel);
+    if (election == sentinels.elections.end()) return false;
+    const bool may_start_own_failover = sentinels.quorum && sentinels.restless;
+    return election->choice != target || election->fresh_choice != target || may_start_own_failover;
+}
+
+Plan plan_for_failed_master(const Facts& facts, const SwitchRequest& request, const std::string& target) {
+    SwitchInput input = requested_input(facts, request, target);
+    if (!input.watch) return plan_emergency(input, request.options);
+
+    const Outlook sentinels = outlook(facts);
+    SentinelWatch& watch = *input.watch;
+    watch.leader = promoter_of(sentinels, target);
+    watch.keep_others_out = may_promote_another(sentinels, watch.leader, target);
+    if (watch.keep_others_out && !may_set_priorities(facts)) watch.leader.clear();
+    if (!watch.leader.empty()) {
+        input.notes.push_back(sentinels.idle + "; the failover starts now");
+        return plan_emergency_by_sentinel(input, request.options);
+    }
+
+    input.notes.push_back(
+        fmt::format("no Sentinel can promote {}, so redisctl promotes it and notifies the Sentinels", target));
+    for (const SentinelFacts& sentinel : facts.sentinels)
+        if (!sentinel.word)
+            input.notes.push_back(
+                fmt::format("{} does not respond: if it comes back with stale state, it can change the master "
+                            "again; in that case run: {}",
+                            sentinel.name, Hint("failover")));
+    return plan_emergency(input, request.options);
+}
+
+// A Sentinel makes its own choice, so the plan says how to go on with each other replica.
+void add_alternatives(const Facts& facts, const SwitchRequest& request, Plan& plan) {
+    const SentinelFailover* by_sentinel = sentinel_failover_of(plan);
+    if (by_sentinel == nullptr) return;
+    std::vector<Plan> alternatives;
+    for (const std::string& other : plan.others) {
+        SwitchInput input = requested_input(facts, request, other);
+        if (!input.watch) continue;
+        input.watch->leader = by_sentinel->sentinel;
+        if (plan.mode == Mode::emergency)
+            alternatives.push_back(plan_emergency_by_sentinel(input, request.options));
+        else
+            alternatives.push_back(plan_with_engine(plan.engine, input, request.options));
+        alternatives.back().context = request.kube_context;
+    }
+    add_other_choices(plan, std::move(alternatives), request.options.promote, request.file_prefix);
+}
+
+}  // namespace
+
+Plan plan_switch(const Facts& facts, const SwitchRequest& request, const std::string& target) {
+    const auto planner = mode_of(facts) == Mode::planned ? plan_for_live_master : plan_for_failed_master;
+    Plan plan = planner(facts, request, target);
+    add_alternatives(facts, request, plan);
+    return plan;
+}
+
+}  // namespace redisctl::failover

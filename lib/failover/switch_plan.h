@@ -1,0 +1,21 @@
+// The plan that makes a chosen node the master. Pure.
+#pragma once
+
+#include "changes/plan/plan.h"
+#include "failover/switch_options.h"
+#include "health/facts.h"
+
+#include <string>
+
+namespace redisctl::failover {
+
+struct SwitchRequest {
+    SwitchOptions options;
+    std::string command = {}, operation = {}, kube_context = {};
+    std::string file_prefix = {};  // for divergent writes that are saved
+};
+
+// Without the checks and the candidates.
+Plan plan_switch(const Facts& facts, const SwitchRequest& request, const std::string& target);
+
+}  // namespace redisctl::failover

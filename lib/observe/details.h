@@ -1,0 +1,19 @@
+// Reads the settings, users, clients and permissions of each node.
+#pragma once
+
+#include "base/result.h"
+#include "health/facts.h"
+#include "session/context.h"
+
+namespace redisctl::observe {
+
+// Each round trip waits this long for the slowest node.
+inline constexpr Millis round_timeout{3'000};
+
+enum class SilentNodes { skipped, asked_again };
+
+// Fills facts.nodes and starts facts.inspections. One round trip, and another for restricted ACL users.
+// Errors: interrupted.
+Result<void> read_details(Context& context, failover::Facts& facts, SilentNodes silent);
+
+}  // namespace redisctl::observe

@@ -1,0 +1,65 @@
+"""All commands see the same instance, and judge it by the same rules."""
+from changing import Changing, is_master
+from instance import NAME
+from servers import eventually
+
+SAVES = "save 3600 1"
+
+
+class Observation(Changing):
+    def ask(self, command, master, *arguments):
+        return self.start(command, *arguments, nodes=[master]).finish()
+
+    def warnings(self, master, *arguments):
+        return [finding for finding in self.ask("doctor", master, *arguments).document["findings"] if finding["severity"] != "info"]
+
+    def closed_gates(self, master, *arguments):
+        item, = self.ask("upgrade check", master, *arguments).document["items"]
+        return [gate["gate"] for gate in item["gates"] if not gate["ok"]]
+
+    def test_sentinels_are_found_from_the_master_alone(self):
+        master = self.start_instance(SAVES, quorum=5, down_after=30_000).master
+        for command in ("doctor", "sentinel check"):
+            answer = self.ask(command, master)
+            self.assertEqual(answer.code, 1, answer)
+            self.assertIn("SENTINEL_NO_QUORUM", [finding["code"] for finding in answer.document["findings"]], answer)
+        item, = self.ask("upgrade check", master).document["items"]
+        self.assertEqual((item["ready"], item["instance"]), (False, master.address), "backups are filed under this name")
+
+    def test_what_refuses_a_failover_is_reported(self):
+        master, *_ = self.written(SAVES)
+        self.assertEqual((self.warnings(master), self.closed_gates(master)), ([], []))
+        master.command("CONFIG", "SET", "replica-read-only", "no")
+        self.plan("failover", nodes=[master], code=6)
+        finding, = self.warnings(master)
+        self.assertEqual(finding["code"], "FAILOVER_REFUSED")
+        self.assertIn("master-read-only", finding["message"])
+        self.assertEqual(self.closed_gates(master), ["master-read-only"])
+
+    def test_one_replica_that_passes_is_enough_and_a_cause_is_reported_once(self):
+        master, first, second = self.written(SAVES)
+        first.command("CONFIG", "SET", "save", "")
+        self.assertEqual(self.closed_gates(master), [])
+        second.command("CONFIG", "SET", "save", "")
+        self.assertEqual(self.closed_gates(master), ["persistence"])
+        self.assertEqual(self.closed_gates(master, "--override", "persistence"), [])
+        self.assertEqual(self.ask("upgrade check", master, "--override", "persistance").code, 2)
+        self.assertEqual([finding["code"] for finding in self.warnings(master)], ["SETTINGS_DIFFER"])
+        self.assertEqual(self.warnings(master, "--ignore", "SETTINGS_DIFFER"), [])
+
+    def test_doctor_reads_each_detail_once(self):
+        master, *_ = self.written(SAVES)
+        master.command("CONFIG", "RESETSTAT")
+        self.ask("doctor", master)
+        calls = {name.removeprefix("cmdstat_"): int(value.split(",")[0].removeprefix("calls=")) for name, value in master.info("commandstats").items()}
+        self.assertEqual((calls["module|list"], calls["acl|list"], calls.get("acl|dryrun", 0)), (1, 1, 0), calls)
+        self.assertLessEqual(calls["info"], 9, calls)
+
+    def test_an_election_while_redisctl_waits_for_the_hung_master(self):
+        instance = self.start_instance(sentinels=1, quorum=1, down_after=4000)
+        instance.master.freeze()
+        status = self.start("status", *instance.flags(), "--timeout", "15s")
+        change = self.change("failover", *instance.flags(), "--accept-data-loss", "--confirm", NAME, outcome="noop")
+        eventually("there is one master", lambda: [node.address for node in instance.replicas if is_master(node)] == [change.result["to"]])
+        self.assertEqual(change.result["from"], instance.master.address)
+        self.assertEqual(status.finish().document["items"][0]["master"], change.result["to"])
