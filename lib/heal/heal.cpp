@@ -52,17 +52,32 @@ class Heal {
             return fail(ErrorCode::refused, fmt::format("--keep {}: this node is not the master", request_.keep),
                         "nothing needs to be fixed, and heal does not change the master of a healthy instance",
                         Hint("failover", "--promote", request_.keep));
+        const std::vector<Error> unknown = unknown_routes(facts);
+        change_.result().report.warnings = unknown;
         if (diagnosis.healthy()) return Healed{change_.nothing_to_do(), {}};
         Proposal proposal{.supersedes = std::move(superseded_)};
         if (diagnosis.loses()) proposal.consent.warning = "Recent writes can be lost. ";
         // A switch that only waits for a Service is idle too, but has changed nothing on the nodes.
         if (diagnosis.changes_servers()) proposal.abandoned = input.record;
-        TRY_ASSIGN(Ended ended, change_.run(plan_heal(facts, diagnosis, options_), proposal));
+        Plan plan = plan_heal(facts, diagnosis, options_);
+        for (const Error& warning : unknown) plan.notes.push_back(warning.message);
+        proposal.describe = [&](OperationResult& result) {
+            result.report.warnings.insert(result.report.warnings.end(), unknown.begin(), unknown.end());
+        };
+        TRY_ASSIGN(Ended ended, change_.run(std::move(plan), proposal));
         if (change_.is_dry_run()) return Healed{std::nullopt, next_command(facts, diagnosis)};
         return Healed{std::move(ended), {}};
     }
 
   private:
+    // Only a warning: two masters must be repairable while the Services cannot be listed.
+    static std::vector<Error> unknown_routes(const Facts& facts) {
+        if (!facts.kubernetes || !facts.kubernetes->services_error) return {};
+        const Error& why = *facts.kubernetes->services_error;
+        return {{why.code, "it is unknown whether the Services route to the master, so they are not repaired",
+                 why.message, why.hint, "SERVICES_UNKNOWN"}};
+    }
+
     Result<HealInput> gather_input(InstanceClient& client, const Facts& facts) {
         HealInput input;
         input.keep = request_.keep;

@@ -1,9 +1,10 @@
 """A failure of the API server or the kubelet is no fact about Redis or its Services."""
+import re
 import time
 
 from api_server import status
 from changing import PASSWORD, Changing, is_master
-from cluster import NAME, refused
+from cluster import NAME, POD_NAME, refused
 from instance import Instance
 from servers import eventually
 from switching import FIRST, SECOND, Switching
@@ -34,6 +35,49 @@ class UnreadableServices(Switching):
     def test_keep_services_does_not_need_them(self):
         self.cluster.on("GET", r"/services\?", refused(403, "Forbidden"), for_ever=True)
         self.ended(self.switch("--keep-services"), 0, "done", SECOND, services=FIRST)
+
+
+class EachReadFails(Switching):
+    """A command gives the same verdict, reports an error, or says that something is unknown."""
+
+    def verdict(self, command):
+        answer = self.start(*command, "--kubeconfig", self.config, "--via", "port-forward").finish()
+        document = answer.document
+        findings = {finding["code"] for finding in document.get("findings", [])}
+        checks = {check["name"] for check in document.get("checks", []) if check["verdict"] != "ok" and check["name"] != "latency"}
+        steps = [step["id"] for step in document.get("steps", [])]
+        unknowns = len(re.findall("because a test says so|UNKNOWN|unknown", answer.out + answer.err))
+        return (answer.code, findings, checks, steps), unknowns
+
+    def check_each_read(self, *command):
+        expected, usual_unknowns = self.verdict(command)
+        paths = sorted({path for method, path, _ in self.cluster.asked if method == "GET" and not path.endswith("/portforward")})
+        self.assertGreater(len(paths), 3)
+        for path in paths:
+            with self.subTest(path):
+                fault = self.cluster.on("GET", rf"^{re.escape(path)}($|\?)", refused(500, "InternalError"), for_ever=True)
+                found, unknowns = self.verdict(command)
+                fault.clear()
+                if unknowns <= usual_unknowns:
+                    self.assertEqual(found, expected)
+
+    def misroute(self):
+        self.cluster.change("services", f"{NAME}-master", lambda service: service["spec"]["selector"].update({POD_NAME: SECOND}))
+
+    def test_doctor(self):
+        self.misroute()
+        self.cluster.change("statefulsets", NAME, lambda workload: workload["spec"].update(replicas=4))
+        self.check_each_read("doctor")
+
+    def test_failover(self):
+        self.check_each_read("failover", "--promote", SECOND, "--dry-run")
+
+    def test_heal(self):
+        self.misroute()
+        self.check_each_read("heal", "--apply", "--dry-run")
+
+    def test_resync_replica(self):
+        self.check_each_read("resync-replica", SECOND, "--full", "--dry-run")
 
 
 class KubeletRestarts(Changing):
