@@ -57,8 +57,8 @@ class Completer {
             **flag = true;
         else if (auto* const* text = std::get_if<std::string*>(&target))
             **text = value;
-        else
-            std::get<std::vector<std::string>*>(target)->push_back(value);
+        else if (auto* const* list = std::get_if<std::vector<std::string>*>(&target))
+            (*list)->push_back(value);
     }
 
     void take_argument(const std::string& word) {

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "cli/hints.h"
 #include "cli/words.h"
+#include "commands/flags.h"
 #include "redis/sensitive.h"
 
 #include <CLI/CLI.hpp>
@@ -106,13 +107,18 @@ void declare(CLI::App& app, const Option& option) {
                        })
             ->multi_option_policy(CLI::MultiOptionPolicy::TakeLast)
             ->allow_extra_args(false);
-    } else {
+    } else if (auto* list = std::get_if<std::vector<std::string>*>(&option.target)) {
         app.add_option(option.names,
-                       [target = std::get<std::vector<std::string>*>(option.target)](const CLI::results_t& values) {
+                       [target = *list](const CLI::results_t& values) {
                            *target = values;
                            return true;
                        })
             ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
+            ->allow_extra_args(false);
+    } else {
+        // read_values() fills the target later.
+        app.add_option(option.names, [](const CLI::results_t&) { return true; })
+            ->multi_option_policy(CLI::MultiOptionPolicy::TakeLast)
             ->allow_extra_args(false);
     }
 }
@@ -265,6 +271,10 @@ Result<TypedFlags> fill(Invocation& invocation, std::span<const char* const> arg
         TRY(resolve_target(words.words, invocation, known, commands, environment));
     TRY(fill_flags(words.words, options, known, command));
     if (typed.help) return typed;
+    for (const Word& word : words.words) {
+        const Option* option = option_named(spec.options, word.name);
+        if (option && word.value) invocation.values[option->names] = *word.value;
+    }
     KnownFlags own;
     own.add(spec.options);
     for (const Word& word : words.words) {
@@ -396,6 +406,16 @@ Result<Invocation> parse(std::span<const char* const> args, const Commands& comm
                 });
     if (!help) return misuse("no command given", help_hint(nullptr));
     return invocation;
+}
+
+Result<void> read_values(const Invocation& invocation) {
+    for (const Option& option : invocation.spec.options) {
+        const auto given = invocation.values.find(option.names);
+        if (given == invocation.values.end()) continue;
+        const std::string flag = shown_flag_names(option).back();
+        TRY(read_value(flag, given->second, option.target));
+    }
+    return {};
 }
 
 }  // namespace redisctl::cli

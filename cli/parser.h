@@ -8,6 +8,7 @@
 #include "cli/registry.h"
 #include "commands/command.h"
 
+#include <map>
 #include <memory>
 #include <span>
 #include <string>
@@ -22,10 +23,12 @@ struct Invocation {
     Asked asked = Asked::run;
     const Command* command = nullptr;  // nullptr only with help and version
     std::optional<Family> family;      // with help: its first word alone was typed
-    Spec spec;                         // bound and filled
+    Spec spec;                         // bound and filled, except for what read_values() parses
     CheckedFlags flags;
     NamedSystems named;
     std::string unknown_name;  // the word that may be a mistyped name of a system
+    // The last value of each of the command's own options, by Option::names.
+    std::map<std::string, std::string> values;
 };
 
 // args: what stands behind the program's name. Shared flags may stand before or behind the command's name; only that
@@ -34,5 +37,9 @@ struct Invocation {
 // hint to paste.
 // The environment says where the user's names of systems are.
 Result<Invocation> parse(std::span<const char* const> args, const Commands& commands, const Environment& environment);
+
+// Parses durations, sizes and numbers into their targets. It is separate from parse() because its hints repeat the
+// command line, which needs the command's Hint::Renderer. Errors: usage.
+Result<void> read_values(const Invocation& invocation);
 
 }  // namespace redisctl::cli

@@ -156,6 +156,7 @@ ExitCode run_command(const Invocation& invocation, const Environment& outside, O
     // An operation that is taken up again knows its target only when its journal is read.
     const Hint::Renderer renderer(
         [&](const Hint& hint) { return render_hint(hint, command, context.globals(), name_in(environment)); });
+    if (const Result<void> valid = read_values(invocation); !valid) return failed(valid.error(), command, {}, output);
     const Result<ExitCode> result =
         visit_named_systems(invocation, context).and_then([&] { return invocation.spec.run(context); });
     if (!result) {

@@ -4,9 +4,13 @@
 #include "base/exit_code.h"
 #include "base/result.h"
 #include "base/text.h"
+#include "base/time.h"
 #include "output/output.h"
 
+#include <cstddef>
+#include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -16,14 +20,31 @@ namespace redisctl {
 
 class Context;
 
+// An integer with a lower bound. After an invalid value, the hint suggests the default, or `example` if there is none.
+struct AtLeast {
+    int64_t minimum;
+    std::variant<int64_t*, std::optional<int64_t>*> value;
+    int64_t example = 0;
+};
+
+struct ByteSize {
+    std::variant<int64_t*, size_t*> value;
+};
+
+struct DatabaseNumber {
+    std::optional<int64_t>* value;
+};
+
 // cli/ makes the parser, the help, the completion and the man page from these. The targets must outlive parsing.
 struct Option {
-    using Target = std::variant<bool*, std::string*, std::vector<std::string>*>;
+    // A duration, size or number keeps its initial value if the flag is absent or empty.
+    using Target = std::variant<bool*, std::string*, std::vector<std::string>*, Millis*, std::optional<Millis>*,
+                                AtLeast, ByteSize, DatabaseNumber>;
     // "-n,--namespace". Long names after the first are released spellings: they are accepted, but never shown.
     std::string names;
     std::string value;  // the placeholder, which also selects the completion (cli/offers); empty for a switch
     std::string help;   // one line, with a capital first letter and no final period
-    Target target;      // bool*: a switch; string*: the last value wins; vector*: repeatable
+    Target target;      // bool*: a switch; vector*: repeatable; otherwise the last value wins
     std::vector<std::string> choices = {};
 };
 

@@ -6,32 +6,53 @@
 
 #include <fmt/core.h>
 
+#include <variant>
+
 namespace redisctl {
 
 namespace {
 
 constexpr int64_t kMostDatabases = 1'000'000;
 
-}  // namespace
-
-Result<int64_t> number_flag(std::string_view flag, const std::string& text, int64_t least, int64_t otherwise) {
-    if (text.empty()) return otherwise;
+Result<void> read_number(std::string_view flag, const std::string& text, const AtLeast& target) {
     const auto number = parse_int(text);
-    if (!number || *number < least)
-        return fail(
-            ErrorCode::usage,
-            fmt::format("{}: '{}' must be an integer greater than or equal to {}", flag, printable(text), least), {},
-            Hint::again(flag, std::to_string(otherwise)));
-    return *number;
+    if (number && *number >= target.minimum) {
+        std::visit([&](auto* value) { *value = *number; }, target.value);
+        return {};
+    }
+    const auto initial = std::visit([](auto* value) { return std::optional<int64_t>(*value); }, target.value);
+    const int64_t suggested = initial.value_or(target.example);
+    return fail(
+        ErrorCode::usage,
+        fmt::format("{}: '{}' must be an integer greater than or equal to {}", flag, printable(text), target.minimum),
+        {}, Hint::again(flag, std::to_string(suggested)));
 }
 
-Result<std::optional<int64_t>> database_flag(std::string_view flag, const std::string& text) {
-    if (text.empty()) return std::nullopt;
+Result<void> read_size(const std::string& text, const ByteSize& target) {
+    TRY_ASSIGN(const uint64_t bytes, parse_bytes(text));
+    std::visit([&]<class Integer>(Integer* value) { *value = static_cast<Integer>(bytes); }, target.value);
+    return {};
+}
+
+Result<void> read_database(std::string_view flag, const std::string& text, const DatabaseNumber& target) {
     const auto number = parse_int(text);
     if (!number || *number < 0 || *number > kMostDatabases)
         return fail(ErrorCode::usage, fmt::format("{}: '{}' is not a valid database number", flag, printable(text)), {},
                     Hint::again(flag, "0"));
-    return number;
+    *target.value = number;
+    return {};
+}
+
+}  // namespace
+
+Result<void> read_value(std::string_view flag, const std::string& text, const Option::Target& target) {
+    if (text.empty()) return {};
+    if (const auto* duration = std::get_if<Millis*>(&target)) return read_duration(text, **duration);
+    if (const auto* duration = std::get_if<std::optional<Millis>*>(&target)) return read_duration(text, **duration);
+    if (const auto* number = std::get_if<AtLeast>(&target)) return read_number(flag, text, *number);
+    if (const auto* size = std::get_if<ByteSize>(&target)) return read_size(text, *size);
+    if (const auto* database = std::get_if<DatabaseNumber>(&target)) return read_database(flag, text, *database);
+    return {};
 }
 
 Result<void> require_kubernetes(const Context& context, std::string_view what, std::string hint, ErrorCode code) {
@@ -40,8 +61,8 @@ Result<void> require_kubernetes(const Context& context, std::string_view what, s
                 std::move(hint));
 }
 
-Option database_option(std::string& database) {
-    return {"--db,--database", "N", "Database number (default: 0)", &database};
+Option database_option(std::optional<int64_t>& database) {
+    return {"--db,--database", "N", "Database number (default: 0)", DatabaseNumber{&database}};
 }
 
 Positional nodes_to_show(std::vector<std::string>& names) {

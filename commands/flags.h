@@ -1,5 +1,4 @@
-// What several commands take: values that come as the text of a flag, where an empty text is a flag that was not given;
-// and options that mean the same everywhere.
+// Parses the values of options, and declares the options that several commands share.
 #pragma once
 
 #include "base/result.h"
@@ -19,35 +18,14 @@ namespace fleet {
 struct OtherSystem;
 }
 
-// `otherwise` where the flag was not given. Errors: usage, for what is no number or below `least`.
-Result<int64_t> number_flag(std::string_view flag, const std::string& text, int64_t least, int64_t otherwise);
+// Parses `text` into a duration, size or number target, and ignores other targets. Errors: usage.
+Result<void> read_value(std::string_view flag, const std::string& text, const Option::Target& target);
 
-// The number of a database. Errors: usage.
-Result<std::optional<int64_t>> database_flag(std::string_view flag, const std::string& text);
-
-// `value` stays as it is where the flag was not given. Errors: usage.
+// For a duration that stays a string because output repeats it as typed. Empty text leaves `value` unchanged.
 template <class Duration>  // Millis, or an optional of it
 Result<void> read_duration(const std::string& text, Duration& value) {
     if (text.empty()) return {};
     TRY_ASSIGN(value, parse_duration(text));
-    return {};
-}
-
-// The same for a size in bytes.
-template <class Integer>
-Result<void> read_size(const std::string& text, Integer& value) {
-    if (text.empty()) return {};
-    TRY_ASSIGN(const uint64_t bytes, parse_bytes(text));
-    value = static_cast<Integer>(bytes);
-    return {};
-}
-
-// `end` becomes that long from now; it stays as it is where the flag was not given. Errors: usage.
-template <class End>  // Deadline, or an optional of it
-Result<void> read_deadline(const std::string& text, End& end) {
-    if (text.empty()) return {};
-    TRY_ASSIGN(const Millis duration, parse_duration(text));
-    end = Deadline::after(duration);
     return {};
 }
 
@@ -58,7 +36,7 @@ Positional nodes_to_show(std::vector<std::string>& names);
 Result<void> require_kubernetes(const Context& context, std::string_view what, std::string hint,
                                 ErrorCode code = ErrorCode::usage);
 
-Option database_option(std::string& database);  // --db
+Option database_option(std::optional<int64_t>& database);  // --db
 // --dir, of whatever reads backups.
 Option backup_folder_option(std::string& dir);
 Option backup_source_option(std::string& role);            // --from

@@ -19,12 +19,10 @@ namespace {
 
 struct BackupAofOptions {
     SaveFlags save;
-    std::string lasting;
+    std::optional<Millis> duration;
 };
 
 Result<ExitCode> run(Context& context, const BackupAofOptions& options) {
-    std::optional<Millis> duration;
-    TRY(read_duration(options.lasting, duration));
     TRY_ASSIGN(const SaveSettings settings, save_settings(context, options.save));
     TRY_ASSIGN(const Look seen, look_at_one(context));
     TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, {}, context.globals().nodes));
@@ -34,7 +32,7 @@ Result<ExitCode> run(Context& context, const BackupAofOptions& options) {
                                                         backup_from(options.save.from)));
     TRY_ASSIGN(backup::BackupWriter writer, begin_backup(context, instance, settings));
     TRY_ASSIGN(const std::optional<Error> broke,
-               add_aof(context, instance, picture, source, settings.waiting, duration, writer));
+               add_aof(context, instance, picture, source, settings.waiting, options.duration, writer));
     // A backup that ended early must not replace an older one.
     TRY_ASSIGN(Saved done, finish_backup(writer, broke ? backup::Retention{} : settings.retention));
     done.why = source.why;
@@ -66,7 +64,8 @@ void bind_backup_aof(Spec& spec) {
     auto options = std::make_shared<BackupAofOptions>();
     spec.options = save_options(options->save);
     spec.options.push_back({"--duration,--for", "DURATION",
-                            "Record timestamped writes for this long (default: stop once in sync)", &options->lasting});
+                            "Record timestamped writes for this long (default: stop once in sync)",
+                            &options->duration});
     spec.options.push_back(backup_source_option(options->save.from));
     spec.options.push_back(idle_timeout_option(options->save));
     spec.examples = {"redisctl backup aof --dir /var/backups/redis --retain 7",

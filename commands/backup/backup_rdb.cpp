@@ -44,7 +44,7 @@ class BackupRdb {
     Result<ExitCode> stream() {
         const SaveFlags& flags = options_.save;
         const output::Settings& output = context_.output().settings();
-        if (!flags.dir.empty() || !flags.retain.empty() || !flags.retain_for.empty() || flags.dry_run ||
+        if (!flags.dir.empty() || flags.retain || flags.retain_for || flags.dry_run ||
             output.format != output::Format::table)
             return fail(ErrorCode::usage,
                         "--stdout cannot be used with --dir, --retain, --retain-for, --dry-run or an output format");

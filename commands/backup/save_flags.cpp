@@ -2,7 +2,6 @@
 
 #include "backup/catalog.h"
 #include "base/json_values.h"
-#include "commands/flags.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
@@ -51,7 +50,8 @@ std::vector<Option> save_options(SaveFlags& flags) {
             {"--compress", "", "Compress the backup with zstd", &flags.compress},
             {"--encrypt", "", "Encrypt the whole backup except its manifest; needs --passphrase-file", &flags.encrypt},
             {"--passphrase-file", "FILE", "Read the passphrase for encryption from a file", &flags.passphrase_file},
-            {"--retain", "N", "Keep the newest N good backups, and delete older ones", &flags.retain},
+            {"--retain", "N", "Keep the newest N good backups, and delete older ones",
+             AtLeast{.minimum = 1, .value = &flags.retain, .example = 7}},
             {"--retain-for", "DURATION", "Delete backups older than this (e.g. 30d), unless --retain keeps them",
              &flags.retain_for},
             {"--dry-run", "", "Show the plan, and change nothing", &flags.dry_run}};
@@ -68,14 +68,11 @@ Result<SaveSettings> save_settings(Context& context, const SaveFlags& flags) {
                     "to write the data to stdout: " + Hint("backup rdb", "--stdout"));
     if (!flags.dir.empty()) settings.dir = flags.dir;
     TRY(backup::open_storage(context, settings.dir));
-    if (!flags.retain.empty()) {
-        TRY_ASSIGN(const int64_t count, number_flag("--retain", flags.retain, 1, 7));
-        settings.retention.count = static_cast<size_t>(count);
-    }
-    TRY(read_duration(flags.retain_for, settings.retention.age));
+    settings.retention.count = static_cast<size_t>(flags.retain.value_or(0));
+    settings.retention.age = flags.retain_for;
     if (settings.retention.age == Millis(0))
         return fail(ErrorCode::usage, "--retain-for must be longer than 0", {}, Hint::again("--retain-for", "30d"));
-    TRY(read_duration(flags.idle, settings.waiting.idle));
+    if (flags.idle) settings.waiting.idle = *flags.idle;
     TRY_ASSIGN(settings.encodings, encodings_of(flags));
     if (context.globals().timeout) settings.waiting.end = Deadline::after(*context.globals().timeout);
     return settings;

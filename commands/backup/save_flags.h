@@ -3,20 +3,26 @@
 
 #include "backup/backup_save.h"
 #include "base/result.h"
+#include "base/time.h"
 #include "commands/command.h"
 #include "output/document.h"
 #include "session/context.h"
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 namespace redisctl {
 
 struct SaveFlags {
-    std::string dir, retain, retain_for, passphrase_file;
+    std::string dir, passphrase_file;
+    std::optional<int64_t> retain;
+    std::optional<Millis> retain_for;
     bool compress = false, encrypt = false, dry_run = false;
     // Only some commands have options for these.
-    std::string from, idle;
+    std::string from;
+    std::optional<Millis> idle;
     bool with_secrets = false;
 };
 

@@ -2,8 +2,8 @@
 #include "base/json_values.h"
 #include "base/reasons.h"
 #include "base/text.h"
+#include "base/time.h"
 #include "commands/command.h"
-#include "commands/flags.h"
 #include "report/console.h"
 #include "report/plan_view.h"
 
@@ -20,7 +20,8 @@ namespace {
 
 struct SnapshotCreateOptions {
     std::vector<std::string> node;
-    std::string snapshot_class, wait;
+    std::string snapshot_class;
+    Millis wait{300'000};
 };
 
 std::string plan_text(const Context& context, const SnapshotPlan& plan) {
@@ -100,8 +101,6 @@ Result<void> print(Context& context, const SnapshotPlan& plan, const SnapshotMad
 }
 
 Result<ExitCode> run(Context& context, const SnapshotCreateOptions& options) {
-    Millis patience{300'000};
-    TRY(read_duration(options.wait, patience));
     SnapshotPlan plan;
     DocumentConsole console(context, [&] { return plan_text(context, plan); });
     changes::Change change(context, "snapshot create", console);
@@ -112,7 +111,7 @@ Result<ExitCode> run(Context& context, const SnapshotCreateOptions& options) {
                              .why = fmt::format("Save the data to disk, and create VolumeSnapshot {}.", plan.name()),
                              .node = plan.source.node->name,
                              .run = [&](changes::TaskRun& run) -> Result<void> {
-                                 TRY_ASSIGN(made, make_snapshot(context, plan, patience));
+                                 TRY_ASSIGN(made, make_snapshot(context, plan, options.wait));
                                  run.mark_changed();
                                  return made.error ? fail(*made.error) : Result<void>{};
                              }};

@@ -22,7 +22,6 @@ namespace {
 struct DrillFlags {
     drill::Options options;
     std::vector<std::string> clients, expected;
-    std::string baseline, hold, settle, give_up;
 };
 
 std::string seconds_text(const std::optional<int64_t>& ms) {
@@ -135,10 +134,6 @@ Result<ExitCode> show(Context& context, const std::vector<drill::Report>& report
 
 Result<ExitCode> run(Context& context, const DrillFlags& flags) {
     drill::Options options = flags.options;
-    TRY(read_duration(flags.baseline, options.baseline));
-    TRY(read_duration(flags.hold, options.hold));
-    TRY(read_duration(flags.settle, options.settle));
-    TRY(read_duration(flags.give_up, options.give_up));
     for (const std::string& text : flags.expected) {
         const std::optional<drill::Expectation> one = drill::read_expectation(text);
         if (!one)
@@ -181,12 +176,13 @@ void bind_fault(Spec& spec) {
          &flags->expected},
         {"--add-client,--client", "NAME=HOST:PORT",
          "Add a client that connects to this address, e.g. HAProxy (repeatable)", &flags->clients},
-        {"--baseline", "DURATION", "Time to observe before the fault (default: 10s)", &flags->baseline},
-        {"--observe,--settle", "DURATION", "Time to observe after the fault (default: 15s)", &flags->settle},
+        {"--baseline", "DURATION", "Time to observe before the fault (default: 10s)", &flags->options.baseline},
+        {"--observe,--settle", "DURATION", "Time to observe after the fault (default: 15s)", &flags->options.settle},
         override_option(flags->options.overrides)};
     if (fault != drill::Fault::switchover)
         spec.options.push_back({"--duration,--hold", "DURATION",
-                                "Duration of the fault (default: down-after-milliseconds plus 15s)", &flags->hold});
+                                "Duration of the fault (default: down-after-milliseconds plus 15s)",
+                                &flags->options.hold});
     if (fault != drill::Fault::switchover && fault != drill::Fault::hang) {
         spec.options.push_back({"--fault-command", "COMMAND", "Command that injects the fault on plain hosts",
                                 &flags->options.fault_command});
@@ -194,7 +190,7 @@ void bind_fault(Spec& spec) {
                                 &flags->options.undo_command});
         spec.options.push_back({"--wait,--give-up", "DURATION",
                                 "Time to wait for a new master (default: down-after-milliseconds plus 60s)",
-                                &flags->give_up});
+                                &flags->options.give_up});
     }
     if (fault == drill::Fault::kill || fault == drill::Fault::stop)
         spec.options.push_back({"--dir,--backups", "DIR", "Directory with a recent backup (default: current directory)",

@@ -17,7 +17,6 @@ namespace {
 
 struct SwitchFlags {
     failover::SwitchOptions options;
-    std::string handover_timeout, settle;
     bool no_probe = false, keep_services = false;
 };
 
@@ -34,8 +33,8 @@ std::vector<Option> switch_options(SwitchFlags& flags) {
               changes::engines::sentinel_coordinated, changes::engines::sentinel_ahead}},
             {"--hold", "", "Pause writes instead of rejecting them (with --engine sentinel)", &flags.options.hold},
             override_option(flags.options.overrides),
-            {"--handover-timeout", "DURATION", "Maximum time to pause writes (default: 3s)", &flags.handover_timeout},
-            {"--settle", "DURATION", "Time to wait for kube-proxy (default: 1200ms)", &flags.settle},
+            {"--handover-timeout", "DURATION", "Maximum time to pause writes (default: 3s)", &flags.options.timeout},
+            {"--settle", "DURATION", "Time to wait for kube-proxy (default: 1200ms)", &flags.options.settle},
             {"--keep-services", "", "Do not change Services and labels", &flags.keep_services},
             {"--no-probe", "", "Do not write probe keys or measure downtime", &flags.no_probe}};
 }
@@ -62,8 +61,6 @@ Result<ExitCode> run(Context& context, const SwitchFlags& flags, const std::stri
     }
     options.probe = !flags.no_probe;
     options.move_services = !flags.keep_services;
-    TRY(read_duration(flags.handover_timeout, options.timeout));
-    TRY(read_duration(flags.settle, options.settle));
     Console console(context);
     return console.ended(switch_master(context, command, std::move(options), console));
 }

@@ -4,7 +4,6 @@
 #include "base/reasons.h"
 #include "base/text.h"
 #include "commands/command.h"
-#include "commands/flags.h"
 #include "report/console.h"
 #include "report/node_rows.h"
 #include "report/plan_view.h"
@@ -13,6 +12,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
@@ -24,7 +24,7 @@ namespace redisctl {
 namespace {
 
 struct FlushOptions {
-    std::string database;
+    std::optional<int64_t> database;
     bool all = false, async = false;
 };
 
@@ -114,15 +114,14 @@ Result<ExitCode> print(Context& context, const FlushPlan& plan, const Flushed& f
 }
 
 Result<ExitCode> run(Context& context, const FlushOptions& options) {
-    if (options.all == !options.database.empty())
+    if (options.all == options.database.has_value())
         return fail(ErrorCode::usage,
                     options.all ? "--all and --db cannot be used together" : "either --db or --all is required",
                     "flush deletes the keys of either one database or all databases", Hint("flush", "--db", "0"));
-    TRY_ASSIGN(const std::optional<int64_t> database, database_flag("--db", options.database));
     FlushPlan plan;
     DocumentConsole console(context, [&] { return plan_text(context, plan); });
     changes::Change change(context, "flush", console);
-    TRY_ASSIGN(plan, plan_flush(context, database, options.async));
+    TRY_ASSIGN(plan, plan_flush(context, options.database, options.async));
     change.examined(plan.seen.found.inventory.instances.front(), plan.picture());
     const changes::Proposal proposal{.consent = {"The keys will be DELETED. "},
                                      .lock_is_optional = true,
@@ -142,7 +141,7 @@ Result<ExitCode> run(Context& context, const FlushOptions& options) {
 
 void bind_flush(Spec& spec) {
     auto options = std::make_shared<FlushOptions>();
-    spec.options = {{"--db", "N", "Delete all keys of this database", &options->database},
+    spec.options = {{"--db", "N", "Delete all keys of this database", DatabaseNumber{&options->database}},
                     {"--all", "", "Delete all keys of all databases", &options->all},
                     {"--async", "", "Free the memory in the background, so that clients do not wait", &options->async}};
     spec.examples = {"redisctl flush --db 0 --dry-run", "redisctl flush --all --async",

@@ -15,7 +15,8 @@ namespace redisctl {
 namespace {
 
 struct GuardFlags {
-    std::string interval, failover_after;
+    guard::GuardOptions options;
+    std::string failover_after;  // the confirmation repeats it as typed
 };
 
 // It says a sentence where something happened, and nothing of how long a step took.
@@ -49,8 +50,7 @@ class GuardConsole final : public Console {
 };
 
 Result<ExitCode> run(Context& context, const GuardFlags& flags) {
-    guard::GuardOptions options;
-    TRY(read_duration(flags.interval, options.interval));
+    guard::GuardOptions options = flags.options;
     TRY(read_duration(flags.failover_after, options.failover_after));
     if (context.globals().change.step)
         return fail(ErrorCode::usage, "--step cannot be used with guard", "guard runs unattended",
@@ -66,7 +66,7 @@ Result<ExitCode> run(Context& context, const GuardFlags& flags) {
 
 void bind_guard(Spec& spec) {
     auto flags = std::make_shared<GuardFlags>();
-    spec.options = {{"--interval", "DURATION", "Interval between checks (default: 1s)", &flags->interval},
+    spec.options = {{"--interval", "DURATION", "Interval between checks (default: 1s)", &flags->options.interval},
                     {"--failover-after", "DURATION",
                      "Promote a replica when the master has been down this long; only in Kubernetes without Sentinels "
                      "(default: never)",

@@ -2,7 +2,6 @@
 
 #include "base/text.h"
 #include "commands/command.h"
-#include "commands/flags.h"
 #include "report/console.h"
 
 #include <fmt/core.h>
@@ -17,7 +16,6 @@ namespace {
 struct HealFlags {
     heal::HealRequest request;
     bool apply = false, no_probe = false;
-    std::string max_saved, read_timeout, wait;
 };
 
 Result<ExitCode> run(Context& context, const HealFlags& flags) {
@@ -25,9 +23,6 @@ Result<ExitCode> run(Context& context, const HealFlags& flags) {
         return fail(ErrorCode::usage, "--apply and --dry-run cannot be used together");
     heal::HealRequest request = flags.request;
     request.options.probe = !flags.no_probe;
-    TRY(read_size(flags.max_saved, request.options.limits.bytes));
-    TRY(read_duration(flags.read_timeout, request.options.limits.time));
-    TRY(read_duration(flags.wait, request.options.timeout));
     output::Output& output = context.output();
     Console console(context);
     TRY_ASSIGN(const heal::Healed healed, heal::heal(context, request, console));
@@ -48,9 +43,10 @@ void bind_heal(Spec& spec) {
         {"--discard,--give-up", "NODE", "Continue if this node's divergent writes cannot be saved (repeatable)",
          &flags->request.options.give_up},
         {"--max-saved", "SIZE", "Save divergent writes as an RDB if they exceed this size (default: 64MiB)",
-         &flags->max_saved},
-        {"--read-timeout", "DURATION", "Timeout for reading divergent writes (default: 60s)", &flags->read_timeout},
-        {"--wait", "DURATION", "Timeout for the replicas to sync (default: 60s)", &flags->wait},
+         ByteSize{&flags->request.options.limits.bytes}},
+        {"--read-timeout", "DURATION", "Timeout for reading divergent writes (default: 60s)",
+         &flags->request.options.limits.time},
+        {"--wait", "DURATION", "Timeout for the replicas to sync (default: 60s)", &flags->request.options.timeout},
         {"--no-probe", "", "Do not write a probe key at the end", &flags->no_probe}};
     spec.examples = {"redisctl heal", "redisctl heal --apply", "redisctl heal --apply --keep redis-1 --confirm redis",
                      "redisctl heal --host db1:6379 --host db2:6379 --json"};

@@ -21,7 +21,7 @@ using migrate::Verb;
 
 struct MigrateFlags {
     migrate::Options options;
-    std::string link, wait, handover_timeout;
+    std::string link;
     bool no_probe = false, keep_services = false;
 };
 
@@ -84,8 +84,6 @@ Result<ExitCode> run(Context& context, const MigrateFlags& flags, Verb verb) {
     options.of_switch.probe = !flags.no_probe;
     options.of_switch.move_services = !flags.keep_services;
     options.relayed = flags.link == "relay";
-    TRY(read_duration(flags.handover_timeout, options.of_switch.timeout));
-    TRY(read_duration(flags.wait, options.copied_in));
     Console console(context);
     return console.ended(migrate::migrate(context, options, verb, console));
 }
@@ -100,8 +98,8 @@ void bind_move(Spec& spec) {
                             &flags->options.of_switch.engine,
                             {changes::engines::failover_command, changes::engines::fenced}});
     spec.options.push_back(override_option(flags->options.of_switch.overrides));
-    spec.options.push_back(
-        {"--handover-timeout", "DURATION", "Maximum time to pause writes (default: 3s)", &flags->handover_timeout});
+    spec.options.push_back({"--handover-timeout", "DURATION", "Maximum time to pause writes (default: 3s)",
+                            &flags->options.of_switch.timeout});
     spec.options.push_back({"--no-probe", "", "Do not write probe keys or measure downtime", &flags->no_probe});
     spec.options.push_back({"--keep-services", "", "Do not change the old instance's Services", &flags->keep_services});
     const std::string name = verb == Verb::back ? "back" : "switch";
@@ -134,7 +132,8 @@ void bind_migrate_start(Spec& spec) {
     spec.options.push_back(
         {"--link", "LINK", "Replication route: direct, or through `migrate relay`", &flags->link, {"direct", "relay"}});
     spec.options.push_back(override_option(flags->options.of_switch.overrides));
-    spec.options.push_back({"--wait", "DURATION", "Time to wait for the full resync (default: 24h)", &flags->wait});
+    spec.options.push_back(
+        {"--wait", "DURATION", "Time to wait for the full resync (default: 24h)", &flags->options.copied_in});
     spec.examples = {"redisctl migrate start --host old:6379 --to-host new:6379 --dry-run",
                      "redisctl migrate start --host old:6379 --to-host new:6379"};
     spec.run = [flags](Context& context) { return run(context, *flags, Verb::start); };

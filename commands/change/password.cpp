@@ -1,9 +1,10 @@
+#include "base/time.h"
 #include "commands/command.h"
-#include "commands/flags.h"
 #include "password/change.h"
 #include "report/console.h"
 
 #include <memory>
+#include <optional>
 
 namespace redisctl {
 
@@ -12,7 +13,7 @@ namespace {
 struct PasswordChangeFlags {
     password::PasswordOptions options;
     bool finish = false;
-    std::string trial;
+    std::optional<Millis> trial;
 };
 
 struct UserCopyFlags {
@@ -41,10 +42,10 @@ void bind_password_rotate(Spec& spec) {
                      "redisctl password rotate --host db1:6379 --password-file FILE --new-password-file NEW-FILE",
                      "redisctl password rotate --finish"};
     spec.run = [flags](Context& context) -> Result<ExitCode> {
-        if (!flags->finish && !flags->trial.empty())
+        if (!flags->finish && flags->trial)
             return fail(ErrorCode::usage, "--trial needs --finish",
                         "the trial period applies only when the old password is removed");
-        TRY(read_duration(flags->trial, flags->options.trial));
+        if (flags->trial) flags->options.trial = *flags->trial;
         const auto change = flags->finish ? password::finish_rotation : password::rotate_password;
         Console console(context);
         return console.ended(change(context, flags->options, console));

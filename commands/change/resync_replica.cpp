@@ -1,6 +1,5 @@
 #include "base/text.h"
 #include "commands/command.h"
-#include "commands/flags.h"
 #include "heal/resync.h"
 #include "report/console.h"
 
@@ -14,15 +13,12 @@ namespace {
 
 struct ResyncReplicaFlags {
     std::vector<std::string> node;
-    bool full = false;
-    std::string wait;
+    heal::ResyncOptions options;
 };
 
 Result<ExitCode> run(Context& context, const ResyncReplicaFlags& flags) {
-    heal::ResyncOptions options;
+    heal::ResyncOptions options = flags.options;
     options.node = flags.node.front();
-    options.full = flags.full;
-    TRY(read_duration(flags.wait, options.timeout));
     Console console(context);
     return console.ended(heal::resync_replica(context, std::move(options), console));
 }
@@ -31,8 +27,9 @@ Result<ExitCode> run(Context& context, const ResyncReplicaFlags& flags) {
 
 void bind_resync_replica(Spec& spec) {
     auto flags = std::make_shared<ResyncReplicaFlags>();
-    spec.options = {{"--full", "", "Force a full resync", &flags->full},
-                    {"--wait", "DURATION", "Timeout for the replication link to come up (default: 10m)", &flags->wait}};
+    spec.options = {
+        {"--full", "", "Force a full resync", &flags->options.full},
+        {"--wait", "DURATION", "Timeout for the replication link to come up (default: 10m)", &flags->options.timeout}};
     spec.positionals = {{"NODE", "Replica to attach", &flags->node, true}};
     spec.examples = {"redisctl resync-replica redis-2", "redisctl resync-replica redis-2 --full --yes",
                      "redisctl resync-replica db2:6379 --host db1:6379 --dry-run"};

@@ -16,13 +16,12 @@ namespace {
 struct ScaleFlags {
     ScaleOptions options;
     std::vector<std::string> count;
-    std::string wait;
 };
 
 Result<ExitCode> run_scale(Context& context, const ScaleFlags& flags) {
     ScaleOptions options = flags.options;
-    TRY_ASSIGN(options.count, number_flag("N", flags.count.front(), 1, 1));
-    TRY(read_duration(flags.wait, options.patience));
+    options.count = 1;
+    TRY(read_value("N", flags.count.front(), AtLeast{1, &options.count}));
     Console console(context);
     return console.ended(scale(context, std::move(options), console));
 }
@@ -30,8 +29,9 @@ Result<ExitCode> run_scale(Context& context, const ScaleFlags& flags) {
 void bind_scale(Spec& spec, Scaled what) {
     auto flags = std::make_shared<ScaleFlags>();
     flags->options.what = what;
-    spec.options = {{"--wait", "DURATION", "Timeout for all pods to be in sync (default: 5m)", &flags->wait},
-                    {"--override", "CHECK", "Ignore this failed check (repeatable)", &flags->options.overrides}};
+    spec.options = {
+        {"--wait", "DURATION", "Timeout for all pods to be in sync (default: 5m)", &flags->options.patience},
+        {"--override", "CHECK", "Ignore this failed check (repeatable)", &flags->options.overrides}};
     const bool servers = what == Scaled::replicas;
     spec.positionals = {{"N",
                          servers ? "Number of Redis pods; includes the master, unless it has its own StatefulSet"

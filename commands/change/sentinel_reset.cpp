@@ -13,20 +13,13 @@ namespace redisctl {
 
 namespace {
 
-struct SentinelChangeFlags {
-    sentinels::SentinelChangeOptions options;
-    std::string wait;
-};
-
-std::vector<Option> options_of(SentinelChangeFlags& flags) {
-    return {{"--wait", "DURATION", "Timeout for a Sentinel to rediscover all nodes (default: 60s)", &flags.wait},
-            override_option(flags.options.overrides)};
+std::vector<Option> options_of(sentinels::SentinelChangeOptions& options) {
+    return {{"--wait", "DURATION", "Timeout for a Sentinel to rediscover all nodes (default: 60s)", &options.timeout},
+            override_option(options.overrides)};
 }
 
 template <class Change>
-Result<ExitCode> run(Context& context, const SentinelChangeFlags& flags, const Change& change) {
-    sentinels::SentinelChangeOptions options = flags.options;
-    TRY(read_duration(flags.wait, options.timeout));
+Result<ExitCode> run(Context& context, const sentinels::SentinelChangeOptions& options, const Change& change) {
     Console console(context);
     return console.ended(change(context, options, console));
 }
@@ -47,23 +40,23 @@ void bind_sentinel_set(Spec& spec) {
 }
 
 void bind_sentinel_reset(Spec& spec) {
-    auto flags = std::make_shared<SentinelChangeFlags>();
-    spec.options = options_of(*flags);
-    spec.positionals = {{"SENTINEL", "Sentinels to reset (default: all that have stale entries)",
-                         &flags->options.sentinels, false, true}};
+    auto options = std::make_shared<sentinels::SentinelChangeOptions>();
+    spec.options = options_of(*options);
+    spec.positionals = {
+        {"SENTINEL", "Sentinels to reset (default: all that have stale entries)", &options->sentinels, false, true}};
     spec.examples = {"redisctl sentinel reset --dry-run", "redisctl sentinel reset --instance redis --yes",
                      "redisctl sentinel reset --sentinel db1:26379 --master-name mymaster"};
-    spec.run = [flags](Context& context) { return run(context, *flags, sentinels::reset_sentinels); };
+    spec.run = [options](Context& context) { return run(context, *options, sentinels::reset_sentinels); };
 }
 
 void bind_sentinel_sync(Spec& spec) {
-    auto flags = std::make_shared<SentinelChangeFlags>();
-    spec.options = options_of(*flags);
+    auto options = std::make_shared<sentinels::SentinelChangeOptions>();
+    spec.options = options_of(*options);
     spec.options.insert(spec.options.begin(), {"--like", "NODE", "Use this Sentinel's settings if there is no majority",
-                                               &flags->options.sentinels});
+                                               &options->sentinels});
     spec.examples = {"redisctl sentinel sync --dry-run", "redisctl sentinel sync --instance redis --yes",
                      "redisctl sentinel sync --sentinel db1:26379 --sentinel db2:26379 --sentinel db3:26379"};
-    spec.run = [flags](Context& context) { return run(context, *flags, sentinels::sync_sentinels); };
+    spec.run = [options](Context& context) { return run(context, *options, sentinels::sync_sentinels); };
 }
 
 }  // namespace redisctl

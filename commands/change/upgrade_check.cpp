@@ -2,8 +2,8 @@
 #include "backup/identity.h"
 #include "base/json_values.h"
 #include "base/text.h"
+#include "base/time.h"
 #include "commands/command.h"
-#include "commands/flags.h"
 #include "doctor/examine.h"
 #include "doctor/failover_readiness.h"
 #include "failover/pre_checks.h"
@@ -14,6 +14,7 @@
 
 #include <fmt/core.h>
 
+#include <cstdint>
 #include <ctime>
 #include <functional>
 #include <memory>
@@ -22,13 +23,11 @@ namespace redisctl {
 
 namespace {
 
-constexpr int64_t kMaxLag = 1024 * 1024, kFewerPercent = 5;
-constexpr Millis kMaxAge = std::chrono::hours(24);
-
 struct UpgradeOptions {
-    std::string max_bytes;
-    std::string dir, max_age;  // of check
-    std::string fewer_keys;    // of verify
+    int64_t max_lag = 1 << 20;
+    std::string dir;                          // check only
+    Millis max_age = std::chrono::hours(24);  // check only
+    int64_t fewer_keys = 5;                   // percent; verify only
     std::vector<std::string> overrides;
 };
 
@@ -65,8 +64,6 @@ bool add(output::Document& document, const topology::Picture& picture, const Upg
 Result<ExitCode> judge(
     Context& context, const UpgradeOptions& options, std::string_view kind,
     const std::function<std::vector<changes::Check>(const failover::Facts&, const UpgradeState&)>& more) {
-    int64_t max_lag = kMaxLag;
-    TRY(read_size(options.max_bytes, max_lag));
     TRY_ASSIGN(const observe::Observation examined, examine(context));
     const Look& seen = examined.roles;
     const std::vector<UpgradeState> states = upgrade_states(context, seen.found.inventory.instances, seen.pictures);
@@ -74,7 +71,7 @@ Result<ExitCode> judge(
     bool all = true;
     for (size_t i = 0; i < seen.pictures.size(); i++) {
         const topology::Picture& picture = seen.pictures[i];
-        std::vector<changes::Check> gates = gates_of_any_time(picture, states[i], max_lag);
+        std::vector<changes::Check> gates = gates_of_any_time(picture, states[i], options.max_lag);
         for (changes::Check& gate : more(examined.instances[i], states[i])) gates.push_back(std::move(gate));
         all = add(document, picture, states[i], gates) && all;
     }
@@ -94,8 +91,6 @@ std::vector<changes::Check> failover_gates(const failover::Facts& facts, const U
 }
 
 Result<ExitCode> check(Context& context, const UpgradeOptions& options) {
-    Millis max_age = kMaxAge;
-    TRY(read_duration(options.max_age, max_age));
     std::vector<changes::Check> none;
     TRY(failover::apply_overrides(none, options.overrides));  // validates the names
     backup::Catalog catalog;
@@ -108,27 +103,26 @@ Result<ExitCode> check(Context& context, const UpgradeOptions& options) {
         if (options.dir.empty()) return gates;
         const backup::Manifest instance = backup::manifest_for(context, facts.instance);
         gates.push_back(backup_gate(facts.picture, options.dir, backup::newest_with_data(catalog, instance),
-                                    static_cast<int64_t>(std::time(nullptr)), max_age));
+                                    static_cast<int64_t>(std::time(nullptr)), options.max_age));
         return gates;
     });
 }
 
 Result<ExitCode> verify(Context& context, const UpgradeOptions& options, const std::string& file) {
-    TRY_ASSIGN(const int64_t fewer, number_flag("--fewer-keys", options.fewer_keys, 0, kFewerPercent));
     TRY_ASSIGN(const auto before, read_upgrade_states(file));
     return judge(context, options, "UpgradeVerify", [&](const failover::Facts& facts, const UpgradeState& now) {
         const topology::Picture& picture = facts.picture;
         auto found = before.find(picture.full_name());
         // Plain hosts that were given no name go by their master's address, which may be another one by now.
         if (found == before.end() && picture.ns.empty() && before.size() == 1) found = before.begin();
-        if (found != before.end()) return gates_since(picture, found->second, now, fewer);
+        if (found != before.end()) return gates_since(picture, found->second, now, options.fewer_keys);
         return std::vector<changes::Check>{{"before", changes::Verdict::block, "", "unknown",
                                             fmt::format("{} in {}", picture.full_name(), file), save_state_hint()}};
     });
 }
 
 Option lag_option(UpgradeOptions& options) {
-    return {"--max-bytes", "SIZE", "Maximum replica lag (default: 1MiB)", &options.max_bytes};
+    return {"--max-bytes", "SIZE", "Maximum replica lag (default: 1MiB)", ByteSize{&options.max_lag}};
 }
 
 }  // namespace
@@ -148,7 +142,7 @@ void bind_upgrade_verify(Spec& spec) {
     auto options = std::make_shared<UpgradeOptions>();
     spec.options = {lag_option(*options),
                     {"--fewer-keys", "PERCENT", "Maximum allowed drop in key count, in percent (default: 5)",
-                     &options->fewer_keys}};
+                     AtLeast{0, &options->fewer_keys}}};
     auto before = std::make_shared<std::vector<std::string>>();
     spec.positionals = {{"FILE", "Output of `upgrade check --json` from before the upgrade", before.get(), true}};
     spec.examples = {"redisctl upgrade verify before.json --instance redis"};

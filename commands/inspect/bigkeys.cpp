@@ -10,18 +10,19 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 
 namespace redisctl {
 
 namespace {
 
-constexpr int64_t kTopKeys = 5, kRate = 20'000;
-
 struct BigkeysOptions {
     std::vector<std::string> pattern;
-    std::string top, database, rate;
+    int64_t top = 5, rate = 20'000;
+    std::optional<int64_t> database;
 };
 
 struct BigKey {
@@ -90,13 +91,10 @@ output::Table table_of(const std::string& heading, const FoundKeys& found) {
 
 Result<ExitCode> run(Context& context, const BigkeysOptions& options) {
     KeyScan scan;
-    TRY_ASSIGN(const int64_t top, number_flag("--limit", options.top, 1, kTopKeys));
-    TRY_ASSIGN(const std::optional<int64_t> database, database_flag("--db", options.database));
-    scan.database = database.value_or(0);
-    TRY_ASSIGN(const int64_t rate, number_flag("--rate", options.rate, 1, kRate));
+    scan.database = options.database.value_or(0);
     scan.pattern = options.pattern.empty() ? std::string() : options.pattern.front();
-    scan.page = std::min<int64_t>(1000, rate);
-    scan.most_per_second = static_cast<double>(rate);
+    scan.page = std::min<int64_t>(1000, options.rate);
+    scan.most_per_second = static_cast<double>(options.rate);
     TRY_ASSIGN(const Look seen, look(context));
     TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, {}, context.globals().nodes));
     output::Document document("BigKeys", context.kube_context());
@@ -104,7 +102,7 @@ Result<ExitCode> run(Context& context, const BigkeysOptions& options) {
     for (size_t i = 0; i < seen.pictures.size(); i++) {
         FoundKeys found;
         const auto take = [&](const Scanned& so_far, const std::vector<std::string>& keys) -> Result<bool> {
-            TRY(weigh(context, *so_far.node, scan.database, keys, top, found));
+            TRY(weigh(context, *so_far.node, scan.database, keys, options.top, found));
             return true;
         };
         // What was seen until Ctrl-C is printed all the same.
@@ -123,9 +121,10 @@ Result<ExitCode> run(Context& context, const BigkeysOptions& options) {
 
 void bind_bigkeys(Spec& spec) {
     auto options = std::make_shared<BigkeysOptions>();
-    spec.options = {{"--limit,--top", "N", "Show the N largest keys of each type (default: 5)", &options->top},
+    spec.options = {{"--limit,--top", "N", "Show the N largest keys of each type (default: 5)",
+                     AtLeast{1, &options->top}},
                     database_option(options->database),
-                    {"--rate", "N", "Check at most N keys per second (default: 20000)", &options->rate}};
+                    {"--rate", "N", "Check at most N keys per second (default: 20000)", AtLeast{1, &options->rate}}};
     spec.positionals = {{"PATTERN", "Key pattern, such as user:* (default: all keys)", &options->pattern}};
     spec.examples = {"redisctl bigkeys", "redisctl bigkeys 'cart:*' --limit 20 --rate 2000",
                      "redisctl bigkeys --node redis-1 --json"};

@@ -9,6 +9,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <map>
 #include <memory>
 
@@ -18,11 +19,10 @@ namespace {
 
 using redis::ConnectedClient;
 
-constexpr int64_t kTopClients = 10;
-
 struct ClientsOptions {
     std::vector<std::string> nodes;
-    std::string by = "host", top;
+    std::string by = "host";
+    int64_t top = 10;
 };
 
 std::string value_of(const ConnectedClient& client, const std::string& by) {
@@ -81,7 +81,6 @@ Result<std::vector<ConnectedClient>> others(const std::vector<redis::Value>& rep
 }
 
 Result<ExitCode> run(Context& context, const ClientsOptions& options) {
-    TRY_ASSIGN(const int64_t top, number_flag("--limit", options.top, 0, kTopClients));
     TRY_ASSIGN(const Asked asked,
                ask_each(context, options.nodes, {{"INFO", "replication"}, {"CLIENT", "LIST"}, {"CLIENT", "ID"}},
                         Sentinels::left_out));
@@ -110,7 +109,7 @@ Result<ExitCode> run(Context& context, const ClientsOptions& options) {
         auto& rows = rows_of[node.instance];
         int64_t shown_groups = 0;
         for (const Crowd& crowd : crowds_of(*clients, options.by)) {
-            if (top > 0 && ++shown_groups > top) {
+            if (options.top > 0 && ++shown_groups > options.top) {
                 row.json["more"] = true;
                 rows.push_back({node.node->name, role_word(role), "…", {}, {}, {}, {}, {}, {}});
                 break;
@@ -146,7 +145,8 @@ void bind_clients(Spec& spec) {
          "Field to group the connections by (default: host)",
          &options->by,
          {"host", "name", "user", "library", "type", "command", "database"}},
-        {"--limit,--top", "N", "Show the N largest groups of each node (default: 10, 0 for all)", &options->top}};
+        {"--limit,--top", "N", "Show the N largest groups of each node (default: 10, 0 for all)",
+         AtLeast{0, &options->top}}};
     spec.positionals = {nodes_to_show(options->nodes)};
     spec.examples = {"redisctl clients", "redisctl clients --by name redis-0",
                      "redisctl clients --by command --limit 5"};

@@ -22,7 +22,7 @@ namespace {
 
 struct Flags {
     fleet::OtherSystem other;
-    std::string sample, rate, limit, wait;
+    Options options;
     bool all = false;
 };
 
@@ -33,16 +33,6 @@ struct Scope {
     std::vector<std::string> targets;
     std::optional<migrate::Progress> migration;
 };
-
-Result<Options> read_options(const Flags& flags) {
-    Options options;
-    TRY_ASSIGN(options.sample, number_flag("--sample", flags.sample, 1, *options.sample));
-    if (flags.all) options.sample.reset();
-    TRY_ASSIGN(options.rate, number_flag("--rate", flags.rate, 1, options.rate));
-    TRY_ASSIGN(options.limit, number_flag("--limit", flags.limit, 0, options.limit));
-    TRY(read_duration(flags.wait, options.catch_up));
-    return options;
-}
 
 Result<std::string> find_master(const topology::Picture& state) {
     std::vector<std::string> masters;
@@ -206,7 +196,8 @@ ExitCode exit_code_of(const std::vector<Comparison>& comparisons) {
 }
 
 Result<ExitCode> run_diff(Context& context, const Flags& flags) {
-    TRY_ASSIGN(Options options, read_options(flags));
+    Options options = flags.options;
+    if (flags.all) options.sample.reset();
     TRY_ASSIGN(const Scope scope, flags.other.given() ? migration_scope(context, flags.other) : replica_scope(context));
     if (scope.migration && scope.migration->sides.stage == migrate::Stage::apart) options.catch_up.reset();
     std::vector<Side> targets;
@@ -226,10 +217,11 @@ void bind_data_diff(Spec& spec) {
     auto flags = std::make_shared<data_diff::Flags>();
     spec.options = {
         {"--all", "", "Compare every key; overrides --sample", &flags->all},
-        {"--sample", "N", "Compare about N keys (default: 10000)", &flags->sample},
-        {"--rate", "N", "Compare at most N keys per second; each KiB counts as a key (default: 250000)", &flags->rate},
-        {"--limit", "N", "List at most N keys per node (default: 20, 0 for all)", &flags->limit},
-        {"--wait", "DURATION", "Timeout for a lagging replica to catch up (default: 30s)", &flags->wait}};
+        {"--sample", "N", "Compare about N keys (default: 10000)", AtLeast{1, &flags->options.sample}},
+        {"--rate", "N", "Compare at most N keys per second; each KiB counts as a key (default: 250000)",
+         AtLeast{1, &flags->options.rate}},
+        {"--limit", "N", "List at most N keys per node (default: 20, 0 for all)", AtLeast{0, &flags->options.limit}},
+        {"--wait", "DURATION", "Timeout for a lagging replica to catch up (default: 30s)", &flags->options.catch_up}};
     const std::vector<Option> other = other_system_options(flags->other);
     spec.options.insert(spec.options.end(), other.begin(), other.end());
     spec.examples = {"redisctl data diff", "redisctl data diff --all --node redis-1 --rate 20000",

@@ -18,7 +18,9 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdint>
 #include <memory>
+#include <optional>
 
 namespace redisctl {
 
@@ -29,7 +31,8 @@ using redis::Danger;
 struct ExecOptions {
     std::vector<std::string> command;
     bool master = false, replicas = false, all = false;
-    std::string database, confirm, value_file;
+    std::optional<int64_t> database;
+    std::string confirm, value_file;
 };
 
 // A node that is to be asked, and what the look learned of it.
@@ -235,14 +238,13 @@ Result<ExitCode> run(Context& context, ExecOptions options) {
         options.command.push_back(without_line_end(std::move(value)));
         TRY(check_words(options));
     }
-    TRY_ASSIGN(const std::optional<int64_t> database, database_flag("--db", options.database));
     TRY_ASSIGN(const Look seen, look(context));
     TRY_ASSIGN(const std::vector<Target> targets, targets_of(seen, options, context.globals()));
     TRY(refuse_writes(context, targets, options.command));
     TRY(consent_to(seen, targets, options));
 
     std::vector<redis::Request> requests;
-    if (database) requests.push_back({"SELECT", std::to_string(*database)});
+    if (options.database) requests.push_back({"SELECT", std::to_string(*options.database)});
     requests.push_back(options.command);
     std::vector<fleet::Call> calls;
     calls.reserve(targets.size());
@@ -303,8 +305,7 @@ void bind_cli(Spec& spec) {
         if (options->replicas || options->all || !options->value_file.empty() ||
             output::is_document(context.output().settings().format))
             return check_words(*options).map([] { return ExitCode::usage; });
-        TRY_ASSIGN(const std::optional<int64_t> database, database_flag("--db", options->database));
-        return run_prompt(context, database);
+        return run_prompt(context, options->database);
     };
 }
 

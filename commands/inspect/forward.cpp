@@ -2,8 +2,8 @@
 #include "base/json_values.h"
 #include "base/reasons.h"
 #include "base/text.h"
+#include "base/time.h"
 #include "commands/command.h"
-#include "commands/flags.h"
 #include "commands/inspect/forward_target.h"
 #include "fleet/relay.h"
 #include "report/forward_event.h"
@@ -14,17 +14,18 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
 
 namespace redisctl {
 
 namespace {
 
 constexpr uint16_t kUsualPort = 6379, kUsualSentinelPort = 26379;
-constexpr Millis kInterval{1'000};
 
 struct ForwardOptions {
     std::vector<std::string> port;
-    std::string interval, duration;
+    Millis interval{1'000};
+    std::optional<Millis> duration;
 };
 
 class Forwarding {
@@ -41,18 +42,15 @@ class Forwarding {
                             Hint("forward", 6380) + ", or port 0 to pick a free port");
             wanted = static_cast<uint16_t>(*number);
         }
-        Millis interval = kInterval;
-        TRY(read_duration(options_.interval, interval));
-        Deadline end = Deadline::never();
-        TRY(read_deadline(options_.duration, end));
+        const Deadline end = options_.duration ? Deadline::after(*options_.duration) : Deadline::never();
         context_.begin_operation("forward");
         TRY_ASSIGN(const ForwardTarget lead, first_forward_target(context_));
         TRY(listen(wanted, lead.is_sentinel() ? kUsualSentinelPort : kUsualPort, *lead.node));
         TRY(go_to(lead, true));
         while (!context_.output().closed()) {
             // Everything moves while the loop runs, also during a look.
-            if (!context_.loop().pause(Deadline::after(interval).earlier(end)) || end.passed()) break;
-            const std::optional<ForwardTarget> now = poll_forward_target(context_, interval);
+            if (!context_.loop().pause(Deadline::after(options_.interval).earlier(end)) || end.passed()) break;
+            const std::optional<ForwardTarget> now = poll_forward_target(context_, options_.interval);
             if (interrupt::count() > 0) break;
             if (now) TRY(go_to(*now, false));
             for (const Error& error : relay_->take_errors()) TRY(tell("error", 0, error));

@@ -10,7 +10,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <memory>
+#include <optional>
 #include <unordered_set>
 #include <utility>
 
@@ -18,11 +20,11 @@ namespace redisctl {
 
 namespace {
 
-constexpr int64_t kLimit = 1000;
-
 struct KeysOptions {
     std::vector<std::string> pattern;
-    std::string limit, database, type;
+    int64_t limit = 1000;
+    std::optional<int64_t> database;
+    std::string type;
 };
 
 // Prints each page of keys as it arrives. In JSON and YAML the document has a placeholder for the keys of each
@@ -106,9 +108,7 @@ class KeyPrinter {
 
 Result<ExitCode> run(Context& context, const KeysOptions& options) {
     KeyScan scan;
-    TRY_ASSIGN(const int64_t limit, number_flag("--limit", options.limit, 0, kLimit));
-    TRY_ASSIGN(const std::optional<int64_t> database, database_flag("--db", options.database));
-    scan.database = database.value_or(0);
+    scan.database = options.database.value_or(0);
     scan.pattern = options.pattern.empty() ? std::string() : options.pattern.front();
     scan.type = options.type;
     TRY_ASSIGN(const Look seen, look(context));
@@ -119,8 +119,9 @@ Result<ExitCode> run(Context& context, const KeysOptions& options) {
         std::unordered_set<std::string> listed;
         Result<void> printed;
         const auto take = [&](const Scanned& so_far, std::vector<std::string> page) -> Result<bool> {
-            if (limit > 0) std::erase_if(page, [&](const std::string& key) { return !listed.insert(key).second; });
-            const int64_t excess = std::max<int64_t>(0, std::ssize(listed) - limit);
+            if (options.limit > 0)
+                std::erase_if(page, [&](const std::string& key) { return !listed.insert(key).second; });
+            const int64_t excess = std::max<int64_t>(0, std::ssize(listed) - options.limit);
             page.resize(page.size() - static_cast<size_t>(excess));
             printed = printer.print_page(so_far, page);
             return printed && excess == 0 && !context.output().closed();
@@ -128,9 +129,9 @@ Result<ExitCode> run(Context& context, const KeysOptions& options) {
         const Scanned scanned = scan_instance(context, seen, i, wanted, scan, take);
         TRY(printed);
         printer.end_instance(scanned);
-        if (std::ssize(listed) > limit)
+        if (std::ssize(listed) > options.limit)
             context.output().note(fmt::format("only the first {} keys on {} are listed; use --limit 0 to list all keys",
-                                              limit, scanned.node_name()));
+                                              options.limit, scanned.node_name()));
     }
     return printer.finish(scan.pattern);
 }
@@ -139,7 +140,7 @@ Result<ExitCode> run(Context& context, const KeysOptions& options) {
 
 void bind_keys(Spec& spec) {
     auto options = std::make_shared<KeysOptions>();
-    spec.options = {{"--limit", "N", "List at most N keys (default: 1000, 0 for all)", &options->limit},
+    spec.options = {{"--limit", "N", "List at most N keys (default: 1000, 0 for all)", AtLeast{0, &options->limit}},
                     database_option(options->database),
                     {"--type",
                      "TYPE",

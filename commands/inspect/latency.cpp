@@ -1,6 +1,7 @@
 #include "base/interrupt.h"
 #include "base/json_values.h"
 #include "base/text.h"
+#include "base/time.h"
 #include "commands/command.h"
 #include "commands/flags.h"
 #include "redis/reply_error.h"
@@ -18,13 +19,12 @@ namespace redisctl {
 
 namespace {
 
-constexpr Millis default_duration{5'000}, default_latency_interval{10};
 // A round trip that takes longer is none any more.
 constexpr Millis lost_after{1'000};
 
 struct LatencyOptions {
     std::vector<std::string> nodes;
-    std::string duration, interval;
+    Millis duration{5'000}, interval{10};
 };
 
 // What one node was measured at.
@@ -163,9 +163,6 @@ std::optional<Error> fill_latency(const Result<Said>& said, const RoundTrips& tr
 }
 
 Result<ExitCode> run(Context& context, const LatencyOptions& options) {
-    Millis duration = default_duration, interval = default_latency_interval;
-    TRY(read_duration(options.duration, duration));
-    TRY(read_duration(options.interval, interval));
     // Connections stay open: what is measured is asking, not connecting.
     context.begin_operation("latency");
     TRY_ASSIGN(Asked asked, ask_each(context, options.nodes, latency_questions(), Sentinels::left_out));
@@ -180,7 +177,7 @@ Result<ExitCode> run(Context& context, const LatencyOptions& options) {
         measured.push_back(&trips[i]);
     }
     const TimePoint began = SteadyClock::now();
-    measure(context, pings, measured, interval, Deadline::after(duration));
+    measure(context, pings, measured, options.interval, Deadline::after(options.duration));
     const double seconds = std::chrono::duration<double>(SteadyClock::now() - began).count();
     for (RoundTrips& each : trips) each.sort();
 

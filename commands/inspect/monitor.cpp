@@ -1,7 +1,7 @@
 #include "base/json_values.h"
 #include "base/text.h"
+#include "base/time.h"
 #include "commands/command.h"
-#include "commands/flags.h"
 #include "commands/status/log_merge.h"
 #include "fleet/subscription.h"
 #include "output/write.h"
@@ -16,6 +16,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <deque>
 #include <memory>
 
@@ -25,8 +26,6 @@ namespace {
 
 using redis::MonitorLine;
 
-constexpr Millis default_monitor_duration{10'000};
-constexpr int64_t default_most = 1000;
 // So long a line waits for an earlier one of another node.
 constexpr Millis monitor_patience{300};
 // Between two looks whether the reader of stdout goes on.
@@ -37,7 +36,8 @@ constexpr size_t time_begins = 11, time_length = 15;  // of the day, in RFC 3339
 
 struct MonitorOptions {
     std::vector<std::string> nodes;
-    std::string duration, most;
+    Millis duration{10'000};
+    int64_t limit = 1000;
     bool master = false, values = false;
 };
 
@@ -100,8 +100,7 @@ class Monitor {
     Result<ExitCode> run() {
         const bool named = !options_.nodes.empty() || !context_.globals().nodes.empty();
         if (options_.master && named) return fail(ErrorCode::usage, "--master and node names cannot be used together");
-        TRY_ASSIGN(left_, number_flag("--limit", options_.most, 1, default_most));
-        TRY(read_duration(options_.duration, duration_));
+        left_ = options_.limit;
         context_.begin_operation("monitor");
         TRY_ASSIGN(const Look seen, look_at_one(context_));
         TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, options_.nodes, context_.globals().nodes));
@@ -121,7 +120,7 @@ class Monitor {
             names.push_back(sources_.emplace_back(Source{target->name}).name);
         }
         context_.output().note(fmt::format("MONITOR can halve the throughput of {}; stopping after {} or {} commands",
-                                           fmt::join(names, ", "), seconds(duration_), left_));
+                                           fmt::join(names, ", "), seconds(options_.duration), left_));
         for (size_t i = 0; i < targets.size(); i++) {
             sources_[i].line = context_.fleet().subscribe(*targets[i]);
             sources_[i].line->set_topic(fleet::Topic::commands);
@@ -134,7 +133,7 @@ class Monitor {
             take_in();
             TRY(show_what_is_read());
             if (left_ == 0) return finish("--limit was reached");
-            if (end_.passed()) return finish(fmt::format("--duration {} has passed", seconds(duration_)));
+            if (end_.passed()) return finish(fmt::format("--duration {} has passed", seconds(options_.duration)));
             if (std::ranges::all_of(sources_, [](const Source& source) { return source.error.has_value(); }))
                 return finish("all connections were closed");
             if (context_.output().closed()) return finish("the output was closed");
@@ -175,7 +174,7 @@ class Monitor {
             Source& source = sources_[i];
             if (source.error) continue;
             // Connecting takes nothing from it.
-            if (end_.is_never() && source.line->subscribed()) end_ = Deadline::after(duration_);
+            if (end_.is_never() && source.line->subscribed()) end_ = Deadline::after(options_.duration);
             for (const fleet::Told& told : source.line->take()) {
                 std::optional<MonitorLine> line = redis::parse_monitor_line(told.message);
                 if (!line) continue;
@@ -252,7 +251,6 @@ class Monitor {
     Context& context_;
     const MonitorOptions& options_;
     const bool json_;
-    Millis duration_ = default_monitor_duration;
     int64_t left_ = 0, shown_ = 0;
     std::string instance_;
     std::vector<Source> sources_;  // by the merge's numbers
@@ -269,7 +267,7 @@ class Monitor {
 void bind_monitor(Spec& spec) {
     auto options = std::make_shared<MonitorOptions>();
     spec.options = {{"--duration", "DURATION", "Stop after this long (default: 10s)", &options->duration},
-                    {"--limit,--max", "N", "Stop after N commands (default: 1000)", &options->most},
+                    {"--limit,--max", "N", "Stop after N commands (default: 1000)", AtLeast{1, &options->limit}},
                     {"--master", "", "Monitor the master; this slows down all writes", &options->master},
                     {"--values", "", "Show all arguments except passwords (default: the command and its first key)",
                      &options->values}};

@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <map>
 #include <memory>
 
@@ -17,12 +18,11 @@ namespace redisctl {
 
 namespace {
 
-constexpr int64_t kEntries = 20;
 constexpr size_t kShownArguments = 120;  // columns
 
 struct SlowlogOptions {
     std::vector<std::string> nodes;
-    std::string limit;
+    int64_t limit = 20;
     bool by_command = false;
 };
 
@@ -100,8 +100,7 @@ output::Table by_command(const std::vector<Slow>& entries) {
 }
 
 Result<ExitCode> run(Context& context, const SlowlogOptions& options) {
-    TRY_ASSIGN(int64_t limit, number_flag("--limit", options.limit, 0, kEntries));
-    if (limit == 0) limit = INT32_MAX;  // fits the C long of any server
+    const int64_t limit = options.limit > 0 ? options.limit : INT32_MAX;  // fits the C long of any server
     TRY_ASSIGN(const Asked asked,
                ask_each(context, options.nodes, {{"SLOWLOG", "GET", std::to_string(limit)}}, Sentinels::left_out));
     output::Document document("SlowLog", context.kube_context());
@@ -138,7 +137,8 @@ Result<ExitCode> run(Context& context, const SlowlogOptions& options) {
 
 void bind_slowlog(Spec& spec) {
     auto options = std::make_shared<SlowlogOptions>();
-    spec.options = {{"--limit", "N", "Show the last N entries per node (default: 20, 0 for all)", &options->limit},
+    spec.options = {{"--limit", "N", "Show the last N entries per node (default: 20, 0 for all)",
+                     AtLeast{0, &options->limit}},
                     {"--by-command", "", "Group the entries by command", &options->by_command}};
     spec.positionals = {nodes_to_show(options->nodes)};
     spec.examples = {"redisctl slowlog", "redisctl slowlog --by-command --limit 128",

@@ -1,6 +1,7 @@
 #include "base/interrupt.h"
 #include "base/json_values.h"
 #include "base/text.h"
+#include "base/time.h"
 #include "commands/command.h"
 #include "commands/flags.h"
 #include "output/live.h"
@@ -13,6 +14,7 @@
 #include <charconv>
 #include <deque>
 #include <memory>
+#include <optional>
 
 namespace redisctl {
 
@@ -22,11 +24,11 @@ using redis::InfoFields;
 
 struct StatsOptions {
     std::vector<std::string> nodes;
-    std::string over, duration;
+    Millis interval{1'000};
+    std::optional<Millis> duration;
     bool watch = false;
 };
 
-constexpr Millis kOver{1'000};
 constexpr size_t kShownLooks = 30;
 
 const std::vector<std::string_view> kSections{"server", "clients", "memory", "cpu", "stats"};
@@ -178,7 +180,7 @@ class Stats {
         Answered answered;
         bool seen = false;  // one look at least, by one node
         do {
-            const Result<void> paused = context_.loop().pause(Deadline::after(over_).earlier(end_));
+            const Result<void> paused = context_.loop().pause(Deadline::after(options_.interval).earlier(end_));
             if (seen && interrupt::count() > 0) break;
             TRY(paused);
             look_again();
@@ -191,12 +193,11 @@ class Stats {
 
   private:
     Result<void> read_options() {
-        if (!options_.duration.empty() && !options_.watch)
+        if (options_.duration && !options_.watch)
             return fail(ErrorCode::usage, "--duration works only with --watch",
                         "without --watch, stats measures only once", Hint::again("--watch"));
-        TRY(read_deadline(options_.duration, end_));
-        TRY(read_duration(options_.over, over_));
-        if (over_.count() > 0) return {};
+        if (options_.duration) end_ = Deadline::after(*options_.duration);
+        if (options_.interval.count() > 0) return {};
         return fail(ErrorCode::usage, "--interval must be more than 0", "rates are measured over this interval",
                     Hint::again("--interval", "1s"));
     }
@@ -246,14 +247,13 @@ class Stats {
         }
         if (live_) TRY(context_.output().clear_screen());
         TRY(context_.output().print(document));
-        if (live_) TRY(context_.output().write(output::rhythm(over_)));
+        if (live_) TRY(context_.output().write(output::rhythm(options_.interval)));
         return answered;
     }
 
     Context& context_;
     const StatsOptions& options_;
     const bool json_, live_;
-    Millis over_ = kOver;
     Deadline end_ = Deadline::never();
     Asked asked_;
     std::vector<fleet::Call> calls_;
@@ -265,7 +265,7 @@ class Stats {
 void bind_stats(Spec& spec) {
     auto options = std::make_shared<StatsOptions>();
     spec.options = {
-        {"--interval,--over", "DURATION", "Interval over which rates are measured (default: 1s)", &options->over},
+        {"--interval,--over", "DURATION", "Interval over which rates are measured (default: 1s)", &options->interval},
         {"--watch", "", "Repeat until Ctrl-C, with a graph of each node's command rate", &options->watch},
         {"--duration", "DURATION", "With --watch: stop after this long", &options->duration}};
     spec.positionals = {nodes_to_show(options->nodes)};

@@ -9,14 +9,17 @@
 
 #include <fmt/core.h>
 
+#include <cstdint>
 #include <memory>
+#include <optional>
 
 namespace redisctl {
 
 namespace {
 
 struct UriOptions {
-    std::string library, database, haproxy;
+    std::string library, haproxy;
+    std::optional<int64_t> database;
     bool reads = false, outside = false, haproxy_tls = false, with_secrets = false;
 };
 
@@ -74,8 +77,7 @@ Result<ExitCode> run(Context& context, const UriOptions& options) {
         return fail(ErrorCode::usage, fmt::format("--reads cannot be used with --library {}", wish.library),
                     "this library writes to Redis, and replicas reject writes",
                     Hint("uri", "--reads", "--library", "redis-py"));
-    TRY_ASSIGN(const std::optional<int64_t> database, database_flag("--db", options.database));
-    if (database) wish.database = static_cast<int>(*database);
+    if (options.database) wish.database = static_cast<int>(*options.database);
     TRY(read_haproxy_flags(options, wish));
     TRY_ASSIGN(const Look seen, wish.haproxy ? look_at_one(context) : look(context, LookFor::routes));
     output::Document document("ClientSettings", context.kube_context());

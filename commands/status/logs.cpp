@@ -1,5 +1,6 @@
 #include "base/json_values.h"
 #include "base/text.h"
+#include "base/time.h"
 #include "commands/command.h"
 #include "commands/flags.h"
 #include "commands/status/log_sources.h"
@@ -10,7 +11,9 @@
 #include "session/operators.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <memory>
+#include <optional>
 
 namespace redisctl {
 
@@ -23,7 +26,7 @@ struct LogsOptions {
     std::vector<std::string> nodes;
     LogOptions log;
     bool operators = false;
-    std::string since, tail;
+    std::optional<Millis> since;
 };
 
 Result<LogOptions> wish_of(const LogsOptions& options) {
@@ -31,13 +34,8 @@ Result<LogOptions> wish_of(const LogsOptions& options) {
     if (wish.follow && wish.previous)
         return fail(ErrorCode::usage, "--follow and --previous cannot be used together",
                     "a terminated container writes no more logs");
-    if (!options.tail.empty()) {
-        TRY_ASSIGN(wish.tail, number_flag("--tail", options.tail, 0, 100));
-    }
-    if (!options.since.empty()) {
-        TRY_ASSIGN(const Millis since, parse_duration(options.since));
-        wish.since_seconds = std::max<int64_t>(1, std::chrono::ceil<std::chrono::seconds>(since).count());
-    }
+    if (options.since)
+        wish.since_seconds = std::max<int64_t>(1, std::chrono::ceil<std::chrono::seconds>(*options.since).count());
     return wish;
 }
 
@@ -142,7 +140,8 @@ void bind_logs(Spec& spec) {
     spec.options = {
         {"-f,--follow", "", "Follow the logs across restarts until Ctrl-C", &options->log.follow},
         {"--since", "DURATION", "Show only lines newer than this (5m, 1h)", &options->since},
-        {"--tail", "N", "Show only the last N lines of each container", &options->tail},
+        {"--tail", "N", "Show only the last N lines of each container",
+         AtLeast{.minimum = 0, .value = &options->log.tail, .example = 100}},
         {"--previous", "", "Show the logs from before the last restart", &options->log.previous},
         {"-c,--container", "NAME", "Container name (default: the Redis container)", &options->log.container},
         {"--sentinels", "", "Include the Sentinels", &options->log.sentinels},

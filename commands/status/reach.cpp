@@ -1,6 +1,7 @@
 #include "base/input_text.h"
 #include "base/json_values.h"
 #include "base/text.h"
+#include "base/time.h"
 #include "changes/runner/read_only.h"
 #include "client_config/upstream_from_instance.h"
 #include "commands/command.h"
@@ -18,10 +19,9 @@ namespace redisctl {
 
 namespace {
 
-constexpr Millis reach_wait{60'000};
-
 struct ReachOptions {
-    std::string from, image, wait;
+    std::string from, image;
+    Millis wait{60'000};
     std::vector<std::string> labels;
 };
 
@@ -88,13 +88,11 @@ Result<ExitCode> run(Context& context, const ReachOptions& options) {
         if (label.find('=') == std::string::npos || label.starts_with("="))
             return fail(ErrorCode::usage, fmt::format("--label: invalid label '{}'", printable(label)), {},
                         Hint::again("--label", "app=shop"));
-    Millis wait = reach_wait;
-    TRY(read_duration(options.wait, wait));
     context.begin_operation("reach");
     TRY_ASSIGN(const Look seen, look_at_one(context));
     const topology::Picture& picture = seen.pictures.front();
     TRY_ASSIGN(const ReachWish wish, wish_of(context, seen, options));
-    TRY_ASSIGN(const std::vector<std::string> said, ask_from(context, wish, Deadline::after(wait)));
+    TRY_ASSIGN(const std::vector<std::string> said, ask_from(context, wish, Deadline::after(options.wait)));
 
     output::Document document("Reach", context.kube_context());
     output::Table table{fmt::format("{} from namespace {}", picture.full_name(), wish.ns),

@@ -1,8 +1,8 @@
 #include "base/interrupt.h"
 #include "base/json_values.h"
 #include "base/text.h"
+#include "base/time.h"
 #include "commands/command.h"
-#include "commands/flags.h"
 #include "report/answer.h"
 #include "session/look.h"
 
@@ -17,11 +17,11 @@ namespace redisctl {
 
 namespace {
 
-constexpr Millis default_wait_interval{1'000}, default_timeout{10'000};
+constexpr Millis default_timeout{10'000};
 
 struct WaitOptions {
     std::vector<std::string> conditions;
-    std::string interval;
+    Millis interval{1'000};
 };
 
 struct WaitCondition {
@@ -137,7 +137,8 @@ class WaitingFor {
             if (last->missing.empty()) return say(*last, ExitCode::ok);
             if (end.passed()) return say(*last, ExitCode::unreachable);
             tell(last->missing);
-            (void)context_.loop().pause(Deadline::after(interval_).earlier(end));  // the next look tells of a Ctrl-C
+            // The next poll reports a Ctrl-C.
+            (void)context_.loop().pause(Deadline::after(options_.interval).earlier(end));
         }
     }
 
@@ -150,7 +151,6 @@ class WaitingFor {
             TRY_ASSIGN(WaitCondition condition, parse_wait_condition(text));
             conditions_.push_back(std::move(condition));
         }
-        TRY(read_duration(options_.interval, interval_));
         return {};
     }
 
@@ -231,7 +231,6 @@ class WaitingFor {
     Context& context_;
     const WaitOptions& options_;
     std::vector<WaitCondition> conditions_;
-    Millis interval_ = default_wait_interval;
     std::string told_;
 };
 

@@ -1,7 +1,7 @@
 #include "base/interrupt.h"
 #include "base/text.h"
+#include "base/time.h"
 #include "commands/command.h"
-#include "commands/flags.h"
 #include "commands/status/status_tables.h"
 #include "commands/status/watch_sources.h"
 #include "commands/status/watch_timeline.h"
@@ -26,7 +26,6 @@ namespace {
 using topology::Change;
 using topology::Picture;
 
-constexpr Millis default_watch_interval{1'000};
 // A silent node shall not hold up the news about the others.
 constexpr Millis look_in{2'000};
 // From one look to the next that an event asks for: events come in bursts.
@@ -34,7 +33,8 @@ constexpr Millis watch_breath{50};
 constexpr size_t shown_looks = 30;
 
 struct WatchOptions {
-    std::string interval, duration;
+    Millis interval{1'000};
+    std::optional<Millis> duration;
 };
 
 class LiveView {
@@ -46,13 +46,12 @@ class LiveView {
           timeline_(context.output(), live_) {}
 
     Result<ExitCode> run() {
-        TRY(read_duration(options_.interval, interval_));
-        TRY(read_deadline(options_.duration, end_));
+        if (options_.duration) end_ = Deadline::after(*options_.duration);
         context_.begin_operation("watch");
         // The first one has to find its way, and what is wrong with it is wrong for good.
         look_again();
         if (!seen_) return fail(seen_.error());
-        sources_.emplace(context_, interval_);
+        sources_.emplace(context_, options_.interval);
         while (true) {
             TRY(take_in());
             if (live_) TRY(draw());
@@ -74,7 +73,7 @@ class LiveView {
 
     // A large system on a long way needs longer, but whoever is silent is not waited for.
     Millis patience() const {
-        return std::clamp(3 * std::min(quickest_, interval_), look_in, std::max(interval_, look_in));
+        return std::clamp(3 * std::min(quickest_, options_.interval), look_in, std::max(options_.interval, look_in));
     }
 
     Result<void> take_in() {
@@ -143,9 +142,9 @@ class LiveView {
 
     // Until the next look is due, telling what is heard meanwhile. False when it is to end.
     Result<bool> listen() {
-        const Deadline next = end_ ? Deadline::after(interval_).earlier(*end_) : Deadline::after(interval_);
+        const Deadline next = Deadline::after(options_.interval).earlier(end_);
         const Deadline soonest = Deadline::after(watch_breath).earlier(next);
-        while (!context_.output().closed() && !(end_ && end_->passed())) {
+        while (!context_.output().closed() && !end_.passed()) {
             const Deadline until = look_wanted_ ? soonest : next;
             if (until.passed()) return true;
             const Result<void> waited =
@@ -174,7 +173,7 @@ class LiveView {
         } else {
             context_.output().error(seen_.error());
         }
-        std::string below = output::rhythm(interval_);
+        std::string below = output::rhythm(options_.interval);
         for (const std::string& line : timeline_.lines()) below += line + '\n';
         return context_.output().write(below);
     }
@@ -184,8 +183,7 @@ class LiveView {
     const bool live_;
     WatchTimeline timeline_;
     std::optional<WatchSources> sources_;
-    Millis interval_ = default_watch_interval;
-    std::optional<Deadline> end_;
+    Deadline end_ = Deadline::never();
     Result<Look> seen_;  // by the last look, which began then
     TimePoint began_;
     bool look_wanted_ = false;

@@ -1,8 +1,11 @@
+#include "base/hint.h"
+#include "base/time.h"
 #include "cli/parser.h"
 #include "commands/command.h"
 
 #include <doctest/doctest.h>
 
+#include <cstdint>
 #include <memory>
 
 using namespace redisctl;
@@ -15,6 +18,8 @@ struct Seen {
     std::string max;
     std::vector<std::string> tags, nodes, rest;
     bool dry = false;
+    Millis wait{100};
+    int64_t limit = 20, bytes = 0;
 };
 std::shared_ptr<Seen> seen;
 
@@ -307,4 +312,32 @@ TEST_CASE("what was typed of the target and the way there can be typed again") {
     REQUIRE(parsed);
     CHECK(parsed->flags.globals.typed ==
           std::vector<std::string>{"--host", "db1", "--user", "u", "--password-stdin", "--tls", "--insecure"});
+}
+
+TEST_CASE("durations, sizes and numbers are parsed from the last value of their flag") {
+    const auto bind = [](Spec& spec) {
+        seen = std::make_shared<Seen>();
+        spec.options = {{"--wait", "DURATION", "Timeout", &seen->wait},
+                        {"--limit,--top", "N", "Limit", AtLeast{1, &seen->limit}},
+                        {"--size", "SIZE", "Size", ByteSize{&seen->bytes}}};
+    };
+    const Command scan{"scan", Group::tool, "Scan", Uses::nothing, {}, bind};
+    const auto read = [&](std::vector<const char*> words) {
+        const auto parsed = parse(words, Commands{&scan}, [](const char*) { return std::nullopt; });
+        REQUIRE(parsed);
+        return read_values(*parsed);
+    };
+
+    REQUIRE(read({"scan", "--wait", "soon", "--wait=2s", "--top", "3", "--size", "1KiB"}));
+    CHECK(seen->wait.count() == 2000);
+    CHECK(seen->limit == 3);
+    CHECK(seen->bytes == 1024);
+
+    REQUIRE(read({"scan", "--limit", "3", "--limit", ""}));
+    CHECK(seen->limit == 20);
+
+    const Result<void> invalid = read({"scan", "--top", "0"});
+    REQUIRE(!invalid);
+    CHECK(invalid.error().message == "--limit: '0' must be an integer greater than or equal to 1");
+    CHECK(invalid.error().hint == Hint::again("--limit", "20").text());
 }
