@@ -65,7 +65,7 @@ std::vector<TargetFlag> target_flags(const Globals& globals) {
     return flags;
 }
 
-// A hint that names hosts or a namespace itself is about those.
+// A hint with its own hosts or namespace keeps that target.
 bool is_superseded(const TargetFlag& flag, const Hint::Words& arguments) {
     const auto end = std::ranges::find(arguments, "--");
     const auto has = [&](std::string_view name) { return std::find(arguments.begin(), end, name) != end; };
@@ -75,7 +75,7 @@ bool is_superseded(const TargetFlag& flag, const Hint::Words& arguments) {
     if (flag.where == TargetFlag::Where::kubernetes)
         return hosts || (ns && flag.name.find("namespace") != std::string::npos);
     if (flag.where == TargetFlag::Where::both) return false;
-    // The new system of a migration is part of the target, and is named already.
+    // The new instance of a migration is already among the target flags.
     const Hint::Words new_host{"--to-host", flag.value};
     return hosts || ns || (flag.name == "--host" && !std::ranges::search(arguments, new_host).empty());
 }
@@ -90,7 +90,7 @@ Hint::Words missing_flags(const std::vector<TargetFlag>& flags, const Hint::Word
     return words;
 }
 
-// Only to be read: their targets are gone.
+// The options' targets dangle, so callers must not dereference them.
 std::vector<Option> options_of(const Command& command) {
     Spec spec;
     bind_command(command, spec);
@@ -171,7 +171,7 @@ std::string render_again(const Hint& hint, const Command& running, const Globals
     const Hint::Words& typed = globals.own_typed;
     const std::vector<Option> options = options_of(running);
     const Option* option = option_named(options, hint.arguments().front());
-    // The change that has this flag is a step of the running command.
+    // The flag belongs to a nested change, not to the running command.
     if (option == nullptr) return shell_line(hint.arguments());
     const bool repeatable = std::holds_alternative<std::vector<std::string>*>(option->target);
     Hint::Words words = hint.arguments();

@@ -16,12 +16,12 @@ namespace {
 
 using Texts = std::vector<std::string>;
 
-// What a command has for make's variables.
+// Maps make variables to a command's flags and arguments.
 class Places {
   public:
     explicit Places(const Command& command) : command_(command) { bind_command(command, spec_); }
 
-    // Adds the variable as words of ours to `words`, or to `rest`, which stands behind "--". False: it has no place.
+    // Appends the variable's translation to `words`, or to `rest` (after "--"). Returns false if there is none.
     Result<bool> take(std::string_view name, const std::string& value, Texts& words, Texts& rest) const {
         if (name == "NAMESPACE") return flag("--namespace", value, words);
         if (name == "RELEASE") return flag("--instance", value, words);
@@ -41,7 +41,7 @@ class Places {
   private:
     bool has(std::string_view flag) const { return option_named(spec_.options, flag) != nullptr; }
 
-    // make takes an empty variable for one that is not set.
+    // make treats an empty variable as unset.
     bool flag(const char* name, const std::string& value, Texts& words) const {
         if (command_.uses != Uses::target && !has(name)) return false;
         if (!value.empty()) words.insert(words.end(), {name, value});
@@ -58,8 +58,8 @@ class Places {
     Spec spec_;
 };
 
-// What the target did without being told to: FLUSHDB deletes the keys of database 0, and after a restore only the
-// file's keys are there.
+// Flags for the make target's implicit behavior: FLUSHDB deletes the keys of database 0, and a restore leaves only the
+// file's keys.
 Texts unsaid(std::string_view target, const Texts& typed) {
     bool names_file = false;
     for (const std::string& word : typed) {
@@ -75,7 +75,7 @@ Texts unsaid(std::string_view target, const Texts& typed) {
     return restores_data && names_file ? Texts{"--replace-all"} : Texts{};
 }
 
-// Where the target's name stands.
+// Returns the index of the make target's name.
 std::optional<size_t> target_in(std::span<const char* const> args) {
     TypedFlags unused;
     KnownFlags shared;
@@ -94,7 +94,7 @@ Result<std::optional<FromMake>> from_make(std::span<const char* const> args, con
     const auto typed_from = args.begin() + static_cast<std::ptrdiff_t>(*at) + 1;
     const auto typed_to = std::find(typed_from, args.end(), std::string_view("--"));
     const Texts typed(typed_from, typed_to);
-    // It showed which backups there are, and what to type next.
+    // This make target listed the backups and printed the next command.
     const bool shows_backups =
         target == "redis-disaster-recovery" && typed.size() == 1 && typed.front().starts_with("BACKUP_DIR=");
     const Command* command = find_command(commands, shows_backups ? "backup list" : target);

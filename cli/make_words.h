@@ -1,4 +1,4 @@
-// A command line as it was typed for make/ops/redis.mk: `redis-role POD=redis-0`.
+// Translates a command line written for make/ops/redis.mk, such as `redis-role POD=redis-0`.
 #pragma once
 
 #include "base/result.h"
@@ -12,12 +12,12 @@
 namespace redisctl::cli {
 
 struct FromMake {
-    std::vector<std::string> words;  // the same in redisctl's own words: `role redis-0`
-    std::string next;                // a second line that the target told its user to type; mostly empty
+    std::vector<std::string> words;  // the equivalent redisctl arguments: `role redis-0`
+    std::string next;                // the follow-up command that the make target suggested; usually empty
 };
 
-// nullopt: nothing in it is make's. A variable that the target has no use for stays as it was typed: it may be a
-// pattern. Errors (usage): a password, which is not repeated; a quote without an end.
+// Returns nullopt if the line has no make syntax. A variable that the target does not use is left unchanged, because it
+// may be a pattern. Errors (usage): a password, which is not echoed; an unterminated quote.
 Result<std::optional<FromMake>> from_make(std::span<const char* const> args, const Commands& commands);
 
 }  // namespace redisctl::cli

@@ -1,4 +1,4 @@
-// Pages of docs/ that are made from the program, in Markdown: `redisctl man commands.md` prints one.
+// Generates Markdown pages for docs/: `redisctl man commands.md` prints one.
 #pragma once
 
 #include "cli/registry.h"

@@ -1,4 +1,4 @@
-// What is set outside of the command line, and the files that stay: for the manual page and docs/reference/settings.md.
+// Settings outside the command line, and persistent files, for the man page and docs/reference/settings.md.
 #pragma once
 
 #include <span>

@@ -29,7 +29,7 @@ Result<void> read_duration(const std::string& text, Duration& value) {
     return {};
 }
 
-// "NODE…", for commands that show all of them when none is named. The names outlive parsing.
+// "NODE…", for commands that show all nodes by default. `names` must outlive parsing.
 Positional nodes_to_show(std::vector<std::string>& names);
 
 // Fails on plain hosts. A new command uses the default code; the others are released behavior.
@@ -37,13 +37,13 @@ Result<void> require_kubernetes(const Context& context, std::string_view what, s
                                 ErrorCode code = ErrorCode::usage);
 
 Option database_option(std::optional<int64_t>& database);  // --db
-// --dir, of whatever reads backups.
+// --dir, for commands that read backups.
 Option backup_folder_option(std::string& dir);
 Option backup_source_option(std::string& role);            // --from
 Option decrypt_option(std::string& passphrase_file);       // --passphrase-file
 Option override_option(std::vector<std::string>& checks);  // --override
 
-// Those that name the new system of a migration, which must outlive them.
+// The options that select the new instance of a migration. `system` must outlive them.
 std::vector<Option> other_system_options(fleet::OtherSystem& system);
 
 }  // namespace redisctl

@@ -43,7 +43,7 @@ std::string Belongings::taken_by(const Meta& claim) const {
 }
 
 Result<Belongings> read_belongings(Client& client, const std::string& ns, Deadline deadline) {
-    // All three are under way at once.
+    // The three requests run concurrently.
     Request claims(client, list_question(resource::volume_claims, ns), deadline);
     Request sets(client, list_question(resource::stateful_sets, ns), deadline);
     Request failovers(client, list_question(resource::redis_failovers, ns), deadline);

@@ -1,5 +1,5 @@
-// What goes with an object that is deleted: the garbage collector takes what it owned, `helm uninstall` what the
-// release made. Nothing is deleted here. https://kubernetes.io/docs/concepts/architecture/garbage-collection/ and
+// Predicts cascading deletion: the garbage collector deletes an object's dependents, and `helm uninstall` the objects
+// of the release. Nothing is deleted here. https://kubernetes.io/docs/concepts/architecture/garbage-collection/ and
 // Helm's pkg/kube (release-name annotation, helm.sh/resource-policy: keep).
 #pragma once
 
@@ -24,14 +24,13 @@ struct Belongings {
     std::vector<Owner> owners;
     std::vector<VolumeClaim> claims;
 
-    // Marks what goes with those that are marked already: an object stays as long as one of its owners does.
+    // Marks the dependents of the marked objects as deleted. An object survives while any of its owners does.
     void collect();
-    // "RedisFailover cache": who takes the claim with it; empty: it stays.
+    // The owner whose deletion cascades to the PVC, such as "RedisFailover cache"; empty if the PVC survives.
     std::string taken_by(const Meta& claim) const;
 };
 
-// ns empty: of all namespaces. Where the operator's CRD is missing there are none of its objects. Errors: those of the
-// API.
+// An empty `ns` reads all namespaces. A missing RedisFailover CRD counts as an empty list. Errors: those of the API.
 Result<Belongings> read_belongings(Client& client, const std::string& ns, Deadline deadline);
 
 // The Helm release that made an object; empty: none, or Helm is told to keep it.

@@ -37,14 +37,14 @@ struct HelperJob {
     Labels labels = {};                    // of the pod, besides ours
     int64_t seconds = 0, gone_after_seconds = 0;
     ModelPod model = {};
-    bool in_other_namespace = false;  // than the model's
+    bool in_other_namespace = false;  // the Job is not in the model pod's namespace
 };
 
 // `container`: its name, image, command, and whatever else it needs. The pod is a helper_pod() that also meets the
 // strictest Pod Security Standard.
 nlohmann::json helper_job(const HelperJob& job, nlohmann::json container);
 
-// What makes an object go with the Job: an element of its ownerReferences.
+// The ownerReferences entry that has an object garbage-collected with the Job.
 nlohmann::json owned_by_job(const std::string& name, const std::string& uid);
 
 }  // namespace redisctl::kube

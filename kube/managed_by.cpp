@@ -5,7 +5,7 @@
 namespace redisctl::kube {
 
 std::string managed_by(const Meta& meta) {
-    // "APP:group/kind:namespace/name" (argo-cd user-guide/resource_tracking); the label is that of older ones.
+    // "APP:group/kind:namespace/name" (argo-cd user-guide/resource_tracking); older versions use the label.
     if (const auto mark = meta.annotations.find("argocd.argoproj.io/tracking-id"); mark != meta.annotations.end())
         return "Argo CD application " + mark->second.substr(0, mark->second.find(':'));
     if (const std::string app = label(meta, "argocd.argoproj.io/instance"); !app.empty())

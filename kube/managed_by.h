@@ -1,4 +1,4 @@
-// Who puts an object back as its source has it: a GitOps controller, by the marks that it leaves. Pure.
+// Identifies, by labels and annotations, the GitOps controller that reverts an object to its source. Pure.
 #pragma once
 
 #include "kube/objects.h"
@@ -7,11 +7,11 @@
 
 namespace redisctl::kube {
 
-// "Argo CD application shop", "Flux Kustomization apps/shop", "Flux HelmRelease shop/redis"; empty: nobody that is
-// known.
+// "Argo CD application shop", "Flux Kustomization apps/shop", "Flux HelmRelease shop/redis"; empty if no known
+// controller manages the object.
 std::string managed_by(const Meta& meta);
 
-// What its user has to do for a change to last: a sentence for a plan. `what`: "its selector".
+// A plan note that says how to make the change permanent. `what`: "its selector".
 std::string put_back_note(const std::string& object, const std::string& manager, const std::string& what);
 
 }  // namespace redisctl::kube

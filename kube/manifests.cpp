@@ -21,7 +21,7 @@ namespace {
 using nlohmann::json;
 
 struct Document {
-    size_t line;  // that it begins at, from 1
+    size_t line;  // the document's first line, 1-based
     std::string_view text;
 };
 
@@ -53,7 +53,7 @@ void add(const json& object, std::string text, std::vector<Manifest>& into) {
                     text_at(meta, "name"), dumped(object), std::move(text)});
 }
 
-// Where the objects of a kind stand: the API tells it for each of its versions.
+// The resource that serves a kind, from the discovery document of its API version.
 struct Served {
     std::string plural;
     bool namespaced = true;
@@ -73,7 +73,7 @@ Kinds kinds_of(const std::string& body) {
     return kinds;
 }
 
-// A CRD among the manifests brings its kind.
+// Whether a CRD among the manifests defines the kind of `wanted`.
 bool is_brought(const std::vector<Manifest>& manifests, const Manifest& wanted) {
     return std::ranges::any_of(manifests, [&](const Manifest& one) {
         if (one.kind != "CustomResourceDefinition") return false;
@@ -91,7 +91,7 @@ Error unknown_kind(const Manifest& manifest) {
             {}};
 }
 
-// Is everything that the manifest says there, whatever the API server has added?
+// Whether the live object has every value of the manifest. Fields that the API server added are ignored.
 bool holds(const json& live, const json& wanted) {
     if (wanted.is_object())
         return std::ranges::all_of(wanted.items(), [&](const auto& one) {
@@ -136,7 +136,7 @@ Result<std::vector<std::optional<Error>>> try_manifests(Client& client, const st
     std::map<std::string, Kinds> served;
     for (const auto& [version, request] : discoveries) {
         if (request->result()) served[version] = kinds_of(request->body());
-        // A group that nobody serves is a plain 404; the core group is always there.
+        // An API group that is not served returns a plain 404; the core group always exists.
         else if (request->status() != 404 || version == "v1")
             return fail(request->result().error());
     }
@@ -155,7 +155,7 @@ Result<std::vector<std::optional<Error>>> try_manifests(Client& client, const st
         const std::string version = one.api_version.substr(slash == std::string::npos ? 0 : slash + 1);
         const Resource resource{group, version, kind->second.plural, kind->second.namespaced};
         const std::string where = one.ns.empty() ? ns : one.ns;
-        // What others own is taken over, as Helm and a plain kubectl apply do.
+        // force=true takes over the fields of other field managers, as Helm and a plain kubectl apply do.
         Question question{access_to("patch", resource, where, one.name),
                           path_of(resource, where, one.name) + "?dryRun=All&force=true&fieldManager=redisctl", "PATCH",
                           one.text, "application/apply-patch+yaml"};

@@ -1,4 +1,4 @@
-// Who else decides about an instance's workloads, and may therefore undo a change.
+// Finds the controllers that manage an instance's workloads and may therefore revert a change.
 #pragma once
 
 #include "base/result.h"
@@ -45,11 +45,11 @@ Result<Workload> read_workload(Client& client, const std::string& ns, const Owne
 
 struct Ownership {
     std::vector<Owner> owners;    // distinct
-    std::optional<Error> unread;  // there may be more
+    std::optional<Error> unread;  // a read failed, so `owners` may be incomplete
 
     std::vector<std::string> notes(std::string_view effect) const;
 };
-// Of these pods' templates.
+// The owners of these pods' templates.
 Ownership read_ownership(Client& client, const std::vector<const Pod*>& pods);
 
 // The names of the HorizontalPodAutoscalers that target this workload. Errors: those of Request.

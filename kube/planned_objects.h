@@ -1,4 +1,4 @@
-// What manifests would make of a system, as if it ran already: the values that are read from a live one. Pure.
+// Predicts the objects that manifests would create, in the form in which they are read from a live cluster. Pure.
 #pragma once
 
 #include "kube/manifests.h"
@@ -22,7 +22,7 @@ struct PlannedObjects {
     std::vector<Scaler> scalers;
 };
 
-// ns: where those stand that name none.
+// `ns`: the namespace for manifests that specify none.
 PlannedObjects planned_objects(const std::vector<Manifest>& manifests, const std::string& ns);
 
 }  // namespace redisctl::kube

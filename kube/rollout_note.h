@@ -1,4 +1,4 @@
-// What an upgrade notes on each StatefulSet, for as long as it is not over: how it was before.
+// The annotation that holds a StatefulSet's previous state until its upgrade ends.
 #pragma once
 
 #include "base/result.h"
@@ -9,19 +9,19 @@
 
 namespace redisctl::kube {
 
-// How one StatefulSet was before.
+// The state of one StatefulSet before the upgrade.
 struct PreviousSet {
-    std::string operation;  // that began it
+    std::string operation;  // the operation that started the upgrade
     std::string set, container, image;
     std::string strategy;         // spec.updateStrategy as JSON text
-    std::string server, version;  // that ran there: "redis", "7.0.15"; empty where none answered
+    std::string server, version;  // "redis", "7.0.15"; empty if no node answered
 };
 
-// Without the name of its set. Of what is no such note previous_set() throws what the library throws.
+// Omits the StatefulSet's name. On malformed input, previous_set() throws the JSON library's exceptions.
 nlohmann::ordered_json to_json(const PreviousSet& previous);
 PreviousSet previous_set(const std::string& set, const nlohmann::ordered_json& json);
 
-// The text of upgrade_annotation, and back. Errors: protocol.
+// Serializes and parses the value of upgrade_annotation. Errors: protocol.
 std::string note_of(const PreviousSet& previous);
 Result<PreviousSet> read_note(const std::string& set, const std::string& note);
 

@@ -45,7 +45,7 @@ class BackupParts {
     }
 
   private:
-    // With an RDB, what else fails is missing: the data are worth more than all the rest.
+    // If the backup has an RDB, other parts that fail are only recorded as missing: the data matters most.
     Result<void> add_parts(const Look& seen, const NodeNames& wanted, backup::BackupWriter& backup) {
         if (contents_.rdb) {
             TRY_ASSIGN(const BackupSource source,
@@ -60,7 +60,7 @@ class BackupParts {
         return {};
     }
 
-    // Parts have noted what they could not read.
+    // Drops non-fatal errors, because each part has already recorded what it could not read.
     Result<void> or_missing(Result<void> added) const {
         const bool fatal = !added && (!contents_.all() || added.error().code == ErrorCode::interrupted ||
                                       added.error().code == ErrorCode::io);
@@ -88,7 +88,7 @@ class BackupParts {
     const Contents contents_;
     const Passwords passwords_ = options_.with_secrets ? Passwords::kept : Passwords::left_out;
     SaveSettings settings_;
-    std::string why_;  // the RDB is from that node
+    std::string why_;  // why the RDB's source node was chosen
 };
 
 void bind_backup_parts(Spec& spec, Contents contents) {

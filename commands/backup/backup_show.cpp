@@ -95,7 +95,7 @@ Result<ExitCode> run(Context& context, const BackupShowOptions& options) {
     const Result<void> shown = show_part(context, options);
     if (shown) return ExitCode::ok;
     if (shown.error().reason != reasons::damaged) return fail(shown.error());
-    // As backup verify answers.
+    // Use the same exit code as `backup verify`.
     context.output().error(shown.error());
     return ExitCode::bad_answer;
 }

@@ -85,7 +85,7 @@ output::Table table_of(const Named& target, const std::vector<backup::Check>& ch
 }
 
 Result<ExitCode> run(Context& context, const BackupVerifyOptions& options) {
-    // It may read for a long time, and then Ctrl-C is an answer of ours.
+    // Verification can take a long time, so handle Ctrl-C and report the interruption.
     interrupt::install();
     TRY_ASSIGN(const std::vector<Named> targets, targets_of(context, options));
     output::Document document("BackupCheck", "");

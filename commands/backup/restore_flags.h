@@ -1,4 +1,4 @@
-// The flags of every restore of keys, and its way to the terminal.
+// The flags and the console output shared by all commands that restore keys.
 #pragma once
 
 #include "commands/command.h"
@@ -13,7 +13,7 @@ namespace redisctl {
 // All but --resume; the target must outlive the options.
 std::vector<Option> restore_options(RestoreOptions& options);
 Option server_option(std::string& server);
-// For files that stay.
+// Only for restores from persistent files.
 Option resume_option(RestoreOptions& options);
 
 // restore_backup(), with its plan, question and result shown.

@@ -33,9 +33,9 @@ Option idle_timeout_option(SaveFlags& flags);
 // Validates the flags and the storage's configuration, and derives the key. Errors: usage; internal.
 Result<SaveSettings> save_settings(Context& context, const SaveFlags& flags);
 
-// Adds its item, its findings and its error. The caller adds names and tables.
+// Adds the backup's item, findings and error. The caller adds names and tables.
 void add_saved(output::Document& document, const Saved& saved);
-// Prints the plans that a dry run has made. `errors`: of instances that have none.
+// Prints the plans of a dry run. `errors` covers the instances that have no plan.
 Result<void> print_backup_plans(Context& context, const std::vector<Saved>& plans,
                                 const std::vector<output::ErrorItem>& errors = {});
 // Adds nothing if there are no paths.

@@ -58,7 +58,7 @@ output::Table events_table(const drill::Report& report) {
     return table;
 }
 
-// What a drill brings to light, each with what prevents it.
+// Returns the problems that the drill revealed, each with its remedy.
 std::vector<Finding> findings_of(const drill::Report& report) {
     std::vector<Finding> findings;
     const std::string instance = report.ns.empty() ? report.instance : report.ns + "/" + report.instance;
@@ -78,7 +78,7 @@ std::vector<Finding> findings_of(const drill::Report& report) {
         if (!felt.follows && !remedies.follow.empty()) hint += '\n' + remedies.follow;
     }
     if (!lost.empty() && !report.emptied) add("DRILL_LOST_WRITES", Severity::critical, lost, hint);
-    // For a moment there are two in each switch; and an old one that refuses writes harms nobody.
+    // Every switchover briefly has two masters, and an old master that rejects writes is harmless.
     if (report.two_masters_ms >= 1'000 && !findings.empty())
         add("DRILL_TWO_MASTERS", Severity::warning,
             fmt::format("two nodes accepted writes for {}", seconds_text(report.two_masters_ms)), remedies.fence);

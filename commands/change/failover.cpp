@@ -20,7 +20,7 @@ struct SwitchFlags {
     bool no_probe = false, keep_services = false;
 };
 
-// The flags of a switch but --promote, which is a positional of some.
+// The switchover flags except --promote, which some commands take as a positional argument.
 std::vector<Option> switch_options(SwitchFlags& flags) {
     return {{"--avoid", "NODE", "Do not promote NODE; k8s-node/NAME excludes all pods on a Kubernetes node",
              &flags.options.avoid},
@@ -43,7 +43,7 @@ Option promote_option(SwitchFlags& flags) {
     return {"--promote", "NODE", "Replica to promote (default: the best one)", &flags.options.promote};
 }
 
-// Those of a command that may promote when the master is dead.
+// The flags of commands that may promote a replica while the master is down.
 std::vector<Option> emergency_options(SwitchFlags& flags) {
     return {{"--accept-data-loss", "", "Promote even if the master is down", &flags.options.accept_data_loss},
             {"--delete-old-pod", "", "Delete the old master's pod (with --accept-data-loss)",

@@ -28,10 +28,10 @@ struct FlushOptions {
     bool all = false, async = false;
 };
 
-// What is known of it by now.
+// The outcome of the flush so far.
 struct Flushed {
     bool done = false;
-    std::optional<Error> unknown = {};  // why nobody knows whether it was done
+    std::optional<Error> unknown = {};  // why the outcome is unknown
     std::vector<Error> new_findings = {};
 };
 

@@ -19,7 +19,7 @@ struct GuardFlags {
     std::string failover_after;  // the confirmation repeats it as typed
 };
 
-// It says a sentence where something happened, and nothing of how long a step took.
+// Prints one sentence per event, without step durations.
 class GuardConsole final : public Console {
   public:
     GuardConsole(Context& context, const GuardFlags& guard) : Console(context), failover_after_(guard.failover_after) {}

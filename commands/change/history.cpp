@@ -1,4 +1,4 @@
-// `history` lists the changes of this machine, `report` tells of one.
+// `history` lists the changes made from this machine; `report` shows one in detail.
 #include "base/json_values.h"
 #include "base/text.h"
 #include "changes/plan/plan.h"
@@ -74,7 +74,7 @@ Result<ExitCode> run_history(Context& context) {
     return unreadable.empty() ? ExitCode::ok : ExitCode::partial;
 }
 
-// The newest, or the one of this name.
+// Returns the named operation, or else the newest one.
 Result<Recorded> recorded_one(const Context& context, const std::vector<std::string>& operation) {
     if (!operation.empty()) return changes::read_journal(changes::journal_path(context.environment(), operation[0]));
     const std::string& instance = context.globals().instance;
@@ -84,7 +84,7 @@ Result<Recorded> recorded_one(const Context& context, const std::vector<std::str
     return fail(ErrorCode::not_found, "no changes have been made from this machine");
 }
 
-// What its end says of writes, and what went wrong.
+// Describes the operation's outcome: its effect on writes, and any errors.
 std::string outcome_text(const Recorded& recorded, const Json& result) {
     std::string text = recorded.ended     ? fmt::format("{}: {}\n", recorded.ended_at, recorded.outcome)
                        : recorded.running ? "still running\n"

@@ -35,7 +35,7 @@ class Relaying {
             change.examined(facts.instance, facts.picture);
             return console.ended(change.run(change.empty_plan(), {}, {task}));
         }
-        // It takes no lock: the steps of the migration run beside it.
+        // The relay takes no lock, because the migration's steps run concurrently with it.
         TRY(console.agree(facts.picture.name, {.is_implied = true}));
         TRY(console.may_continue(task.why));
         TRY_ASSIGN(const auto doors, migrate::Doors::open(context_, facts, sides_));
@@ -52,7 +52,7 @@ class Relaying {
                     TRY(tell(states[i]));
                     if (std::ranges::count(told, false) == 0) tell_next();
                 }
-            // Everything moves while the loop runs.
+            // The event loop relays traffic during this pause.
             if (!context_.loop().pause(Deadline::after(look_every))) break;
         }
         return ExitCode::ok;
@@ -68,7 +68,7 @@ class Relaying {
             fmt::format("{} reaches {} at {}\n", door.node, door.leads_to, net::to_string(door.address)));
     }
 
-    // The same trouble may come again every second.
+    // Suppresses repeats, because the same error may recur every second.
     Result<void> tell_error(const Error& error) {
         if (error.message == last_error_) return {};
         last_error_ = error.message;

@@ -35,7 +35,7 @@ struct ExecOptions {
     std::string confirm, value_file;
 };
 
-// A node that is to be asked, and what the look learned of it.
+// A node that receives the command, and its observed state.
 struct Target {
     size_t instance;
     const fleet::Node* node;
@@ -75,12 +75,12 @@ Result<void> check_words(const ExecOptions& options) {
     }
 }
 
-// By --node, or by role: the master by default, also where it is the only node.
+// Selects nodes by --node or by role. The default is the master, even if it is the only node.
 Result<std::vector<Target>> targets_of(const Look& seen, const ExecOptions& options, const Globals& globals) {
     TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, {}, globals.nodes));
     std::vector<Target> targets;
     for (size_t i = 0; i < seen.pictures.size(); i++) {
-        // Only by name: what is for every node is for every Redis.
+        // Sentinels are selected only by name: --all means all Redis nodes.
         if (!globals.nodes.empty())
             for (const fleet::Node& sentinel : seen.found.inventory.instances[i].sentinels)
                 if (wanted.has(sentinel.name)) targets.push_back({i, &sentinel, nullptr});
@@ -137,7 +137,8 @@ bool has(const std::array<std::string_view, size>& names, const redis::Request& 
     return std::ranges::find(names, first) != names.end() || std::ranges::find(names, both) != names.end();
 }
 
-// Its logins and addresses, for which redisctl has no command. These need --confirm.
+// Whether the command changes a Sentinel's credentials or addresses. redisctl has no command for that, so it is allowed
+// with --confirm.
 bool repairs_sentinel_links(const redis::Request& command) {
     const auto word = [&](size_t i) { return i < command.size() ? lower(command[i]) : std::string(); };
     if (word(0) == "acl") return word(1) == "setuser";
@@ -150,7 +151,7 @@ Danger danger_to(const redis::Request& command) {
     return repairs_sentinel_links(command) ? Danger::destroys : redis::danger_of(command);
 }
 
-// Otherwise a Sentinel gets only commands that read. Errors: refused, with the redisctl command to use instead.
+// Apart from link repairs, only reads may go to a Sentinel. Errors: refused, with the redisctl command to use instead.
 Result<void> allowed_on_sentinel(const redis::Request& command) {
     if (repairs_sentinel_links(command)) return {};
     const bool is_sentinel = lower(command.front()) == "sentinel";
@@ -165,7 +166,7 @@ Result<void> allowed_on_sentinel(const redis::Request& command) {
                       ours.value_or(Hint("sentinel")), "CHANGES_SENTINEL"});
 }
 
-// By the node's own table of commands: what writes does not go to a replica, and nowhere when nothing may be changed.
+// Refuses writes on replicas, and on all nodes in read-only mode. The node's command table defines what is a write.
 Result<void> refuse_writes(Context& context, const std::vector<Target>& targets, const redis::Request& command) {
     for (const Target& target : targets)
         if (target.is_sentinel()) TRY(allowed_on_sentinel(command));
@@ -213,7 +214,7 @@ Result<void> consent_to(const Look& seen, const std::vector<Target>& targets, co
             : fmt::format("{} can destroy data or stop the service. It will run on {}.\n", name, names));
 }
 
-// What CONFIG GET says of a password stays hidden here too.
+// Masks passwords in CONFIG GET replies, as other commands do.
 redis::Value without_secrets(redis::Value reply, const redis::Request& command) {
     const size_t at = lower(command[0]) == "sentinel" ? 1 : 0;
     if (command.size() < at + 2 || lower(command[at]) != "config" || lower(command[at + 1]) != "get") return reply;
@@ -223,7 +224,7 @@ redis::Value without_secrets(redis::Value reply, const redis::Request& command) 
     return reply;
 }
 
-// The last reply, or why there is none. A connection that broke may have broken behind the command.
+// Returns the last reply, or the error. A connection may have failed after the command ran.
 Result<redis::Value> reply_of(const fleet::Outcome& outcome, const redis::Request& command) {
     TRY(outcome.replies);
     for (const redis::Value& reply : *outcome.replies)

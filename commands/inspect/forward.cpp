@@ -48,7 +48,7 @@ class Forwarding {
         TRY(listen(wanted, lead.is_sentinel() ? kUsualSentinelPort : kUsualPort, *lead.node));
         TRY(go_to(lead, true));
         while (!context_.output().closed()) {
-            // Everything moves while the loop runs, also during a look.
+            // The event loop relays traffic during both the pause and the poll.
             if (!context_.loop().pause(Deadline::after(options_.interval).earlier(end)) || end.passed()) break;
             const std::optional<ForwardTarget> now = poll_forward_target(context_, options_.interval);
             if (interrupt::count() > 0) break;
@@ -59,7 +59,7 @@ class Forwarding {
     }
 
   private:
-    // Without a wish the usual port, where it is free.
+    // If no port was requested, uses the standard port when it is free.
     Result<void> listen(std::optional<uint16_t> wanted, uint16_t usual, const fleet::Node& node) {
         const Millis timeout = context_.dialer().connect_timeout(node);
         auto relay = fleet::Relay::listen(context_.dialer(), {.port = wanted.value_or(usual)}, timeout);

@@ -115,7 +115,7 @@ Result<ExitCode> run(Context& context, const KeysOptions& options) {
     TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, {}, context.globals().nodes));
     KeyPrinter printer(context, scan.database, seen.pictures.size() > 1);
     for (size_t i = 0; i < seen.pictures.size(); i++) {
-        // SCAN repeats keys while the server resizes its table. Without a limit, there is no memory to notice that.
+        // SCAN repeats keys while the server resizes its table. Deduplicate only with a limit, which bounds the memory.
         std::unordered_set<std::string> listed;
         Result<void> printed;
         const auto take = [&](const Scanned& so_far, std::vector<std::string> page) -> Result<bool> {

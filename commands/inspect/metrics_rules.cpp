@@ -20,14 +20,14 @@ struct RulesOptions {
 };
 
 constexpr uint64_t default_bytes = 10 << 20;
-constexpr Millis default_age{26 * 3600 * 1000};  // a backup a day, and two hours for it
+constexpr Millis default_age{26 * 3600 * 1000};  // a daily backup, plus two hours for it to finish
 
-// What one of these causes is told by the first: without a master, that the replicas have no link is no second trouble.
+// An earlier alert suppresses those that it causes: without a master, broken replica links raise no second alert.
 struct Alert {
-    std::string_view name, severity, lasts;     // a planned switch is over long before
-    std::string_view codes;                     // of findings
-    std::string_view summary;                   // what is wrong with the instance that it names
-    std::string_view of_severity = "critical";  // of those findings
+    std::string_view name, severity, lasts;     // `lasts` is much longer than a planned switchover
+    std::string_view codes;                     // finding codes
+    std::string_view summary;                   // the problem, worded to follow the instance's name
+    std::string_view of_severity = "critical";  // the severity of those findings
 };
 
 constexpr std::array alerts{
@@ -41,7 +41,7 @@ constexpr std::array alerts{
           "has a replica that is disconnected from its master: {{ $labels.pod }}"},
 };
 
-// The causes that were told already, by their codes: "unless" one of these is there.
+// Returns a PromQL clause that suppresses an alert while an already reported cause in `codes` is present.
 std::string unless(const std::string& codes) {
     return fmt::format(" unless on (namespace, instance) redisctl_finding{{severity='critical', code=~'{}'}}", codes);
 }
@@ -90,7 +90,7 @@ Json rules_of(uint64_t max_bytes, Millis max_age) {
     rules.push_back(rule("RedisBackupTooOld",
                          fmt::format("time() - redisctl_last_backup_timestamp_seconds > {}", max_age.count() / 1000),
                          "10m", "warning", "has no recent complete backup", "backup rdb"));
-    // No labels to name: nothing comes from anybody.
+    // This alert cannot name an instance: without any metrics, there are no labels.
     Json missing{{"alert", "RedisMetricsMissing"}, {"expr", "absent(redisctl_up)"}, {"for", "10m"}};
     missing["labels"] = {{"severity", "critical"}};
     missing["annotations"] = {{"summary", "Redis metrics are missing, so no other alert can fire"},

@@ -24,8 +24,8 @@ namespace {
 
 constexpr Millis exit_poll_interval{50}, master_poll_interval{1'000};
 
-// Starts it in the socket's directory, so that its prompt shows the short name. The password is in the environment,
-// which other users cannot read.
+// Starts redis-cli in the socket's directory, so that its prompt shows the short name. The password is in the
+// environment, which other users cannot read.
 Result<pid_t> start_redis_cli(const std::string& directory, std::vector<std::string> arguments,
                               const std::optional<redis::Login>& login) {
     ::unsetenv("VALKEYCLI_AUTH");

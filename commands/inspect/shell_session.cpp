@@ -14,7 +14,7 @@ namespace redisctl {
 
 namespace {
 
-// Read and not gone out yet.
+// The limit on input that has been read but not yet sent.
 constexpr size_t most_unsent = 256u << 10;
 
 bool has_input(int fd) {
@@ -22,7 +22,7 @@ bool has_input(int fd) {
     return ::poll(&wait, 1, 0) > 0;
 }
 
-// stdin, read only as fast as it goes out.
+// Reads stdin only as fast as it can be sent.
 class Keyboard final : public net::Task {
   public:
     Keyboard(net::Loop& loop, kube::PodExec& exec) : loop_(loop), exec_(exec) { loop_.add(*this); }
@@ -36,7 +36,7 @@ class Keyboard final : public net::Task {
     }
 
     void advance() override {
-        // Woken by more than stdin: a read that would wait is left alone.
+        // Other events also wake this task, so skip a read that would block.
         if (interest().fd < 0 || !has_input(STDIN_FILENO)) return;
         std::array<char, 65536> bytes;
         const ssize_t got = ::read(STDIN_FILENO, bytes.data(), bytes.size());
@@ -92,7 +92,7 @@ Result<int> relay_streams(net::Loop& loop, kube::PodExec& exec, output::Output& 
         if (exec.ended()) return exec.result();
         if (told || !keyboard->ended()) continue;
         told = true;
-        // The terminal is gone: nobody sees or types anything any more.
+        // The terminal was closed, so no further input or output is possible.
         if (question.terminal) return fail(ErrorCode::interrupted, "the terminal was closed");
         if (!exec.closes_input())
             output.note(
@@ -108,7 +108,7 @@ Result<int> run_shell_session(net::Loop& loop, kube::Client& client, output::Out
                               const kube::ExecQuestion& question) {
     const Millis limit = client.request_timeout();
     kube::PodExec exec(client, question, limit.count() > 0 ? Deadline::after(limit) : Deadline::never());
-    // Until somebody answers Ctrl-C is ours.
+    // Ctrl-C interrupts redisctl itself until the connection is established.
     TRY(loop.run([&] { return exec.connected() || exec.ended(); }, Deadline::never()));
     if (exec.ended() || !question.terminal) return relay_streams(loop, exec, output, question);
     TRY_ASSIGN(const RawTerminal raw, RawTerminal::of(STDIN_FILENO));

@@ -1,4 +1,5 @@
-// A command in a pod on our own stdin, stdout and stderr, until it ends: on a terminal key by key, else byte by byte.
+// Runs a command in a pod, attached to redisctl's stdin, stdout and stderr until it exits. Input is sent per keystroke
+// on a terminal, and as a byte stream otherwise.
 #pragma once
 
 #include "base/result.h"
@@ -8,7 +9,7 @@
 
 namespace redisctl {
 
-// The command's exit code; 0 when nobody reads its output any more. Errors: as PodExec::result(); interrupted, io.
+// Returns the command's exit code, or 0 if the output was closed. Errors: as PodExec::result(); interrupted, io.
 Result<int> run_shell_session(net::Loop& loop, kube::Client& client, output::Output& output,
                               const kube::ExecQuestion& question);
 

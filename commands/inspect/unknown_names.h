@@ -1,4 +1,4 @@
-// Parameters and sections that were asked for by name, and that no server has.
+// Reports requested parameters and sections that no server has.
 #pragma once
 
 #include "base/exit_code.h"
@@ -13,12 +13,12 @@ namespace redisctl {
 
 struct NamesAsked {
     std::string_view one, several;          // "parameter", "parameters"
-    const std::vector<std::string>& names;  // one request each, in this order; empty: all there are
+    const std::vector<std::string>& names;  // one request each, in this order; empty means all
     Hint all;                               // the command that lists them
 };
 
-// Prints the document, and says which names every answer left empty. Where nothing else was asked for that is an error
-// in the document, and the exit code is not_found; else a note.
+// Prints the document, and reports the names for which every reply was empty. If all requested names are unknown, the
+// document gets an error and the exit code is not_found; otherwise a note is printed.
 Result<ExitCode> print_known(Context& context, output::Document document, const Asked& asked, const NamesAsked& wanted,
                              ExitCode code);
 

@@ -28,7 +28,7 @@ struct DeleteOptions {
     std::string dir;
 };
 
-// The CRD's other instances were not looked at, and are known only by name.
+// The CRD's other instances were not probed, and are known only by name.
 backup::Manifest identity_of_system(const Context& context, const Look& seen, const topology::Picture& named) {
     fleet::Instance instance;
     instance.ns = named.ns;

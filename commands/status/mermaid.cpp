@@ -16,7 +16,7 @@ namespace {
 constexpr Millis machines_read_in{5'000};
 constexpr std::string_view zone_label = "topology.kubernetes.io/zone";
 
-// Between quotes; a quote would end them, and # begins a character's number.
+// Escapes text for a quoted label: a quote would end the label, and # starts a character code.
 std::string in_quotes(std::string_view text) {
     std::string out = "\"";
     for (const char c : printable(text))

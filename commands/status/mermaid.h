@@ -17,12 +17,12 @@ struct Place {
 };
 using Places = std::map<std::pair<std::string, std::string>, Place>;  // by the instance's full name and the node
 
-// The zones are labels of Kubernetes nodes, which only a ClusterRole can allow to read; without it they are left out.
+// Zones are labels of Kubernetes nodes. Reading them needs a ClusterRole; without one, they are omitted.
 // Errors: interrupted.
 Result<Places> places_of(Context& context, const fleet::Found& found);
 
-// An instance is a box. An arrow leads from a master to who follows it, with the lag on it; from a Service to where it
-// leads; and a dotted one from the Sentinels to the master that they name.
+// Draws each instance as a box. Arrows lead from a master to its replicas (labeled with the lag), from a Service to its
+// endpoints, and (dotted) from the Sentinels to the master that they report.
 std::string mermaid(const std::vector<topology::Picture>& pictures, const Places& places);
 
 }  // namespace redisctl

@@ -25,7 +25,7 @@ struct ReachOptions {
     std::vector<std::string> labels;
 };
 
-// Of a Redis that runs: it is on the cluster's machines already, and has redis-cli.
+// Returns the image of a running Redis: the cluster has already pulled it, and it contains redis-cli.
 std::string image_of(const fleet::Instance& instance) {
     for (const fleet::Node& node : instance.nodes)
         if (const kube::Pod* pod = pod_of(instance, node)) {
@@ -36,7 +36,7 @@ std::string image_of(const fleet::Instance& instance) {
     return {};
 }
 
-// The connections of redisctl have read it already, so a pipe is empty now.
+// redisctl has already read this file for its own connections, so a pipe is empty by now.
 Result<std::string> text_for_client(const std::string& file, std::string_view flag) {
     if (file.empty())
         return fail(ErrorCode::refused, "the servers require a client certificate", "none was given",

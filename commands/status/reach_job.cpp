@@ -21,7 +21,7 @@ constexpr const kube::Resource& jobs = kube::helper_jobs;
 constexpr Millis job_round{10'000}, job_looks_again{300}, job_removed_in{10'000};
 constexpr int64_t job_gone_after_seconds = 15;
 
-// Arguments: USE HOST PORT, for each target. A line for each answer; a termination message has 4,096 bytes.
+// Takes USE HOST PORT for each target. Prints one line per reply, because a termination message holds 4,096 bytes.
 constexpr const char* script = R"sh(cli=redis-cli
 command -v $cli >/dev/null || cli=valkey-cli
 ask() {
@@ -61,7 +61,7 @@ json from_secret(const char* variable, const std::string& secret, const char* ke
 }
 
 json job_of(const ReachWish& wish, const std::string& name, const std::string& operation, Deadline deadline) {
-    // A certificate is for clients that know its CA; here it is only seen whether TLS is spoken.
+    // Verifying the certificate needs its CA; this probe only checks that the server speaks TLS.
     const auto tls = [&](bool wanted) { return wanted ? "--tls --insecure" : ""; };
     kube::HelperJob job{name, "reach", operation};
     for (const std::string& label : wish.labels)
@@ -95,7 +95,7 @@ json job_of(const ReachWish& wish, const std::string& name, const std::string& o
 struct PodAnswer {
     bool ended = false;
     int64_t exit_code = 0;
-    std::string message;  // what it wrote; before that, why it does not run
+    std::string message;  // the pod's termination message, or why it is not running yet
 };
 
 const json& at(const json& value, const char* name) {
@@ -142,7 +142,7 @@ class ReachJob {
         TRY_ASSIGN(const kube::Meta meta, kube::parse_meta(made));
         uid_ = meta.uid;
         if (wish_.password.empty() && wish_.sentinel_password.empty() && wish_.certificate.empty()) return {};
-        // Behind the Job, which owns it: the pod waits for it, and it never outlives the Job.
+        // Create the Secret after the Job that owns it: the pod waits for the Secret, which never outlives the Job.
         const json secret{
             {"apiVersion", "v1"},
             {"kind", "Secret"},
@@ -193,7 +193,7 @@ class ReachJob {
         context_.messages().progress({});
         const interrupt::Patience patience(3);
         std::string uid = uid_;
-        // It may have been made although the answer was lost.
+        // The Job may have been created even though the response was lost.
         if (uid.empty()) {
             const auto found =
                 kube::ask(*context_.client(),

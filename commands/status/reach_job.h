@@ -1,6 +1,6 @@
-// A client that lives where an application does, for one answer: a Job whose pod asks with redis-cli, and says what it
-// got in its termination message. Kubernetes removes it by itself when we were killed: the Job ends in time
-// (activeDeadlineSeconds) and goes seconds later with all that it owns (ttlSecondsAfterFinished).
+// A one-shot client that runs where the application does: a Job whose pod runs redis-cli and reports the replies in its
+// termination message. If redisctl is killed, Kubernetes stops the Job (activeDeadlineSeconds) and deletes it seconds
+// later, with everything it owns (ttlSecondsAfterFinished).
 // https://kubernetes.io/docs/concepts/workloads/controllers/ttlafterfinished/
 #pragma once
 
@@ -17,18 +17,18 @@ namespace redisctl {
 struct ReachWish {
     std::string ns, image;
     kube::ModelPod model;
-    bool in_other_namespace = false;  // than the instance's
+    bool in_other_namespace = false;  // the Job runs outside the instance's namespace
     std::vector<std::string> labels;  // "key=value", as the application's pods have them
     std::vector<clients::ReachTarget> targets;
     std::string master_name, user;
     bool tls = false, sentinel_tls = false;
     Secret password, sentinel_password;  // empty: none
-    std::string certificate;             // of a client, where the servers ask for one
+    std::string certificate;             // the client certificate, if the servers require one
     Secret certificate_key;
 };
 
-// What redis-cli said of each target, in their order. Nothing of it stays, also after Ctrl-C. Errors: those of the API;
-// timeout with the reason why the pod did not start; interrupted.
+// Returns redis-cli's output for each target, in order. Deletes what it created, even after Ctrl-C. Errors: API errors;
+// timeout, with the reason why the pod did not start; interrupted.
 Result<std::vector<std::string>> ask_from(Context& context, const ReachWish& wish, Deadline deadline);
 
 }  // namespace redisctl

@@ -21,13 +21,13 @@ std::string sentence(const topology::Picture& picture) {
     size_t replicas = 0, linked = 0, silent = 0;
     for (const topology::NodePicture& node : picture.nodes) {
         silent += !node.view;
-        // One that does not answer was one, or would be.
+        // An unreachable node counts as a replica unless it is the known master.
         replicas += node.view ? node.view->role == redis::Role::replica : node.name != picture.master;
         linked += node.view && node.view->role == redis::Role::replica && node.view->link_up.value_or(false);
     }
     if (picture.nodes.empty()) return "only Sentinels were found or selected";
     if (silent == picture.nodes.size()) return "no node answered";
-    // Of the worst one about all of them, when there is one: "no node is a master", not which link that cost.
+    // Among the worst findings, prefer an instance-wide one: "no node is a master", not a link that broke as a result.
     const auto weight = [](const Finding& finding) { return std::pair(finding.severity, finding.node.empty()); };
     const auto worst = std::ranges::max_element(picture.findings, {}, weight);
     std::string followers =

@@ -18,7 +18,7 @@ namespace {
 constexpr size_t most_of_manifests = 16 << 20;
 constexpr Millis tried_in{30'000}, compared_in{5'000};
 
-// Words of the API server that mean: this field never changes, the object has to be made anew.
+// Recognizes the API server's messages for an immutable field, which requires recreating the object.
 bool is_immutable(const Error& error) {
     for (const char* words : {"Forbidden: updates to", "field is immutable", "may not change once set"})
         if (error.cause.find(words) != std::string::npos) return true;
@@ -31,7 +31,7 @@ Finding refused(Context& context, const kube::Manifest& manifest, const std::str
         const std::string changed =
             kube::changed_for_ever(*context.client(), manifest, ns, Deadline::after(compared_in));
         if (!changed.empty()) why = fmt::format("{} cannot be changed", changed);
-        // Its pods go on running, and the new object adopts them.
+        // The orphaned pods keep running, and the new StatefulSet adopts them.
         hint =
             "before the upgrade: " + Hint::kubectl("delete statefulset", manifest.name, "-n", ns, "--cascade=orphan");
     } else if (is_immutable(error)) {

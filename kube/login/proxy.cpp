@@ -44,7 +44,7 @@ bool is_loopback(const std::string& host) {
     return address && address->v4 && address->bytes[12] == 127;
 }
 
-// One word of NO_PROXY.
+// Whether one entry of NO_PROXY matches the host.
 bool names(std::string_view word, const std::string& host, const std::optional<Address>& address, uint16_t port) {
     if (word == "*") return true;
     if (const size_t slash = word.find('/'); slash != word.npos) {
@@ -67,7 +67,7 @@ bool names(std::string_view word, const std::string& host, const std::optional<A
     if (const auto its = read_address(name)) return address && same_network(*its, *address, ipv6_bits);
     if (name.starts_with("*.")) name.erase(0, 1);
     if (name.empty()) return false;
-    // ".example.com" are those below it, "example.com" is that one too.
+    // ".example.com" matches only subdomains; "example.com" also matches the domain itself.
     return name.front() == '.' ? host.ends_with(name) : host == name || host.ends_with("." + name);
 }
 

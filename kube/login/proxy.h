@@ -1,7 +1,6 @@
-// Through which proxy the API server is asked, as kubectl decides it: that of the kubeconfig's proxy-url whatever
-// NO_PROXY says, else HTTPS_PROXY (HTTP_PROXY for http://) unless NO_PROXY names the server, and never one to this
-// machine. ALL_PROXY is not looked at. Rules: golang.org/x/net http/httpproxy; Go net/http resolves no names for
-// socks5.
+// Selects the proxy for the API server as kubectl does. The kubeconfig's proxy-url applies regardless of NO_PROXY.
+// Otherwise HTTPS_PROXY (HTTP_PROXY for http://) applies, unless the server is local or matches NO_PROXY. ALL_PROXY is
+// ignored. Rules: golang.org/x/net http/httpproxy; Go net/http resolves no names for socks5.
 #pragma once
 
 #include <functional>
@@ -12,7 +11,7 @@ namespace redisctl::kube {
 
 struct Proxy {
     std::string url;     // as libcurl takes it; empty: none
-    std::string source;  // who named it, for messages: "HTTPS_PROXY"
+    std::string source;  // where it is set, for messages: "HTTPS_PROXY"
 };
 
 using Variables = std::function<std::optional<std::string>(const std::string&)>;
@@ -20,7 +19,7 @@ using Variables = std::function<std::optional<std::string>(const std::string&)>;
 // server: "https://host:port/path".
 Proxy proxy_for(const std::string& server, const std::string& proxy_url, const Variables& env);
 
-// Does NO_PROXY name the host? An address also by a network that holds it.
+// Whether NO_PROXY matches the host. An IP address also matches a CIDR range that contains it.
 bool goes_past_proxy(const std::string& host, uint16_t port, const std::string& no_proxy);
 
 }  // namespace redisctl::kube

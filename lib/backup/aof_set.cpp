@@ -20,7 +20,7 @@ constexpr std::string_view list_ending = ".manifest", rdb_ending = ".rdb";
 constexpr const char* aof_folder = "appendonlydir";
 constexpr uint64_t longest_list = 1u << 20;
 
-// The lists of files in a folder: one, where a server has written it.
+// The AOF manifests in a directory. A server writes exactly one.
 Result<std::vector<std::string>> lists_in(const std::string& folder) {
     std::vector<std::string> found;
     std::error_code error;
@@ -35,8 +35,8 @@ tl::unexpected<Error> no_set(const std::string& path, std::string cause, std::st
                 std::move(hint));
 }
 
-// "file appendonly.aof.1.base.rdb seq 1 type b": later versions write more behind it. A name with blanks is quoted,
-// and is then none of the default ones; h is history, which no start reads.
+// Parses lines such as "file appendonly.aof.1.base.rdb seq 1 type b"; later versions append more fields. A name with
+// spaces is quoted, and is never a default name. Type h marks history files, which are not loaded at startup.
 Result<void> read_list(const std::string& text, AofSet& set) {
     for (const std::string_view line : split(text, '\n')) {
         if (trim(line).empty() || line.front() == '#') continue;
@@ -69,7 +69,7 @@ Result<AofSet> set_of_folder(std::string folder) {
     TRY_ASSIGN(std::vector<std::string> lists, lists_in(set.path));
     std::error_code error;
     if (lists.empty() && fs::is_directory(set.path + "/" + aof_folder, error)) {
-        // The folder in which a server keeps all that it has.
+        // The path is the server's data directory, so descend into its AOF directory.
         set.path += std::string("/") + aof_folder;
         TRY_ASSIGN(lists, lists_in(set.path));
     }
@@ -85,7 +85,7 @@ Result<AofSet> set_of_folder(std::string folder) {
     return set;
 }
 
-// An AOF of one file begins with an RDB, a command, or a remark.
+// A single-file AOF begins with an RDB preamble, a command, or an annotation.
 Result<AofSet> set_of_file(const std::string& path) {
     TRY_ASSIGN(const std::vector<std::string> lists, lists_in(fs::absolute(path).parent_path()));
     if (!lists.empty())

@@ -94,7 +94,7 @@ class Adding {
         } else {
             TRY(miss(kube::resource::disruption_budgets, "", listed.error()));
         }
-        // What the pods have taken, and what they would take if they started now.
+        // The objects that the running pods reference, and those that new pods would reference.
         for (const std::string& name : references_.config_maps) want(kube::resource::config_maps, name);
         for (const std::string& name : references_.service_accounts) want(kube::resource::service_accounts, name);
         TRY(read_wanted());
@@ -134,7 +134,7 @@ class Adding {
         }
     }
 
-    // What the pods' accounts may do, as the sidecar that labels the master: their bindings, and the Roles of those.
+    // Adds the RoleBindings and Roles of the pods' ServiceAccounts, which a sidecar may need to label the master.
     Result<void> add_rights() {
         const kube::Resource& bindings = kube::resource::role_bindings;
         const Result<std::string> listed = kube::ask(client_, kube::list_question(bindings, instance_.ns), deadline_);
@@ -221,7 +221,8 @@ class Adding {
 
     Result<void> miss(const Resource& resource, const std::string& name, const Error& error) {
         if (error.code == ErrorCode::interrupted) return fail(error);
-        // Who was permitted to save all that there was before goes on doing so.
+        // Missing read permission for ServiceAccounts or RBAC objects is only a note, so that permissions that were
+        // sufficient for a backup remain so.
         const bool of_the_account =
             &resource == &kube::resource::service_accounts || resource.group == "rbac.authorization.k8s.io";
         if (of_the_account && error.code == ErrorCode::forbidden) {

@@ -28,7 +28,7 @@ struct SaveSettings {
 
 struct Saved {
     backup::Manifest manifest;
-    std::string path, manifest_path, why;   // path: as of CatalogEntry; why: this node
+    std::string path, manifest_path, why;   // path: see CatalogEntry; why: why the node was chosen
     std::vector<std::string> deleted = {};  // older ones
     std::optional<Error> not_deleted = {};
     std::vector<Finding> findings = {};  // of the retention
@@ -38,14 +38,14 @@ struct Saved {
 Result<backup::BackupWriter> begin_backup(Context& context, const fleet::Instance& instance,
                                           const SaveSettings& settings);
 
-// The RDB as a part of a backup of more. Errors: those of fleet::Snapshot, with what became of the node; io.
+// Adds the RDB to a backup with several parts. Errors: those of fleet::Snapshot, with the node's state afterwards; io.
 Result<void> add_rdb(Context& context, const fleet::Instance& instance, const BackupSource& source,
                      const fleet::Waiting& waiting, backup::BackupWriter& into);
 
 // Only a complete, restorable backup replaces older ones. Errors: io, and no file is left behind.
 Result<Saved> finish_backup(backup::BackupWriter& backup, const backup::Retention& retention);
 
-// An RDB alone, whole. Errors leave no file behind: those of the three above.
+// Runs a complete RDB-only backup. Errors: those of the three functions above; no file is left behind.
 Result<Saved> save_rdb(Context& context, const fleet::Instance& instance, const BackupSource& source,
                        const SaveSettings& settings);
 

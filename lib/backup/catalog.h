@@ -19,7 +19,7 @@ namespace redisctl::backup {
 struct CatalogEntry {
     Manifest manifest;
     std::string manifest_path, path;  // path: of the RDB; of the manifest where there is none
-    std::optional<uint64_t> bytes;    // that the RDB has now; nullopt: it is not there
+    std::optional<uint64_t> bytes;    // current size of the RDB; nullopt if it is missing
     // missing: a file is not there; size: one has another size; incomplete: not all that it should hold was saved;
     // unrestorable: see Manifest::not_restorable.
     std::string_view state = "ok";

@@ -38,7 +38,7 @@ Check keys_check(const redis::RdbFacts& facts, const std::optional<Manifest>& ma
     return manifest_check("keys", *manifest->keys == facts.databases, now, key_counts_text(*manifest->keys));
 }
 
-// Whole commands, as many as the manifest says, and every transaction to its end.
+// Checks that all commands and transactions are complete, and that the command count matches the manifest.
 class Counted final : private redis::CommandVisitor {
   public:
     void add(std::string_view bytes) {

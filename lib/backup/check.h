@@ -1,4 +1,4 @@
-// Is a file of an RDB what it should be? Nothing is asked but the file itself, and its manifest where there is one.
+// Verifies an RDB file offline, using only the file and its manifest, if any.
 #pragma once
 
 #include "backup/find.h"
@@ -37,8 +37,8 @@ struct Checked {
 Result<Checked> check_rdb(const Named& backup, redis::RdbVisitor* visitor = nullptr,
                           const storage::Consumer& copy = {});
 
-// Each part's file against the manifest, an AOF's commands counted, and whether all is in it. Errors: those of the
-// passphrase; interrupted; a remote storage that does not answer.
+// Compares each part with the manifest, counts an AOF's commands, and checks that the backup is complete. Errors: those
+// of the passphrase; interrupted; a remote storage that does not answer.
 Result<std::vector<Check>> check_parts(const Named& backup);
 
 }  // namespace redisctl::backup

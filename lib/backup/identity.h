@@ -1,5 +1,5 @@
-// Whose backup is it? A name is not enough: many Sentinel groups call their master "mymaster", and many clusters have
-// a default/redis.
+// Identifies the instance that a backup belongs to. A name is not enough: many Sentinel groups call their master
+// "mymaster", and many clusters have a default/redis.
 #pragma once
 
 #include "backup/manifest.h"

@@ -37,7 +37,7 @@ Result<void> look_at_claim(Context& context, const std::string& snapshot_class, 
                           fmt::format("PersistentVolume {} is of type {}, which does not support snapshots",
                                       plan.claim.volume, volume->type.empty() ? "unknown" : volume->type),
                           "to back up without a snapshot: " + Hint("backup rdb"), "NOT_CSI"});
-    // Where volumes may not be read the claim says by whom its volume was made.
+    // Without permission to read PersistentVolumes, use the PVC's provisioner.
     plan.driver = volume ? volume->csi_driver : plan.claim.provisioner;
     if (plan.driver.empty() && snapshot_class.empty()) {
         Error error = volume.error();
@@ -67,7 +67,7 @@ Result<void> choose(Context& context, const std::string& snapshot_class, Snapsho
     return {};
 }
 
-// One of which nobody knows whether it was made is looked for by its name, which no other run gives.
+// If the outcome of the create request is unknown, looks the snapshot up by its name, which is unique to this run.
 Result<kube::VolumeSnapshot> create(Context& context, const SnapshotPlan& plan, const OnDisk& on_disk) {
     kube::Client& client = *context.client();
     const Deadline until = Deadline::after(create_round);
@@ -82,8 +82,8 @@ Result<kube::VolumeSnapshot> create(Context& context, const SnapshotPlan& plan, 
     return found ? found : fail(std::move(made).error().with_hint(plan.removal()));
 }
 
-// The controller goes on trying, for as long as a driver may need (external-snapshotter VolumeSnapshotStatus.Error),
-// also where no further try can help: these codes of gRPC say so.
+// Whether the gRPC code marks a permanent failure. The snapshot controller keeps retrying even those
+// (external-snapshotter VolumeSnapshotStatus.Error).
 bool is_final(const std::string& error) {
     return std::ranges::any_of(
         std::array{"InvalidArgument", "NotFound", "Unimplemented", "PermissionDenied"},
@@ -198,7 +198,7 @@ Result<SnapshotPlan> plan_snapshot(Context& context, const std::vector<std::stri
 Result<SnapshotMade> make_snapshot(Context& context, SnapshotPlan& plan, Millis patience) {
     SnapshotMade made;
     TRY_ASSIGN(made.on_disk, bring_to_disk(context, *plan.source.node, plan.disk, Deadline::after(patience)));
-    // The place in the history that is on the disk now, or behind it.
+    // Read the current replication offset, which is at or after the one on disk.
     TRY_ASSIGN(const NodeDisk now, ask_disk(context, *plan.source.node));
     if (now.view.run_id != plan.disk.view.run_id)
         return fail(Error{ErrorCode::conflict, fmt::format("{} was restarted in the meantime", plan.source.node->name),
@@ -206,7 +206,7 @@ Result<SnapshotMade> make_snapshot(Context& context, SnapshotPlan& plan, Millis 
     plan.disk = now;
     const TimePoint begin = SteadyClock::now();
     TRY_ASSIGN(made.snapshot, create(context, plan, made.on_disk));
-    // It is made: from here on Ctrl-C ends the waiting, and what is left is told.
+    // The snapshot exists now. Ctrl-C only ends the wait, and the remaining snapshot is reported.
     if (const auto ready = wait_until_ready(context, made.snapshot, Deadline::after(patience)); !ready)
         made.error = ready.error();
     context.messages().progress({});

@@ -33,7 +33,7 @@ struct SnapshotPlan {
     const topology::Picture& picture() const { return seen.pictures.front(); }
     const fleet::Instance& instance() const { return seen.found.inventory.instances.front(); }
     std::string name() const;  // of the snapshot
-    Hint removal() const;      // the line that removes it
+    Hint removal() const;      // the command that deletes the snapshot
 };
 
 struct SnapshotMade {
@@ -44,15 +44,16 @@ struct SnapshotMade {
     int64_t took_ms = 0;
 };
 
-// What is noted on the snapshot, by which it is restored.
+// The metadata that is stored on the snapshot for a restore.
 SnapshotNote note_for(const SnapshotPlan& plan, const OnDisk& on_disk);
 
-// `node`: whose volume; none: the freshest replica's. `snapshot_class`: empty: the driver's. Errors: refused, and why
-// there can be none (NO_POD, NOT_BOUND, NOT_CSI); those of the look, of the node and of the API.
+// `node`: the node whose volume is used; empty: the most up-to-date replica. `snapshot_class`: empty selects the
+// driver's. Errors: refused (NO_POD, NOT_BOUND, NOT_CSI); those of the observation, the node and the API.
 Result<SnapshotPlan> plan_snapshot(Context& context, const std::vector<std::string>& node,
                                    const std::string& snapshot_class);
 
-// patience: for the server to save, and again for the snapshot to be ready. Errors: it was not made.
+// `patience`: the timeout for the save, and again for the snapshot to become ready. An error means that no snapshot was
+// created.
 Result<SnapshotMade> make_snapshot(Context& context, SnapshotPlan& plan, Millis patience);
 
 }  // namespace redisctl

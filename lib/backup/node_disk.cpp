@@ -17,7 +17,7 @@ namespace {
 using redis::InfoFields;
 
 constexpr Millis disk_looks_again{200}, disk_look{2'000};
-// An fsync begins every second, by a clock that is looked at ten times a second (or hz).
+// The server starts an fsync every second, from a timer that runs `hz` (by default 10) times a second.
 constexpr Millis next_fsync_begins_in{1'300}, fsync_ends_in{15'000};
 
 constexpr std::array<std::pair<const char*, std::string NodeDisk::*>, 6> kParameters{
@@ -71,7 +71,7 @@ Result<void> wait_for_fsync(Context& context, const fleet::Node& node, Deadline 
         const auto info = info_of(poll_disk(context, node, info_requests({"persistence"}), on_disk), {"persistence"});
         if (!info && info.error().code == ErrorCode::interrupted) return fail(info.error());
         if (!info) continue;
-        // With no-appendfsync-on-rewrite there is none meanwhile.
+        // With no-appendfsync-on-rewrite, no fsync runs during a rewrite.
         if (redis::flag_of(*info, "aof_rewrite_in_progress").value_or(true)) since = SteadyClock::now();
         if (SteadyClock::now() - since < next_fsync_begins_in) continue;
         on_disk.synced = redis::count_of(*info, "aof_pending_bio_fsync") == 0 &&
@@ -87,7 +87,7 @@ Result<NodeDisk> ask_disk(Context& context, const fleet::Node& node) {
     const size_t of_view = call.requests.size();
     call.requests.push_back({"INFO", "persistence"});
     call.requests.push_back({"INFO", "keyspace"});
-    // One by one: several at once is only for Redis 7.
+    // CONFIG GET accepts several parameters only since Redis 7.
     for (const auto& [name, member] : kParameters) call.requests.push_back({"CONFIG", "GET", name});
     TRY_ASSIGN(const std::vector<redis::Value> replies, context.ask({&call, 1}).front().replies);
     NodeDisk disk;

@@ -43,7 +43,7 @@ Result<NodeVolume> read_node_volume(kube::Client& client, const fleet::Instance&
     if (volume != out.pod->volumes.end()) out.claim = volume->pvc;
     const auto kind = condition.volumes.find(mount->volume);
     const std::string type = kind == condition.volumes.end() ? "unknown" : kind->second;
-    // The claim of such a volume is made with the pod: pkg/controller/volume/ephemeral.
+    // The PVC of a generic ephemeral volume is created with the pod: pkg/controller/volume/ephemeral.
     if (type == "ephemeral") out.claim = out.pod->meta.name + "-" + mount->volume;
     if (!out.claim.empty()) return out;
     return fail(Error{ErrorCode::refused, fmt::format("the volume of {} has no PersistentVolumeClaim", node.name),

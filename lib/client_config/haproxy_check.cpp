@@ -18,7 +18,7 @@ namespace {
 using Lets = HaproxyJudged::Lets;
 using Kind = HaproxyStep::Kind;
 
-constexpr Millis kSlow{1000};         // a switch that is seen later than this is late
+constexpr Millis kSlow{1000};         // detecting a failover later than this counts as slow
 constexpr Millis kShortIdle{60'000};  // pools and subscribers are idle for longer
 
 bool contains(std::string_view text, std::string_view part) {
@@ -76,7 +76,7 @@ class Judge {
   private:
     bool writes() const { return judged_.lets != Lets::replicas && !judged_.for_reads; }
     bool asks() const { return judged_.lets == Lets::master || judged_.lets == Lets::replicas; }
-    // A single node has no other to be confused with.
+    // With one server, the backend cannot pick the wrong node.
     bool alone() const { return has_one_server(backend_); }
     // How the check fails on the role that it is to reject.
     CheckFailure rejection() const {
@@ -193,7 +193,7 @@ class Judge {
 
     void handshakes() {
         for (const HaproxyServer& server : backend_.servers) {
-            // Each handshake is waited for as long as `inter`.
+            // `inter` is also the timeout of each TLS handshake.
             const Millis patience = server.until_down() + (server.fall - 1) * server.inter;
             if (!server.check || !checked_by_tls(server) || patience >= kSlow) continue;
             add("HAPROXY_TLS_TIMEOUT", Severity::warning, server.line,
@@ -223,7 +223,7 @@ class Judge {
         if (backend_.servers.empty() || (alone() && judged_.lets == Lets::all)) return;
         for (const HaproxyServer& server : backend_.servers)
             if (!server.shutdown_sessions) {
-                // A Sentinel ends them with its REPLICAOF, some ten seconds after the switch.
+                // A Sentinel closes these sessions when it sends REPLICAOF, about ten seconds after the failover.
                 const bool ended = upstream_ && !upstream_->sentinels.empty();
                 const char* message =
                     !writes()
@@ -253,13 +253,13 @@ class Judge {
                 "the expected text never arrives, and the server keeps the connection open",
                 "send QUIT together with INFO: tcp-check send \"INFO replication\\r\\nQUIT\\r\\n\"");
         for (const HaproxyServer& server : backend_.servers) {
-            // Each check that fails goes on until its own time is over.
+            // A failing check that waits for more data lasts until its timeout.
             const Millis each = !waits                   ? Millis(0)
                                 : backend_.check_timeout ? backend_.check_timeout->time
                                                          : server.inter;
             const Millis down = server.until_down() + server.fall * each;
             const Millis worst = std::max(down, server.until_up());
-            // One such wait is HAPROXY_SLOW_CHECK's matter: other intervals would not shorten it.
+            // Exclude one check timeout: HAPROXY_SLOW_CHECK reports it, and shorter intervals would not reduce it.
             if (!server.check || std::max(down - each, server.until_up()) <= kSlow) continue;
             add("HAPROXY_LONG_INTERVAL", Severity::warning, server.line,
                 fmt::format("{} detects a failover only after up to {}", title(), seconds(worst)),
@@ -354,7 +354,8 @@ class Judge {
     std::vector<HaproxyProblem>& problems_;
 };
 
-// A pool for reads is open to all on purpose, where another backend leads writes to the master among the same servers.
+// Whether another backend routes writes to the master among the same servers. Then this one is a read pool, which
+// accepts every role on purpose.
 bool has_writes_beside(const HaproxyBackend& backend, const std::vector<HaproxyBackend>& all,
                        const std::optional<Upstream>& upstream) {
     const auto shares = [&](const HaproxyBackend& other) {

@@ -14,11 +14,11 @@ constexpr uint16_t kRedisPort = 6379, kSentinelPort = 26379;
 bool same(const net::HostPort& known, const HaproxyServer& server, const std::string& ns) {
     if (server.port && *server.port != known.port) return false;
     const std::string a = topology::plain_host(known.host), b = topology::plain_host(server.host);
-    // "redis-0.redis-headless" is asked for in HAProxy's own namespace.
+    // A short name such as "redis-0.redis-headless" resolves in HAProxy's own namespace.
     return a == b || (!ns.empty() && a == b + "." + ns);
 }
 
-// A check may ask Sentinels who the master is, for another backend to go by.
+// A check may query Sentinels for the master, so that another backend can route by the result.
 bool asks_sentinels(const HaproxyStep& step) {
     return step.kind == HaproxyStep::Kind::send && lower(step.text).find("sentinel") != std::string::npos;
 }

@@ -19,7 +19,7 @@ struct Step {
 Reached judge_role(std::string_view use, std::string_view said) {
     const Hint services("services"), uri("uri"), pods("pods", "-o", "wide");
     const Hint dns = Hint::kubectl("get pods", "-n", "kube-system", "-l", "k8s-app=kube-dns");
-    // The first whose words are there.
+    // The first entry whose text occurs in the output applies.
     const std::array steps{
         Step{"client", "cli: not found", "the image has neither redis-cli nor valkey-cli",
              "specify an image that has one of them: --image redis:7"},

@@ -1,5 +1,5 @@
-// How far a client inside the cluster gets, by what redis-cli says there: the first step on its way that fails. Pure.
-// The words are those of redis-cli.c, of glibc's and musl's getaddrinfo, and of the servers.
+// Finds the first connection step that fails for an in-cluster client, from the output of redis-cli. Pure. The matched
+// messages come from redis-cli.c, getaddrinfo of glibc and musl, and the servers.
 #pragma once
 
 #include "client_config/settings.h"
@@ -24,7 +24,7 @@ struct Reached {
     std::string hint;
 };
 
-// `said`: the answer to ROLE; of a Sentinel "HOST PORT => " and the answer to ROLE of the master that it names.
+// `said`: the reply to ROLE. For a Sentinel: "HOST PORT => ", then the ROLE reply of the master that it reports.
 Reached judge_reach(const ReachTarget& target, std::string_view said);
 
 }  // namespace redisctl::clients

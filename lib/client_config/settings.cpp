@@ -17,7 +17,7 @@ using Text = std::string (*)(const Access&);
 struct Library {
     std::string_view name;
     Text text;
-    Text reads;                   // from the replicas; nullptr: it cannot
+    Text reads;                   // settings for replica reads; nullptr if unsupported
     bool sentinels_reads;         // it asks the Sentinels for replicas too
     std::string_view retry_hint;  // empty: its settings retry a write that a switch interrupted
 };
@@ -59,7 +59,7 @@ const UpstreamNode* master_of(const Upstream& upstream) {
     return nullptr;
 }
 
-// Outside only where a Sentinel can be asked there, and what it answers leads to the master.
+// External clients use Sentinel only if they can reach both a Sentinel and the master address that it reports.
 bool asks_sentinels(const Upstream& upstream) {
     if (upstream.master_name.empty()) return false;
     return !upstream.outside ||
@@ -95,12 +95,13 @@ Access access_to(const Upstream& upstream, const SettingsWish& options) {
     else
         for (const UpstreamNode& node : upstream.nodes)
             if (node.linked) access.replicas.push_back(node.address);
-    // A library that can ask the Sentinels needs no proxy. A plain URI is understood by all only without them.
+    // A Sentinel-aware library needs no proxy. A plain URI prefers the proxy, because not every client parses Sentinel
+    // URIs.
     const bool by_proxy = upstream.proxy_service && (options.library == "uri" || options.library == "env");
     if (asks_sentinels(upstream) && !by_proxy) {
         access.way = Way::sentinel;
         access.master_name = upstream.master_name;
-        // Any Sentinel answers, so the Service of all of them is enough, and stays when pods come and go.
+        // Any Sentinel can answer, so their shared Service is enough. Its address survives pod replacement.
         if (const auto& service = upstream.sentinel_service)
             access.sentinels.push_back({service->host, service->port});
         else
@@ -204,7 +205,7 @@ class Findings {
                 "use a Service that selects the master");
     }
 
-    // Of the addresses that clients are given, the first that the certificate does not have.
+    // The first client-facing address that the certificate does not cover.
     std::string uncertified(const Access& access, bool reads) const {
         const auto& service = reads                         ? upstream_.replica_service
                               : access.way == Way::sentinel ? upstream_.sentinel_service

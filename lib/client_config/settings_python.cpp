@@ -128,7 +128,7 @@ std::string celery_connection(const Access& access) {
                channel, access.tls ? "_ssl" : "");
 }
 
-// A password in a URL of Celery: quoted where it is put in.
+// The login part of a Celery URL. The password is percent-encoded when it is inserted.
 std::string celery_login(const Access& access) {
     if (!access.password.used) return {};
     return access.password.shown ? fmt::format("{}:{}@", access.user, in_uri(access.password))

@@ -16,7 +16,7 @@ namespace {
 
 using clients::UpstreamService;
 
-// A pod's name is in DNS when the Service that it names is there; where Services are unknown it is believed.
+// A pod has a DNS name if its governing Service exists. If the Services are unknown, assume that it does.
 bool has_dns_name(const fleet::Node& node, const fleet::Instance& instance) {
     if (node.dns_name.empty() || !instance.services_known) return !node.dns_name.empty();
     const std::string governing = node.dns_name.substr(node.pod.size() + 1);
@@ -58,7 +58,7 @@ void add_service_addresses(clients::Upstream& upstream, const fleet::Instance& i
     }
 }
 
-// Nodes that are not there are logged in to by nobody; where their password is, is known all the same.
+// The source of a node's password can be known even if no login is available, as for an absent node.
 std::optional<clients::Credential> credential_of(Context& context, const fleet::Node& node) {
     const std::string source = context.password_source(node);
     const Result<std::optional<redis::Login>> login = context.login(node);
@@ -89,7 +89,7 @@ UpstreamService service_inside(const kube::Service& service, uint16_t port, bool
     return out;
 }
 
-// The Services of an instance, as those see them who stand inside the cluster or outside.
+// The Services of an instance, as seen from inside or outside the cluster.
 class Services {
   public:
     // `names`: as above.
@@ -97,7 +97,7 @@ class Services {
              const std::vector<std::string>& names)
         : instance_(instance), picture_(picture), from_(from), names_(names) {}
 
-    // The first Service of the type, one that leads there now before one that does not.
+    // The first Service of the type, preferring one that currently routes to `role`.
     std::optional<UpstreamService> of_type(std::string_view type, std::string_view role) const {
         std::optional<UpstreamService> best;
         for (const topology::ServicePicture& seen : picture_.services) {
@@ -111,15 +111,15 @@ class Services {
         return best;
     }
 
-    // A Service with Sentinel's port, be it its only one or not; one whose name clients can verify first, then one with
-    // an address.
+    // A Service that exposes the Sentinel port, possibly among others. Prefers one whose name clients can verify, then
+    // one with an address.
     std::optional<UpstreamService> of_sentinels() const {
         std::optional<UpstreamService> best;
         for (const topology::ServicePicture& seen : picture_.services) {
             const kube::Service* service = find(seen.name);
             const auto port = service ? topology::sentinel_port(*service, instance_) : std::nullopt;
             if (!port) continue;
-            // Each Sentinel may have a Service of its own: one of those is not the way to all of them.
+            // Skip a per-pod Service: it does not reach all Sentinels.
             const kube::LabelSelector selector{true, service->selector, {}};
             const auto is_selected = [&](const fleet::Node& one) { return selector.selects(one.labels); };
             if (instance_.sentinels.size() > 1 && std::ranges::count_if(instance_.sentinels, is_selected) == 1)
@@ -155,7 +155,7 @@ class Services {
     const std::vector<std::string>& names_;
 };
 
-// Does a server turn away who shows no certificate? It does by default (tls-auth-clients in redis.conf).
+// Whether a server requires client certificates, which is the default (tls-auth-clients in redis.conf).
 bool asks_for_certificate(Context& context, const fleet::Instance& instance) {
     std::vector<fleet::Call> calls;
     for (const fleet::Node& node : instance.nodes)
@@ -166,7 +166,7 @@ bool asks_for_certificate(Context& context, const fleet::Instance& instance) {
     return true;
 }
 
-// The master answers us, and the Sentinel holds it for dead.
+// Whether the Sentinel flags the master as s_down although it answers redisctl.
 bool misses_master(const topology::Picture& picture, const topology::SentinelPicture& sentinel) {
     if (!sentinel.master || !redis::has_flag(sentinel.master->flags, "s_down")) return false;
     return std::any_of(picture.nodes.begin(), picture.nodes.end(), [&](const topology::NodePicture& node) {
@@ -174,7 +174,7 @@ bool misses_master(const topology::Picture& picture, const topology::SentinelPic
     });
 }
 
-// Where a Sentinel sends clients that ask it for the master, when nobody outside gets there.
+// The master address that a Sentinel reports, if it is unreachable from outside the cluster.
 std::string told_inside(const fleet::Instance& instance, const topology::Picture& picture) {
     for (const topology::SentinelPicture& sentinel : picture.sentinels)
         for (const fleet::Node& node : instance.nodes) {
@@ -187,7 +187,7 @@ std::string told_inside(const fleet::Instance& instance, const topology::Picture
     return {};
 }
 
-// Each node at the first address that leads to it alone; without one it is left out.
+// Gives each node the first external address that routes only to it. Removes nodes without one.
 void go_outside(std::vector<clients::UpstreamNode>& upstream, const std::vector<fleet::Node>& nodes,
                 const fleet::Instance& instance, const topology::Picture& picture,
                 const std::vector<std::string>& names) {

@@ -1,4 +1,4 @@
-// An instance as clients and HAProxy see it: the found nodes and what the look learned, as plain values.
+// Builds an Upstream, the instance as clients and HAProxy see it, from the discovered nodes and their observed state.
 #pragma once
 
 #include "client_config/haproxy_backends.h"
@@ -10,10 +10,10 @@
 
 namespace redisctl {
 
-// Where those stand who will use the addresses. Without Kubernetes it is all the same.
+// Whether the clients run inside or outside the cluster. Irrelevant without Kubernetes.
 enum class From { inside, outside };
 
-// After a look, of its i-th instance. The passwords are inside: whoever prints them was asked to (--with-secrets).
+// Describes the i-th instance of `look`. The result contains passwords; print them only with --with-secrets.
 clients::Upstream upstream_of(Context& context, const Look& look, size_t i, From from = From::inside);
 
 // Asks the nodes about their users, and about the commands that the checks of these backends send.

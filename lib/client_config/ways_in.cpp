@@ -35,7 +35,7 @@ std::vector<net::HostPort> ways_to_node(const fleet::Node& node, const fleet::In
     for (const topology::ServicePicture& seen : picture.services) {
         std::vector<std::string> behind = seen.ready;
         behind.insert(behind.end(), seen.not_ready.begin(), seen.not_ready.end());
-        // One for the master or the replicas leads to another pod tomorrow.
+        // Skip role-based Services: they may route to another pod later.
         if (behind.size() != 1 || pod_of(behind.front()) != node.pod || seen.type == "master" ||
             seen.type == "replicas" || seen.type == "proxy")
             continue;

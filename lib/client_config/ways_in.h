@@ -1,5 +1,4 @@
-// The addresses that lead into the cluster from outside: load balancers, external IPs, node ports, and pods that share
-// their machine's network. Pure.
+// Finds externally reachable addresses: load balancers, external IPs, node ports, and hostNetwork pods. Pure.
 #pragma once
 
 #include "topology/services.h"
@@ -9,18 +8,18 @@
 
 namespace redisctl::clients {
 
-// Of a Service and one of its ports, the ones that stay longest first: a machine goes more easily than a load balancer.
-// `behind`: the names of the nodes that the Service leads to; a node port is named at their machines, where it works
-// with externalTrafficPolicy: Local too.
+// The external addresses of a Service port, most stable first: a load balancer outlives a Kubernetes node. `behind`:
+// the names of the nodes that the Service routes to. A node port uses their host IPs, so that it also works with
+// externalTrafficPolicy: Local.
 std::vector<net::HostPort> ways_into(const kube::Service& service, uint16_t port, const fleet::Instance& instance,
                                      const std::vector<std::string>& behind);
 
-// Of one pod alone, at Redis' or at Sentinel's port: of the Services that lead to no other pod.
+// The external addresses of one pod's Redis or Sentinel port, from the Services that route only to that pod.
 std::vector<net::HostPort> ways_to_node(const fleet::Node& node, const fleet::Instance& instance,
                                         const topology::Picture& picture);
 
-// Does a client outside reach this node there, as Redis or a Sentinel tells it? A name that is none of the cluster's
-// is believed: who stands behind it, only its DNS knows.
+// Whether an external client reaches the node at `told`, the address that Redis or a Sentinel reports. A name outside
+// the cluster's DNS cannot be verified, and is assumed to work.
 bool works_outside(const net::HostPort& told, const fleet::Node& node, const std::vector<net::HostPort>& ways);
 
 }  // namespace redisctl::clients

@@ -66,7 +66,7 @@ bool says_only_at_start(const redis::Value& reply) {
            reply.text.find("Unsupported CONFIG parameter") != std::string::npos;
 }
 
-// False with an error in the change: the server's or the connection's, or NOT_TAKEN.
+// On failure, returns false and stores the error in `change`: the server's, the connection's, or NOT_TAKEN.
 bool apply(Context& context, SettingChange& change) {
     const auto [replies, took, sent] = set_and_get(context, change, change.value);
     change.set = replies ? !replies->front().is_error() : sent;
@@ -89,7 +89,7 @@ bool apply(Context& context, SettingChange& change) {
     return !change.error;
 }
 
-// What it was before; false, with NOT_UNDONE where there is no error yet, when the node does not have it again.
+// Restores the previous value. On failure, returns false and records NOT_UNDONE unless there is already an error.
 bool take_back(Context& context, SettingChange& change) {
     const auto replies = set_and_get(context, change, change.before).replies;
     const Result<std::string> now = replies ? setting_of(replies->back(), change.parameter) : fail(replies.error());

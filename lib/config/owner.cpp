@@ -22,7 +22,7 @@ std::string name_in(const std::string& line) {
     return lower(setting.substr(0, setting.find(' ')));
 }
 
-// A merge patch replaces the whole list, so what is in it already stands there too.
+// A merge patch replaces the whole list, so the patch must repeat the existing entries.
 std::string patch_of(const fleet::Instance& instance, const std::string& failover, std::vector<std::string> lines,
                      const SettingValues& settings) {
     std::erase_if(lines, [&](const std::string& line) { return settings.contains(name_in(line)); });
@@ -35,7 +35,7 @@ Result<kube::FailoverWishes> wishes_of(kube::Client& client, const std::string& 
     return kube::read_now(client, Deadline::after(owner_read_in), kube::read_failover_wishes, ns, failover);
 }
 
-// The Spotahome operator gives each setting of its customConfig anew every 30 s, and no other.
+// The Spotahome operator reapplies the settings in customConfig every 30 s, and no others.
 Result<std::vector<std::string>> operator_notes(Context& context, const fleet::Instance& instance,
                                                 SettingValues settings) {
     const std::string name = failover_name(instance);
@@ -55,7 +55,7 @@ Result<std::vector<std::string>> operator_notes(Context& context, const fleet::I
     if (reset < settings.size())
         notes.emplace_back(reset > 0 ? "the other settings are lost when a pod restarts"
                                      : "the change is lost when a pod restarts");
-    // Passwords have a Secret, and nothing to do in a command line.
+    // Passwords belong in a Secret, never in a command line.
     std::erase_if(settings, [](const auto& setting) { return redis::is_secret_parameter(setting.first); });
     if (!settings.empty())
         notes.push_back(

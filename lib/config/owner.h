@@ -1,4 +1,4 @@
-// Who else decides what a server's settings are, and so how long one lasts that was set by hand.
+// Finds what else manages a server's settings, and thus how long a manual change lasts.
 #pragma once
 
 #include "base/result.h"
@@ -13,12 +13,13 @@ namespace redisctl {
 
 using SettingValues = std::map<std::string, std::string>;  // by parameter, in lower case
 
-// Sentences for a plan that sets these: what an operator sets back, what the next start of a pod forgets, and the line
-// that keeps them there. The look is of one instance. Errors: interrupted.
+// Plan notes for these settings: which ones an operator reverts, which are lost at a pod restart, and the command that
+// persists them. `look` must hold one instance. Errors: interrupted.
 Result<std::vector<std::string>> lasting_of(Context& context, const Look& look, const SettingValues& settings,
                                             bool rewrite);
 
-// The line that lets the Spotahome operator keep these; empty: there is none, or its RedisFailover cannot be read.
+// The command that persists the settings in the Spotahome operator's RedisFailover; empty if that is absent or
+// unreadable.
 std::string operator_patch(Context& context, const fleet::Instance& instance, const SettingValues& settings);
 
 }  // namespace redisctl

@@ -18,12 +18,12 @@ using Kind = ConfigSource::Kind;
 
 constexpr Millis sources_read_in{10'000};
 
-// A Sentinel's file sets nothing of Redis.
+// A Sentinel configuration file contains no Redis settings.
 bool is_of_sentinel(std::string_view key) {
     return lower(key).find("sentinel") != std::string::npos;
 }
 
-// Without a command it is the image's; that of Redis runs its server with the arguments.
+// Without a command the image's entrypoint runs. The Redis image passes the arguments to redis-server.
 std::vector<std::string> words_of(const kube::Container& container) {
     std::vector<std::string> words = container.command;
     if (words.empty() && !container.args.empty() && container.args.front().starts_with("--"))

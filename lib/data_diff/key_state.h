@@ -28,7 +28,7 @@ enum class Verdict {
     type,         // the types differ
     value,        // the values differ
     expiry,       // the expiry of the key, or of a hash field, differs
-    changing,     // not compared: it did not hold still
+    changing,     // not compared: it kept changing
     unsupported,  // not compared: the value is opaque
 };
 std::string_view verdict_name(Verdict verdict);

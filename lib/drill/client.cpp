@@ -26,7 +26,7 @@ Client::Client(Context& context, const Whereabouts& whereabouts, Way way, Does d
 void Client::tick(TimePoint now) {
     const auto answered = std::ranges::find_if(tries_, [&](Try& one) { return hear(one, now); });
     if (answered != tries_.end()) {
-        // It stays with whoever answers first.
+        // Keep the connection that answers first, and drop the others.
         Try kept = std::move(*answered);
         tries_.clear();
         tries_.push_back(std::move(kept));
@@ -45,7 +45,7 @@ void Client::end() {
     sentinels_.clear();
 }
 
-// True: it is answered, and with no error.
+// True if a reply has arrived and is not an error.
 bool Client::hear(Try& one, TimePoint now) {
     if (one.failed) return false;
     const std::optional<Result<redis::Value>> reply = one.exchange.hear(now);
@@ -71,7 +71,7 @@ void Client::ask(Try& one, TimePoint now) {
 
 void Client::look_for_master(TimePoint now) {
     if (way_.fixed) return try_at(*way_.fixed, now);
-    // Libraries leave a master that has served them only when the connection breaks, or they give up.
+    // Client libraries leave a working master only when the connection breaks or they give up on it.
     if (std::ranges::any_of(tries_, [](const Try& one) { return one.served && !one.failed; })) return;
     for (size_t i = 0; i < sentinels_.size(); i++) {
         const std::optional<Result<redis::Value>> reply = sentinels_[i].tick(now);
@@ -86,7 +86,7 @@ void Client::look_for_master(TimePoint now) {
         if (place) try_at(*place, now);
 }
 
-// Unless it is at it already, or was a moment ago.
+// Starts an attempt, unless one to this address is running or has just failed.
 void Client::try_at(const fleet::Node& place, TimePoint now) {
     if (std::ranges::any_of(tries_, [&](const Try& one) { return one.to->address == place.address; })) return;
     auto to = std::make_unique<fleet::Node>(place);

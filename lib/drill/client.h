@@ -1,6 +1,6 @@
-// One client of a drill: it writes or reads every ten milliseconds, finds the master in its own way, as applications
-// do, and remembers when it was answered. Whoever has lost its master tries again every ten milliseconds, so that its
-// time without an answer is the system's, and not that of its own patience.
+// A test client of a drill. It writes or reads every 10 ms, discovers the master as an application would, and records
+// the reply times. After losing the master it retries every 10 ms, so that the measured downtime is the instance's, not
+// the client's timeout.
 #pragma once
 
 #include "base/time.h"
@@ -21,9 +21,9 @@ namespace redisctl::drill {
 // How it finds the master.
 struct Way {
     std::string name;                    // "sentinel", "node", "haproxy"
-    const fleet::Node* fixed = nullptr;  // always this one, wherever it is; nullptr: whom the Sentinels name
+    const fleet::Node* fixed = nullptr;  // always this node, even if it moves; nullptr: ask the Sentinels
     std::string master_name = {};        // of the master in Sentinel
-    bool may_fail = false;               // nobody asked for it: without an answer it is not measured
+    bool may_fail = false;               // not requested by the user, so it is skipped if it gets no reply
     // As Lettuce and ioredis: it leaves a connection only when that is closed, not for silence or an error reply.
     bool keeps_connection = false;
 };
@@ -32,10 +32,10 @@ class Client {
   public:
     enum class Does { writes, reads };
 
-    // Context, whereabouts and the fixed node outlive it. Its keys are PREFIX:NUMBER.
+    // `context`, `whereabouts` and the fixed node must outlive the client. Its keys are PREFIX:NUMBER.
     Client(Context& context, const Whereabouts& whereabouts, Way way, Does does, std::string prefix);
 
-    // Goes on with whatever it is at, without waiting. Called by the loop, every few milliseconds.
+    // Advances the client without blocking. The event loop calls it every few milliseconds.
     void tick(TimePoint now);
     // Closes its connections.
     void end();
@@ -44,11 +44,11 @@ class Client {
     Does does() const { return does_; }
     const Answers& answers() const { return answers_; }
     std::string key(int64_t number) const { return prefix_ + ':' + std::to_string(number); }
-    int64_t last_number() const { return number_; }  // of its keys; it may have been written, and not acknowledged
+    int64_t last_number() const { return number_; }  // the last key number; may be written but unacknowledged
 
   private:
     struct Try {
-        std::unique_ptr<fleet::Node> to;  // older than the exchange
+        std::unique_ptr<fleet::Node> to;  // must outlive the exchange
         Exchange exchange;
         int64_t number = 0;                   // of the key
         bool failed = false, served = false;  // served: it has answered before
@@ -65,9 +65,10 @@ class Client {
     const Does does_;
     const std::string prefix_;
     Answers answers_;
-    std::vector<Try> tries_;  // one, as long as it is answered
+    std::vector<Try> tries_;  // only one while replies arrive
     std::vector<Question> sentinels_;
-    std::vector<std::optional<fleet::Node>> named_;  // by each of the Sentinels, since the last answer of a master
+    // the master that each Sentinel has reported since the last reply from a master
+    std::vector<std::optional<fleet::Node>> named_;
     int64_t number_ = 0;
 };
 

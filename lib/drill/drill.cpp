@@ -32,7 +32,7 @@ namespace {
 constexpr Millis between_ticks{5}, first_answer_in{5'000};
 constexpr Millis asked_before{200}, much_too_late{20};
 
-// Lets clients and observers go on while the loop waits for whatever the fault is.
+// Keeps the clients and observers running while the event loop waits for the fault.
 class Ticker final : public net::Task {
   public:
     Ticker(net::Loop& loop, std::vector<std::unique_ptr<Client>>& clients, Phases& phases, Whereabouts& whereabouts)
@@ -41,7 +41,7 @@ class Ticker final : public net::Task {
     }
     ~Ticker() override { loop_.remove(*this); }
 
-    // The longest that anybody had to wait for his turn: answers are no more exact than that.
+    // The longest scheduling delay, which limits the precision of the reply times.
     Millis late() const { return late_; }
 
   private:
@@ -49,7 +49,7 @@ class Ticker final : public net::Task {
         const TimePoint now = SteadyClock::now();
         const auto late = std::chrono::duration_cast<Millis>(now - next_.at());
         late_ = std::max(late_, late);
-        // What came while this machine was busy is read first, or an answer would seem to be missing.
+        // After a stall of this machine, read pending replies first, so that they do not count as missing.
         if (reads_first_ = !reads_first_ && late > much_too_late; reads_first_) {
             next_ = Deadline::after(Millis(1));
             return;
@@ -145,12 +145,12 @@ class Drill {
             if (node.name == master().name) ways.push_back({"node", &node});
         if (!master_name.empty())
             ways.push_back({.name = "no-timeout", .master_name = master_name, .keeps_connection = true});
-        // Their addresses work within the cluster only.
+        // ClusterIP addresses work only inside the cluster.
         for (const topology::ServicePicture& seen : picture().services) {
             const auto service =
                 std::ranges::find(instance().services, seen.name, [](const auto& one) { return one.meta.name; });
             if (seen.type != "master" || service == instance().services.end()) continue;
-            // The user knows a better way to it.
+            // A --client with the Service's name takes precedence.
             if (std::ranges::any_of(options_.clients, [&](const auto& one) { return one.first == seen.name; }))
                 continue;
             const std::optional<uint16_t> port = topology::redis_port(*service, instance());
@@ -195,12 +195,12 @@ class Drill {
         return times_.hold > Millis(0) ? Result<void>{} : hold(run);
     }
 
-    // Errors: the user's command has made no fault.
+    // Errors: the user's fault command failed.
     Result<void> hold(changes::TaskRun&) {
         if (!has_fault_) return {};
         const auto gives_up = [&] {
             const std::optional<TimePoint> since = masterless_since(phases_->roles());
-            // A pause cannot be ended.
+            // CLIENT PAUSE cannot be ended early.
             return options_.fault != Fault::hang && since && SteadyClock::now() - *since > times_.give_up;
         };
         context_.messages().progress("observing the fault");
@@ -240,7 +240,7 @@ class Drill {
 
     void tell_phases(const Phases& phases, TimePoint ended, Report& report) const {
         for (const Phase& phase : phases.phases()) {
-            // Whoever was asked a moment before the fault may have been silent already.
+            // The fault may hit a probe sent just before it, so include such events at time 0.
             const auto after = std::chrono::duration_cast<Millis>(phase.at - began_);
             if (after > -asked_before) report.happened.push_back({std::max(after, Millis(0)).count(), phase.what});
         }
@@ -249,7 +249,7 @@ class Drill {
         report.two_masters_ms = two_masters(phases.roles(), ended).count();
     }
 
-    // A client that never had an answer would say nothing about the fault.
+    // A client that never got a reply cannot measure the fault.
     Result<void> all_are_answered() {
         std::erase_if(clients_, [&](const auto& client) {
             const bool unmeasured = client->way().may_fail && client->answers().times.empty();
@@ -275,7 +275,7 @@ class Drill {
     Subject subject_;
     Times times_{};
     std::optional<Whereabouts> whereabouts_;
-    std::vector<std::unique_ptr<fleet::Node>> others_;  // where the user's own clients lead
+    std::vector<std::unique_ptr<fleet::Node>> others_;  // the targets of --client
     std::vector<std::unique_ptr<Client>> clients_;
     std::set<std::string> unmeasured_;
     std::optional<Phases> phases_;

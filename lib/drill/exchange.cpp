@@ -7,14 +7,14 @@ namespace redisctl::drill {
 
 namespace {
 
-// As clients are often told to.
+// A typical client timeout.
 constexpr Millis gives_up_after{500};
 
 }  // namespace
 
 void Exchange::ask(const redis::Request& words, TimePoint now) {
     if (!line_) line_ = context_->pipeline(*node_, {});
-    // An error is found when the answer is looked for.
+    // hear() reports a send error.
     (void)line_->put(redis::encode(words));
     waits_ = true;
     asked_at_ = now;
@@ -22,7 +22,7 @@ void Exchange::ask(const redis::Request& words, TimePoint now) {
 
 std::optional<Result<redis::Value>> Exchange::hear(TimePoint now) {
     if (!line_) return std::nullopt;
-    // What came before the connection broke counts.
+    // Replies received before the connection broke are still valid.
     Result<std::vector<redis::Value>> replies = line_->take();
     if (replies && !replies->empty()) {
         waits_ = false;

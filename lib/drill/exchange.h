@@ -1,4 +1,4 @@
-// One question at a time on a connection to one server. Never waits: who asked comes back every few milliseconds.
+// A non-blocking connection to one server, with one request in flight. The caller polls it every few milliseconds.
 #pragma once
 
 #include "base/result.h"
@@ -16,7 +16,7 @@ namespace redisctl::drill {
 
 class Exchange {
   public:
-    // Both outlive it.
+    // `context` and `node` must outlive the exchange.
     Exchange(Context& context, const fleet::Node& node) : context_(&context), node_(&node) {}
 
     // From now on it waits for an answer as long as the connection is open.
@@ -28,8 +28,8 @@ class Exchange {
 
     // Connects first where that is needed.
     void ask(const redis::Request& words, TimePoint now);
-    // The answer, once. Errors: the connection broke, also while nothing was asked; timeout: half a second without an
-    // answer. The next question takes a new connection then.
+    // Returns the reply, once. Errors: the connection broke, even while idle; timeout, after 500 ms without a reply.
+    // After an error the next request reconnects.
     std::optional<Result<redis::Value>> hear(TimePoint now);
 
   private:
@@ -43,13 +43,14 @@ class Exchange {
 // Repeats one request on its own connection, so that a silent server delays no other answer.
 class Question {
   public:
-    // Context and node outlive it. `between`: an answer and the next time that it is asked.
+    // `context` and `node` must outlive it. `between`: the delay from a reply to the next request.
     Question(Context& context, const fleet::Node& node, redis::Request words, Millis between)
         : exchange_(context, node), words_(std::move(words)), between_(between) {}
 
     const fleet::Node& node() const { return exchange_.node(); }
 
-    // Goes on with it. The answer that has come since the last call, if any. Errors: those of Exchange::hear.
+    // Advances the polling. Returns the reply that has arrived since the last call, if any. Errors: those of
+    // Exchange::hear.
     std::optional<Result<redis::Value>> tick(TimePoint now) {
         if (!exchange_.waits()) {
             if (now >= next_at_) exchange_.ask(words_, now);

@@ -29,7 +29,7 @@ Result<void> FaultMaker::prepare() {
 }
 
 Result<void> FaultMaker::begin() {
-    // The question and the baseline have taken their time.
+    // Check the role again: it may have changed during the prompt and the baseline.
     TRY_ASSIGN(const redis::Value role, ask_node(context_, master_, {"ROLE"}));
     if (role.elements.empty() || role.elements.front().text != "master")
         return fail(ErrorCode::refused,
@@ -69,7 +69,7 @@ Result<void> FaultMaker::switch_over() {
 
 Result<void> FaultMaker::last(const std::function<bool()>& enough) {
     const Deadline end = Deadline::after(times_.hold);
-    // The network takes its time to hear of the policy.
+    // The NetworkPolicy takes effect with a delay, so close the connections repeatedly.
     if (isolation_)
         for (int i = 0; i < 5 && !end.passed(); i++) {
             isolation_->cut();
@@ -77,7 +77,7 @@ Result<void> FaultMaker::last(const std::function<bool()>& enough) {
         }
     const auto failed = [&] { return shell_ && shell_->fault_code().value_or(0) != 0; };
     TRY(context_.loop().pause(end, [&] { return failed() || enough(); }));
-    // A command that cuts off its own ssh fails too.
+    // A nonzero exit code alone proves nothing: a successful fault may cut the command's own ssh connection.
     if (failed() && ask_node(context_, master_, {"PING"}))
         return fail(ErrorCode::refused,
                     fmt::format("--fault-command failed with exit code {}, and the master still responds",

@@ -1,4 +1,4 @@
-// Takes the master away, and gives it back.
+// Injects a fault into the master, and ends it.
 #pragma once
 
 #include "base/result.h"
@@ -18,20 +18,20 @@ namespace redisctl::drill {
 
 class FaultMaker {
   public:
-    // All outlive it.
+    // All arguments must outlive it.
     FaultMaker(Context& context, const Options& options, const Times& times, const fleet::Instance& instance,
                const fleet::Node& master, changes::TaskRun& run);
 
-    // Before clients write: what has to be there for the fault. Errors: refused, where it cannot be made here.
+    // Sets up the fault's prerequisites before the clients start. Errors: refused, if the fault is impossible here.
     Result<void> prepare();
-    // Errors: those of what was tried; the master is as before then.
+    // Errors: those of the injection; the master is then unchanged.
     Result<void> begin();
-    // Lets time pass for as long as the fault lasts, or until that is `enough`. Errors: interrupted; refused, where
-    // the user's command has failed.
+    // Waits for the duration of the fault, or until `enough` returns true. Errors: interrupted; refused, if the user's
+    // command failed.
     Result<void> last(const std::function<bool()>& enough);
-    // Ends what does not end by itself, and waits for nothing. Twice does no harm.
+    // Ends a fault that does not end by itself. Non-blocking and idempotent.
     void end();
-    // Until a pause has run out; for a command ten seconds behind end() at the latest. Says what went wrong.
+    // Waits until a pause expires, or for the undo command until 10 s after end(). Reports failures.
     void await_end();
 
   private:

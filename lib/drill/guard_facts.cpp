@@ -36,7 +36,7 @@ std::optional<int64_t> foreign_clients(Context& context, const fleet::Node& mast
     return std::ranges::count_if(*clients, &redis::ConnectedClient::is_application);
 }
 
-// The counter goes back when a save ends: then it is counted again.
+// A completed save resets the change counter; the measurement is then repeated.
 Result<std::optional<int64_t>> writes_a_second(Context& context, const fleet::Node& master) {
     const auto changes = [&] {
         return redis::count_of(info_section(context, master, "persistence"), "rdb_changes_since_last_save");
@@ -69,7 +69,7 @@ std::optional<int64_t> backup_age(Context& context, const std::string& folder, c
     return std::chrono::system_clock::to_time_t(std::chrono::system_clock::now()) - *made;
 }
 
-// Its data go with its process, or with its pod where that is deleted.
+// Why the master's data would be lost with its process, or with its pod if that is deleted.
 Result<std::string> why_unsaved(Context& context, const Subject& subject, bool pod_is_deleted) {
     TRY_ASSIGN(const observe::Observation examined, examine(context));
     for (const topology::Picture& one : examined.roles.pictures) {
@@ -82,7 +82,8 @@ Result<std::string> why_unsaved(Context& context, const Subject& subject, bool p
     return std::string();
 }
 
-// By the mark, which any proxy passes on: a client may be the first to write to whatever is at its address.
+// Verifies each --client address by reading the marker key, which works through any proxy. Otherwise a client could
+// write to an unrelated server.
 std::vector<GuardFacts::Client> where_clients_lead(Context& context, const Subject& subject, const Options& options,
                                                    const std::string& mark) {
     std::vector<GuardFacts::Client> clients;
@@ -102,7 +103,7 @@ Result<GuardFacts> gather_guard_facts(Context& context, const Subject& subject, 
                                       const Times& times) {
     GuardFacts facts{&subject.facts, context.kube_context()};
     const Globals& globals = context.globals();
-    // A pod of the cluster has no other to choose.
+    // An in-cluster configuration has only one possible cluster.
     facts.named = globals.without_kubernetes() || !globals.context.empty() || context.client()->config().in_cluster;
     facts.lasts = times.whole();
     TRY_ASSIGN(const std::string mark, mark_at(context, subject.master));

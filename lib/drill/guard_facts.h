@@ -1,4 +1,4 @@
-// Asks a system what the guards decide by. Nothing is changed.
+// Collects the facts for a drill's safety checks. Read-only.
 #pragma once
 
 #include "base/result.h"
@@ -10,7 +10,8 @@
 
 namespace redisctl::drill {
 
-// The subject outlives them. Errors: those of the look and of the master; what else cannot be read is unknown.
+// `subject` must outlive the result. Errors: those of the observation and of the master; other unreadable facts are
+// left unknown.
 Result<GuardFacts> gather_guard_facts(Context& context, const Subject& subject, const Options& options,
                                       const Times& times);
 

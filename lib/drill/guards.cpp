@@ -34,7 +34,7 @@ bool sounds_real(const std::string& name) {
     return false;
 }
 
-// Not only what was typed: --instance calls plain hosts anything.
+// Includes discovered names, because --instance can give plain hosts any name.
 std::vector<std::string> names_of(const GuardFacts& facts) {
     const topology::Picture& picture = facts.system->picture;
     std::vector<std::string> names{facts.context, picture.ns, picture.name};
@@ -53,7 +53,7 @@ std::string allowance_text(const Allowance& allowance) {
     return "for " + counted(std::chrono::ceil<std::chrono::minutes>(allowance.left).count(), "more minute");
 }
 
-// Is this the system that is meant?
+// Checks that this is the intended instance.
 void guard_target(const GuardFacts& facts, Checks& out) {
     Verdicts(out, "allowed", {}, "drills are allowed on this instance", Hint("drill allow", "--duration", "8h"))
         .good_if(facts.allowance.is == Allowance::Is::given, allowance_text(facts.allowance));
@@ -65,7 +65,7 @@ void guard_target(const GuardFacts& facts, Checks& out) {
             .good_if(client.astray.empty(), client.astray.empty() ? "yes" : client.astray);
 }
 
-// Does it look like production?
+// Checks for signs of production use.
 void guard_users(const GuardFacts& facts, Checks& out) {
     const std::vector<std::string> names = names_of(facts);
     const auto real = std::ranges::find_if(names, sounds_real);
@@ -80,7 +80,7 @@ void guard_users(const GuardFacts& facts, Checks& out) {
         clients.unknown("not reported by the master");
 }
 
-// Would the drill teach anything?
+// Checks that the instance is healthy enough for a meaningful result.
 void guard_steady_state(const GuardFacts& facts, Checks& out) {
     const topology::Picture& picture = facts.system->picture;
     const auto bad =
@@ -103,7 +103,7 @@ void guard_steady_state(const GuardFacts& facts, Checks& out) {
     failover::check_permissions(facts.system->kubernetes->reviews, out);
 }
 
-// Would the data outlive the master's process?
+// Checks that the data would survive the end of the master's process.
 void guard_data(const GuardFacts& facts, Checks& out) {
     Verdicts(out, "backup", {}, "less than a day old", Hint("backup rdb"))
         .good_if(facts.backup_age && *facts.backup_age <= oldest_backup,

@@ -1,4 +1,5 @@
-// What keeps a drill from systems that must not suffer. Pure: checks like those of a switch.
+// The safety checks that keep a drill away from instances that must not have downtime. Pure, like the checks of a
+// switch.
 #pragma once
 
 #include "base/result.h"
@@ -13,7 +14,7 @@
 
 namespace redisctl::drill {
 
-// What the mark on the master says (mark.h).
+// The state of the marker key on the master (mark.h).
 struct Allowance {
     enum class Is { none, of_another, too_long, given } is = Is::none;
     Millis left{0};
@@ -21,21 +22,21 @@ struct Allowance {
 
 struct GuardFacts {
     struct Client {
-        std::string name, astray;  // astray: why it does not lead to this system; empty: it does
+        std::string name, astray;  // astray: why the address does not reach this instance; empty if it does
     };
 
     const failover::Facts* system = nullptr;
     std::string context = {};  // of the kubeconfig
     bool named = false;        // the context, or the hosts, were typed
-    bool ends_master = false;  // its process ends, and what is not on the disk with it
-    Millis lasts{0};           // the drill
+    bool ends_master = false;  // the fault ends the master's process, losing unsaved data
+    Millis lasts{0};           // duration of the drill
     Allowance allowance = {};
     std::vector<Client> own_clients = {};     // of --client
     std::optional<int64_t> clients = {};      // connected to the master, without ours
-    std::optional<int64_t> writes = {};       // of those, in a second
+    std::optional<int64_t> writes = {};       // writes per second by those clients
     std::optional<int64_t> free_memory = {};  // bytes below the master's maxmemory; nullopt: it has no limit
     std::optional<int64_t> backup_age = {};   // seconds, of the newest that was found
-    std::string unsaved = {};                 // why the master's data would go with it; empty: they would not
+    std::string unsaved = {};                 // why the master's data would be lost; empty if it is persisted
 };
 
 // Errors: usage, for an override of what cannot be overridden.

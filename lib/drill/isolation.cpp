@@ -26,11 +26,10 @@ using nlohmann::json;
 
 constexpr const char *pod_name = "statefulset.kubernetes.io/pod-name", *template_hash = "pod-template-hash";
 constexpr Millis asked_in{10'000}, asked_again_in{300}, helper_starts_in{60'000}, obeyed_in{15'000};
-// For the requests and the first answers of clients, between the times that are known.
+// Extra lifetime for the helper Job, to cover requests and the clients' first replies between the timed phases.
 constexpr Millis helper_spare{30'000};
 
-// The helper is ready as long as a new connection to the master is answered, with whatever. A probe that waits in vain
-// is ended by the kubelet.
+// The helper is ready while a new connection to the master gets any reply. The kubelet ends a probe that hangs.
 constexpr const char* helper_probe = R"sh(cli=redis-cli
 command -v $cli >/dev/null || cli=valkey-cli
 case $($cli -h "$1" -p "$2" PING </dev/null 2>&1) in ''|*'Could not connect'*) exit 1;; esac
@@ -72,7 +71,7 @@ Isolation::Isolation(Context& context, const fleet::Instance& instance, const fl
       operation_(operation),
       name_("redisctl-drill-" + operation) {}
 
-// Policies only ever allow: one that lets the replicas through cannot be taken back by another.
+// NetworkPolicies are additive: if an existing one admits the replicas, no other policy can block them.
 Result<void> Isolation::check_others() const {
     const kube::Resource& policies = kube::resource::network_policies;
     TRY_ASSIGN(const std::string body, kube::ask(*context_.client(),

@@ -1,6 +1,6 @@
-// Cuts the master's pod off from the other pods of its instance, while applications still reach it, by a NetworkPolicy.
-// A helper Job owns the policy, so that it goes with the Job when redisctl is killed; and its pod is the first that the
-// policy keeps out, as some networks ignore policies.
+// Isolates the master's pod from the instance's other pods with a NetworkPolicy; applications still reach it. A helper
+// Job owns the policy, so the policy is garbage-collected even if redisctl is killed. The policy is first tested on the
+// Job's pod, because some network plugins ignore policies.
 #pragma once
 
 #include "base/result.h"
@@ -22,7 +22,7 @@ nlohmann::json isolation_spec(const std::string& pod, const nlohmann::json& kept
 
 class Isolation {
   public:
-    // All outlive it.
+    // All arguments must outlive it.
     Isolation(Context& context, const fleet::Instance& instance, const fleet::Node& master,
               const std::string& operation);
     Isolation(const Isolation&) = delete;
@@ -30,18 +30,19 @@ class Isolation {
     // Deletes the policy and the Job, and reports what could not be deleted.
     ~Isolation();
 
-    // Until the network keeps the helper from the master. Errors: refused, when the network ignores the policy, or
-    // another policy lets the others through; those of the API. `needed`: from then on, until the fault ends.
+    // Waits until the policy blocks the helper's access to the master. `needed`: the time from then until the fault
+    // ends. Errors: refused, if the network ignores the policy or another policy admits the other pods; those of the
+    // API.
     Result<void> prepare(Millis needed);
-    // All of it is gone after that time, whatever becomes of us. Errors: those of the API.
+    // Starts the isolation. It is removed after `lasts` even if redisctl dies. Errors: those of the API.
     Result<void> begin(Millis lasts);
-    // Ends the connections that were there before, as most networks ask their policies about new ones only.
+    // Closes existing connections, because most network plugins apply policies only to new ones.
     void cut();
 
   private:
     Result<void> check_others() const;
     Result<void> make_policy();
-    // Until the helper reaches the master, or does no more. Errors: timeout, and how its pod is.
+    // Waits until the helper's access to the master matches `reaches`. Errors: timeout, with the pod's state.
     Result<void> await_reach(bool reaches, Millis in);
 
     Context& context_;
@@ -50,7 +51,7 @@ class Isolation {
     const std::string operation_, name_;
     std::string job_, policy_;  // their uids; empty: not made
     std::string helper_ip_;
-    TimePoint made_at_{};  // the Job
+    TimePoint made_at_{};  // creation time of the Job
 };
 
 }  // namespace redisctl::drill

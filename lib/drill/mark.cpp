@@ -16,8 +16,9 @@ namespace {
 constexpr const char* mark_key = "redisctl:drill-until";
 constexpr Millis longest_allowed = std::chrono::days(7);
 
-// One of these is enough. Run ids hold however the servers are reached, the others when all were restarted. Namespaces,
-// names and addresses of pods are the same in many clusters, and Sentinels may watch several systems.
+// The identifiers of an instance; one match is enough. Run IDs are independent of the route, and the others survive a
+// restart of all nodes. Pod namespaces, names and addresses repeat across clusters, and Sentinels may monitor several
+// instances.
 std::set<std::string> known_by(const failover::Facts& system) {
     std::set<std::string> names;
     for (const topology::NodePicture& node : system.picture.nodes)
@@ -39,7 +40,7 @@ Result<changes::Ended> allow(Context& context, Millis time, changes::ChangeObser
     TRY_ASSIGN(const Subject subject, find_subject(context, std::nullopt));
     change.examined(subject.instance(), subject.picture());
     const bool revokes = time == Millis(0);
-    // Words: when it was made, and for whom.
+    // The value is the creation time and the instance's identifiers, separated by spaces.
     std::string mark = rfc3339_now();
     for (const std::string& name : known_by(subject.facts)) mark += ' ' + name;
     const redis::Request request = revokes ? redis::Request{"DEL", mark_key}
@@ -69,7 +70,7 @@ Result<Allowance> allowance_of(Context& context, const failover::Facts& system, 
     if (std::ranges::none_of(split(mark, ' '),
                              [&](std::string_view word) { return names.contains(std::string(word)); }))
         return Allowance{Allowance::Is::of_another};
-    // -1: it lives for ever; -2: it has just gone.
+    // PTTL returns -1 for a key without expiry, and -2 if the key has just expired.
     TRY_ASSIGN(const redis::Value left, ask_node(context, master, {"PTTL", mark_key}));
     if (left.integer == -1 || Millis(left.integer) > longest_allowed) return Allowance{Allowance::Is::too_long};
     return left.integer > 0 ? Allowance{Allowance::Is::given, Millis(left.integer)} : Allowance{Allowance::Is::none};

@@ -1,5 +1,5 @@
-// Somebody has allowed drills: a key on the master, which goes away by itself. Keys travel with backups and migrations,
-// so it names the system that it was made for.
+// The marker that allows drills: an expiring key on the master. Backups and migrations copy keys, so its value
+// identifies the instance that it was set for.
 #pragma once
 
 #include "base/result.h"
@@ -14,10 +14,10 @@
 
 namespace redisctl::drill {
 
-// For so long; no time takes it back. Errors: usage; those of the look.
+// Allows drills for `time`; zero revokes the permission. Errors: usage; those of the observation.
 Result<changes::Ended> allow(Context& context, Millis time, changes::ChangeObserver& observer);
 
-// What the server at this address has; empty: none. Errors: those of the server.
+// The marker's value on this node; empty if it is absent. Errors: those of the server.
 Result<std::string> mark_at(Context& context, const fleet::Node& node);
 
 // `mark`: as the master has it. Errors: those of the server.

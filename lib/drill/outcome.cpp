@@ -18,7 +18,7 @@ namespace {
 constexpr Millis as_before_in{60'000}, look_once_more_in{500};
 constexpr int64_t keys_at_once = 500;
 
-// With the ways out that `status` would print.
+// The problems that remain after the drill, with the hints that `status` would print.
 std::vector<Error> troubles(const topology::Picture& before, const Result<Look>& now) {
     if (!now)
         return {{ErrorCode::conflict, fmt::format("cannot determine whether {} has recovered", before.full_name()),
@@ -44,7 +44,8 @@ Result<Look> await_as_before(Context& context, const topology::Picture& before) 
     }
 }
 
-// The numbers of its keys that the master has; and deletes them, or says in `left` why not. Errors: they are not known.
+// Returns the numbers of the client's keys that exist on the master, and deletes the keys; `left` receives the reason
+// if that fails. An error means that the keys could not be read.
 Result<std::set<int64_t>> take_keys(Context& context, const fleet::Node& master, const Client& client,
                                     std::string& left) {
     std::set<int64_t> there;
@@ -84,7 +85,7 @@ void tell_times(const Suffered& suffered, const Client& client, Report& report) 
                                    fmt::format("client '{}' can write again", felt.client)});
 }
 
-// Gives why keys are left; empty: none is.
+// Returns why drill keys remain; empty if all were deleted.
 std::string count_lost(Context& context, const fleet::Node& master, const Suffered& suffered, Report& report) {
     std::string left;
     for (const auto& client : suffered.clients) {
@@ -98,7 +99,7 @@ std::string count_lost(Context& context, const fleet::Node& master, const Suffer
             return there.error().message;
         }
         felt_by(*client, report).lost = missing(acknowledged, *there);
-        // Its first write was on all nodes for the whole baseline.
+        // The first key was on all nodes throughout the baseline, so its absence means that the dataset was lost.
         if (client->way().name == "node" && !acknowledged.empty())
             report.emptied = !there->contains(acknowledged.front());
     }

@@ -1,4 +1,4 @@
-// What became of a system by a drill, and of all that it had acknowledged.
+// Determines the state of an instance after a drill, and which acknowledged writes it lost.
 #pragma once
 
 #include "base/time.h"
@@ -16,14 +16,14 @@ namespace redisctl::drill {
 struct Suffered {
     const topology::Picture& before;
     const std::vector<std::unique_ptr<Client>>& clients;
-    TimePoint began, ended;  // the fault, and all watching
+    TimePoint began, ended;  // start of the fault; end of the observation
 };
 
-// Waits until the system is as before, a minute at most: Sentinels and operators may be at it still. Then counts and
-// deletes the keys of the drill. What is not as before, or cannot be seen, is among the report's errors.
+// Waits up to a minute for the instance to recover, because Sentinels and operators may still be working. Then counts
+// and deletes the drill's keys. Anything unrecovered or unobservable is added to the report's errors.
 void judge(Context& context, const Suffered& suffered, Report& report);
 
-// Also that nothing was lost, unless one of them is about that.
+// Evaluates the expectations. Zero lost writes is implied, unless one of them sets a limit on loss.
 void expect(std::vector<Expectation> expected, Report& report);
 
 }  // namespace redisctl::drill

@@ -17,7 +17,7 @@ namespace {
 
 constexpr Millis between_questions{50}, silent_after{500};
 
-// redis src/sentinel.c sentinelEvent; {} is whom it is about.
+// redis src/sentinel.c sentinelEvent; {} is the event's node.
 constexpr std::array<std::pair<std::string_view, const char*>, 5> event_texts{
     {{"+sdown", "a Sentinel marks {} as down"},
      {"+odown", "the Sentinels agree that {} is down"},
@@ -64,7 +64,7 @@ void Phases::ask(Asked& one, TimePoint now) {
     const std::optional<Result<redis::Value>> reply = one.question.tick(now);
     if (!reply) return;
     if (!*reply) {
-        // Servers close connections when their role changes: it is silent when the next one brings no answer either.
+        // A role change closes connections, so a node counts as silent only if the next connection fails too.
         if (++one.failures > 1 && now - one.answered_at > silent_after)
             say_role(one, {}, one.answered_at + between_questions);
         return;

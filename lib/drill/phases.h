@@ -1,5 +1,5 @@
-// What servers, Sentinels and Services did during a drill, and when: each node is asked by itself, so that a silent one
-// delays no answer of the others; the Sentinels are listened to, and the endpoints watched.
+// Records the timeline of nodes, Sentinels and Services during a drill. Polls each node separately, so that a silent
+// one does not delay the others, subscribes to Sentinel events, and watches the endpoints.
 #pragma once
 
 #include "base/time.h"
@@ -27,7 +27,7 @@ struct Phase {
 
 class Phases {
   public:
-    // The first two outlive it.
+    // `context` and `whereabouts` must outlive it.
     Phases(Context& context, const Whereabouts& whereabouts, const topology::Picture& picture);
 
     void tick(TimePoint now);
@@ -41,15 +41,15 @@ class Phases {
     struct Asked {
         Question question;
         TimePoint answered_at{};
-        int failures = 0;        // since then
-        std::string role = "?";  // as it was told last
+        int failures = 0;        // since the last reply
+        std::string role = "?";  // last reported value
     };
 
-    // One that is meant to lead to the master: by a pod's name, or by a label that somebody has to move.
+    // A Service that should route to the master, by pod name or by a role label that must be updated.
     struct Service {
         std::string name;
         std::unique_ptr<kube::EndpointsWatch> endpoints;
-        std::optional<std::set<std::string>> leads_to = {};  // as it was told last
+        std::optional<std::set<std::string>> leads_to = {};  // last reported value
     };
 
     void follow(Service& service, TimePoint now);
@@ -61,7 +61,7 @@ class Phases {
     std::vector<Asked> nodes_;
     std::vector<std::unique_ptr<fleet::Subscription>> sentinels_;
     std::vector<Service> services_;
-    std::set<std::string> told_;  // what several Sentinels say is told once
+    std::set<std::string> told_;  // deduplicates the events of several Sentinels
     std::vector<RoleSeen> roles_;
     std::vector<Phase> phases_;
     bool agreed_down_ = false, forced_ = false;

@@ -43,7 +43,7 @@ Result<Times> times_of(const Options& options, const topology::Picture& picture)
         return fail(ErrorCode::usage, "--baseline must be at least 1s",
                     "the baseline measures normal client behavior, with no fault injected",
                     Hint::again("--baseline", "10s"));
-    // Each by itself first: their sum may not fit.
+    // Check each duration first, because the sum could overflow.
     if (std::max({times.baseline, times.hold, times.settle}) > longest_drill || times.whole() > longest_drill)
         return fail(ErrorCode::usage, "--baseline, --duration and --observe must add up to at most 30 minutes",
                     "the drill's keys expire after an hour, and expired keys would count as lost writes");
@@ -78,7 +78,7 @@ std::vector<changes::Task> steps_of(const Options& options, const fleet::Node& m
                      std::vector{command_of(options, master, hold)}, master.name, changes::Task::Kind::changes, true});
     if (hold > Millis(0)) {
         const bool undone = !options.undo_command.empty();
-        // A pod comes back when Kubernetes has started it, a stopped server when somebody does.
+        // Kubernetes restarts a pod; a stopped server stays down until someone starts it.
         const bool ends = undone || options.fault == Fault::hang || options.fault == Fault::isolate;
         steps.push_back({"hold",
                          ends ? fmt::format("Observe for {} s, then end the fault.", hold.count() / 1000)

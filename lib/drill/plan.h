@@ -1,4 +1,4 @@
-// What a drill will do, in words, before anybody agrees to it. Pure.
+// Describes the steps of a drill for confirmation. Pure.
 #pragma once
 
 #include "base/result.h"
@@ -17,7 +17,7 @@ struct Times {
 
     Millis whole() const { return baseline + hold + settle; }
 };
-// What is not told follows from how long the Sentinels need for a failover. Errors: usage, for too short or too long.
+// Unspecified durations are derived from the Sentinel failover time. Errors: usage, if one is out of range.
 Result<Times> times_of(const Options& options, const topology::Picture& picture);
 
 // Errors: usage, where a command of the user's is missing.

@@ -20,7 +20,7 @@ using kube::list_at;
 using kube::member;
 using kube::texts_at;
 
-// The first one does not say so, and has no endedEarly, hosts and remedies.
+// Version 1 has no version field, and lacks endedEarly, hosts and remedies.
 constexpr int64_t report_version = 2;
 
 std::string folder_of(const Environment& environment) {
@@ -78,7 +78,7 @@ Report report_of(const nlohmann::json& json) {
     return report;
 }
 
-// More than the machine's mood: a fifth, and half a second or what a client writes in it.
+// A difference exceeds noise if it is over 20% and over 500 ms, or one client's writes in that time.
 constexpr int64_t chance_ms = 500, chance_writes = 50;
 bool differs(int64_t one, int64_t other, int64_t by_chance) {
     const auto less = static_cast<double>(std::min(one, other)), more = static_cast<double>(std::max(one, other));

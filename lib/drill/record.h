@@ -20,13 +20,13 @@ struct Felt {
     std::optional<int64_t> writes_away_ms = {}, reads_away_ms = {};  // nullopt: not measured
     int64_t acknowledged = 0;
     std::optional<int64_t> lost = {};
-    bool follows = true;    // it looks for the master anew
+    bool follows = true;    // the client rediscovers the master
     bool came_back = true;  // it was answered at the end
     std::map<std::string, int> refusals = {};
 };
 
 struct Happened {
-    int64_t after_ms = 0;  // the fault
+    int64_t after_ms = 0;  // since the start of the fault
     std::string what;
 };
 
@@ -35,10 +35,10 @@ struct Expected {
     bool holds = false;
 };
 
-// Lines that keep a finding from coming again. They name the system: `drill show` has no target to add.
+// Commands that prevent a finding from recurring. They include the target flags, because `drill show` has none to add.
 struct Remedies {
     std::string fence, save, follow;  // against two masters, an empty restart, and a fixed address
-    std::string pause = {};           // against a failover that was forced on a living master; empty: there was none
+    std::string pause = {};           // against a failover that was forced on a running master; empty: there was none
 };
 
 struct Report {
@@ -46,17 +46,17 @@ struct Report {
     int64_t nodes = 0, sentinels = 0;
     std::vector<Felt> clients;
     std::vector<Happened> happened;
-    std::optional<int64_t> late_ms = {};  // how late this machine let the clients go on, at most
+    std::optional<int64_t> late_ms = {};  // the clients' longest scheduling delay on this machine
     int64_t two_masters_ms = 0;
-    bool emptied = false;       // what was there before the fault is gone
+    bool emptied = false;       // the data from before the fault was lost
     std::string ended_early;    // why; empty: it ran to its end
     std::string master;         // at the end; empty: there is none
-    std::vector<Error> errors;  // what is not as before, and what mends it
+    std::vector<Error> errors;  // what has not recovered, with the fix
     std::vector<Expected> expected;
-    std::string compared_with;               // the ID of the last one like it
-    std::vector<std::string> worse, better;  // than that: sentences
-    std::vector<std::string> hosts;          // plain ones: many systems are called mymaster
-    Remedies remedies;                       // as hosts, empty in the first version of the file
+    std::string compared_with;               // ID of the previous comparable drill
+    std::vector<std::string> worse, better;  // differences from that drill, as sentences
+    std::vector<std::string> hosts;          // plain hosts, because many instances are named mymaster
+    Remedies remedies;                       // like `hosts`, empty in version 1 of the file
 };
 
 nlohmann::ordered_json to_json(const Report& report);
@@ -67,12 +67,11 @@ Result<void> save(const Environment& environment, const Report& report);
 // The newest first; what cannot be read is left out.
 std::vector<Report> read_all(const Environment& environment);
 
-// Those whom expectations are about: the measured clients that follow the master, or where there is none the one that
-// does not.
+// The clients that expectations apply to: the measured ones that follow the master, or else the one that does not.
 std::vector<const Felt*> judged_clients(const Report& report);
 
-// Says in `now` how it differs from the last drill with the same fault of the same instance. Only those count that ran
-// to their end and left it as before.
+// Records in `now` the differences from the last drill with the same fault and instance. Only complete drills after
+// which the instance recovered count.
 void compare(Report& now, const std::vector<Report>& before);
 
 }  // namespace redisctl::drill

@@ -17,7 +17,7 @@ namespace redisctl::drill {
 namespace {
 
 constexpr int64_t fence_lag = 3;
-// No fence helps here: another replica stays with the old master for a second more.
+// min-replicas-to-write does not help here: another replica stays connected to the old master for one more second.
 constexpr const char* pause_writes =
     "the master's preStop script forces a failover while clients are writing: make the script send CLIENT PAUSE 30000 "
     "WRITE first, or switch over before the master's pod is deleted:\n";
@@ -40,7 +40,7 @@ std::string set_lines(const Subject& subject, const SettingValues& settings, con
     return fmt::format("{}", fmt::join(lines, "\n"));
 }
 
-// Where a new pod gets its settings from; empty: it has a fence already.
+// Where to configure the fence for new pods; empty if their configuration already has one.
 std::string lines_for_new_pods(Context& context, const Subject& subject, const SettingValues& settings) {
     const std::vector<ConfigSource> sources =
         read_config_sources(context, subject.instance()).value_or(ConfigSources{}).by_node[subject.master.name];
@@ -64,7 +64,7 @@ std::string lines_for_new_pods(Context& context, const Subject& subject, const S
 std::string fence(Context& context, const Subject& subject, const Options& options) {
     const bool pod_goes = context.in_kubernetes() && ends_master(options.fault) && options.fault_command.empty();
     SettingValues settings{{"min-replicas-to-write", "1"}};
-    // The replicas do not leave a master that is cut off, they are only late: by ten seconds, as servers come.
+    // An isolated master sees its replicas as lagging, not disconnected, and the default lag limit is 10 s.
     if (pod_goes || options.fault == Fault::isolate) settings["min-replicas-max-lag"] = std::to_string(fence_lag);
     SettingValues missing = settings;
     if (parse_int(setting(context, subject.master, "min-replicas-to-write")).value_or(0) > 0)

@@ -1,4 +1,4 @@
-// What to type so that the next drill goes better, by what the system is and what is set in it already.
+// Suggests commands that improve the next drill, based on the instance's type and current settings.
 #pragma once
 
 #include "drill/drill.h"
@@ -8,7 +8,7 @@
 
 namespace redisctl::drill {
 
-// Before the fault: the master is asked. What cannot be read counts as not set.
+// Queries the master, so call it before the fault. An unreadable setting counts as unset.
 Remedies remedies_for(Context& context, const Subject& subject, const Options& options);
 
 }  // namespace redisctl::drill

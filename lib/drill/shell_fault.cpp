@@ -20,9 +20,9 @@ namespace redisctl::drill {
 
 namespace {
 
-// $1 makes the fault, $2 ends it; by themselves, so that `exit` or a missing quote in one cannot keep the other from
-// running. stdin ends when nobody can write to it any more. A command that cuts off its own ssh may never end, one that
-// has only begun is given the time to. stdout is for the exit code.
+// $1 injects the fault and $2 ends it. Each runs in its own shell, so that `exit` or a missing quote in one cannot
+// block the other. stdin reaches EOF when its last writer closes it. The wait for $1 is limited: it lets a command that
+// has just started finish, but one that cuts its own ssh connection may hang. stdout carries the exit code.
 constexpr const char* script = R"(trap '' INT TERM HUP
 (trap - INT TERM HUP; sh -c "$1" >&2; echo $?) & fault=$!
 cat >/dev/null
@@ -43,7 +43,7 @@ Result<ShellFault> ShellFault::begin(const std::string& fault, const std::string
         return fail(ErrorCode::io, "cannot create a pipe from the shell", std::strerror(errno));
     Fd told(from[0]), write_end(from[1]);
     ::fcntl(told.get(), F_SETFL, O_NONBLOCK);
-    // Not our stderr: a command that outlives us would keep open what others read to its end.
+    // Do not pass on stderr: a command that outlives redisctl would keep its reader from seeing EOF.
     Fd log(::memfd_create("output", MFD_CLOEXEC | MFD_ALLOW_SEALING));
     if (!log) return fail(ErrorCode::io, "cannot create a buffer for the shell's output", std::strerror(errno));
     const pid_t shell = ::fork();
@@ -63,7 +63,7 @@ Result<ShellFault> ShellFault::begin(const std::string& fault, const std::string
 
 ShellFault::~ShellFault() {
     line_.reset();
-    // What it says from now on is lost, and takes no memory.
+    // Seal the buffer, so that later output is discarded and uses no memory.
     if (log_) ::fcntl(log_.get(), F_ADD_SEALS, F_SEAL_GROW);
 }
 

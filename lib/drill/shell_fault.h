@@ -1,5 +1,4 @@
-// A fault that a command of the user's makes, and another ends: `ssh db1 systemctl kill -s KILL redis`, `… start
-// redis`.
+// A fault that user-supplied commands inject and end: `ssh db1 systemctl kill -s KILL redis`, `… start redis`.
 #pragma once
 
 #include "base/fd.h"
@@ -13,8 +12,8 @@
 
 namespace redisctl::drill {
 
-// A shell that runs the first one now, and the second as soon as it is told to, or this process has died; also when the
-// first one has not ended by then.
+// A shell that runs the fault command at once, and the undo command on request or when this process dies, even if the
+// fault command is still running.
 class ShellFault {
   public:
     // Errors: io.
@@ -22,7 +21,7 @@ class ShellFault {
 
     ShellFault(ShellFault&&) = default;
     ShellFault& operator=(ShellFault&&) = delete;
-    // Ends it, and waits for nobody: a command that stays in the foreground may be the server that it has started.
+    // Ends the fault without waiting, because the undo command may run the server in the foreground.
     ~ShellFault();
 
     void end() { line_.reset(); }
@@ -31,7 +30,7 @@ class ShellFault {
     std::optional<int> fault_code();
     std::optional<int> undo_code();
     pid_t process() const { return shell_; }
-    std::string last_words() const;  // of both: the last line that one of them has printed
+    std::string last_words() const;  // the last line printed by either command
 
   private:
     ShellFault(Fd line, Fd told, Fd log, pid_t shell)

@@ -17,7 +17,7 @@ namespace {
 
 constexpr Millis surveyed_in{15'000}, answer_in{5'000};
 
-// For the fault and its end. A switch has checks of its own, and the lock is taken before anything is done.
+// The permissions to inject and end the fault. A switch checks its own, and the lock is taken before any change.
 std::vector<kube::Access> access_needed(const Options& options, const fleet::Node& master) {
     if (!options.fault_command.empty()) return {};
     if (ends_master(options.fault)) return {kube::access_to("delete", kube::resource::pods, master.ns, master.pod)};

@@ -17,14 +17,15 @@ namespace redisctl::drill {
 
 struct Subject {
     Look look;
-    failover::Facts facts;  // instance, picture, and what Kubernetes says of it
+    failover::Facts facts;  // the instance, its state, and its Kubernetes data
     fleet::Node master;
 
     const topology::Picture& picture() const { return facts.picture; }
     const fleet::Instance& instance() const { return facts.instance; }
 };
 
-// `options`: of the drill whose permissions are to be reviewed. Errors: those of the look; refused without one master.
+// `options`: of the drill whose permissions are to be reviewed. Errors: those of the observation; refused without one
+// master.
 Result<Subject> find_subject(Context& context, const std::optional<Options>& options);
 
 // Errors: those of look_at_one.

@@ -10,7 +10,7 @@ namespace redisctl::drill {
 namespace {
 
 constexpr Millis lost_after{1'000};
-// The longest time of many is a little longer each time that one looks.
+// A tolerance, because the maximum gap grows slightly with the number of samples.
 constexpr Millis chance{50};
 
 struct Gap {
@@ -18,7 +18,7 @@ struct Gap {
     std::optional<TimePoint> ended = {};  // nullopt: not yet
 };
 
-// Between two answers, of which the second is in the span; or until its end.
+// The longest gap that ends with a reply in (from, until], or is still open at `until`.
 Gap longest_gap(const std::vector<TimePoint>& times, TimePoint from, TimePoint until) {
     auto next = std::ranges::upper_bound(times, from);
     TimePoint before = next == times.begin() ? from : *std::prev(next);
@@ -32,7 +32,7 @@ Gap longest_gap(const std::vector<TimePoint>& times, TimePoint from, TimePoint u
     return longest;
 }
 
-// What the machine and the network do at any time is nobody's fault.
+// Ignores a gap within the baseline jitter of the machine and the network.
 Gap unusual_gap(const std::vector<TimePoint>& times, TimePoint from, TimePoint until) {
     const Millis usual =
         times.empty() || times.front() >= from ? Millis(0) : longest_gap(times, times.front(), from).length;

@@ -1,5 +1,4 @@
-// What a drill has shown: from the answers that its clients got, and when, to how long each was away and what is gone.
-// Pure.
+// Computes each drill client's downtime and lost writes from its replies and their times. Pure.
 #pragma once
 
 #include "base/time.h"
@@ -13,27 +12,27 @@
 
 namespace redisctl::drill {
 
-// Of one client.
+// The replies that one client received.
 struct Answers {
     std::vector<TimePoint> times;         // of each answer
-    std::vector<int64_t> numbers;         // writes: what was acknowledged then
+    std::vector<int64_t> numbers;         // for a writer: the key number that each reply acknowledged
     std::map<std::string, int> refusals;  // by the first word: "READONLY", "TIMEOUT"
 };
 
-// The longest time without an answer that ended between these two, or had not by then; it may have begun before. Zero
-// where it is no longer than usual before `from`.
+// The longest gap between replies that ends in (from, until] or is still open; it may start earlier. Zero if it is no
+// longer than the usual gaps before `from`.
 Millis away(const Answers& answers, TimePoint from, TimePoint until);
 
-// The answer that ended that time; nullopt: it was not away, or is so still.
+// The time of the reply that ended that gap; nullopt if there was no downtime, or it continues.
 std::optional<TimePoint> back_at(const Answers& answers, TimePoint from, TimePoint until);
 
-// Not one answer in the last second.
+// True if no reply arrived in the last second.
 bool is_lost(const Answers& answers, TimePoint until);
 
-// Those of the acknowledged that the master does not have.
+// The number of acknowledged keys that the master lacks.
 int64_t missing(const std::vector<int64_t>& acknowledged, const std::set<int64_t>& there);
 
-// What a node said of itself, from then on. An empty role: it did not answer.
+// The role that a node reported from a given time on; empty if it did not answer.
 struct RoleSeen {
     TimePoint at;
     std::string node, role;
@@ -41,7 +40,7 @@ struct RoleSeen {
 // For how long two nodes called themselves master.
 Millis two_masters(const std::vector<RoleSeen>& seen, TimePoint until);
 
-// Since when none does; nullopt: one does now.
+// Since when no node has reported the role master; nullopt if one does now.
 std::optional<TimePoint> masterless_since(const std::vector<RoleSeen>& seen);
 
 // "away<=10s", "lost=0", "readsAway<1s".

@@ -12,11 +12,11 @@ namespace redisctl::drill {
 
 namespace {
 
-// Until the new pod has its address, the time between two reads counts as time away.
+// Until the new pod has its address, the polling interval adds to the measured downtime.
 constexpr Millis between_first_reads{20}, between_reads{500}, read_in{2'000};
 
-// Applications wait until DNS knows a new pod. So do the drill's clients, where they have the cluster's DNS: the
-// Sentinels' name for the master leads to its pod.
+// Whether the master name that Sentinel reports resolves to the master's pod from here. If so, the drill's clients use
+// cluster DNS, and wait for a new pod's record as applications do.
 bool can_go_as_told(Context& context, const fleet::Instance& instance, const topology::Picture& picture) {
     for (const topology::SentinelPicture& sentinel : picture.sentinels) {
         const auto node = std::ranges::find(instance.nodes, sentinel.master_node, &fleet::Node::name);

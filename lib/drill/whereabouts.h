@@ -1,5 +1,5 @@
-// Where the nodes are while a drill goes on: who is meant by an address that a Sentinel tells, and where a pod is that
-// was deleted. The new one has its name, and another address.
+// Tracks node addresses during a drill. Maps an address from Sentinel to its node, and follows a deleted pod, whose
+// replacement has the same name but a new address.
 #pragma once
 
 #include "base/time.h"
@@ -16,24 +16,24 @@
 
 namespace redisctl::drill {
 
-// Whatever is at this address, with the password of that node.
+// A Node for `address`, with the credentials of `node`.
 fleet::Node like_a_node(fleet::Node node, const net::HostPort& address);
 
 class Whereabouts {
   public:
-    // The context and the picture, which is of that instance, outlive it.
+    // `context` and `picture`, the state of `instance`, must outlive the tracker.
     Whereabouts(Context& context, fleet::Instance instance, const topology::Picture& picture);
 
-    // They stay where they are in memory; only their addresses change.
+    // References to the nodes stay valid; only their network addresses change.
     const std::vector<fleet::Node>& nodes() const { return instance_.nodes; }
     const std::vector<fleet::Node>& sentinels() const { return instance_.sentinels; }
 
-    // Where a client goes whom `speaker` has told this address.
+    // The node that a client connects to when `speaker` reports the address `told`.
     fleet::Node way_to(const net::HostPort& told, const fleet::Node& speaker) const;
-    // Also of a pod that had the address before; else HOST:PORT.
+    // The name of the node that has or had this address; otherwise HOST:PORT.
     std::string name_of(const std::string& host, int64_t port, const fleet::Node& speaker) const;
 
-    // From now on this pod's address is asked for again and again.
+    // Starts polling this pod's address.
     void follow(const std::string& pod) { pod_ = pod; }
     void tick(TimePoint now);
 

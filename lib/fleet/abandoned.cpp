@@ -14,7 +14,8 @@ void AbandonedConnections::confirm(const std::string& node, std::span<const redi
     const auto found = ids_.find(node);
     if (found == ids_.end()) return;
     for (size_t i = 0; i < kills.size(); i++) {
-        // These refusals pass. Where an ACL denies CLIENT KILL, the reset of the connection is all that can be done.
+        // These errors are transient, so the kill is retried. Where an ACL denies CLIENT KILL, the reset of the
+        // connection is all that can be done.
         const std::string_view refusal = replies[i].error_word();
         if (refusal != "BUSY" && refusal != "LOADING" && refusal != "NOAUTH")
             found->second.erase(std::stoll(kills[i].back()));

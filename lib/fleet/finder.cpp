@@ -19,8 +19,8 @@ namespace {
 // than one too few.
 constexpr size_t warm_connections = 3;
 
-// The full name of the one that is meant: by its name, else by a part of it. Of several somebody may choose; nullopt:
-// there is none.
+// The full name of the selected instance, by exact and then partial match. The user may choose among several matches.
+// nullopt: no match.
 Result<std::optional<std::string>> name_meant(const Inventory& inventory, const Selection& selection) {
     std::vector<std::string> named, with_part;
     for (const Instance& instance : inventory.instances) {

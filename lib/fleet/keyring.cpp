@@ -123,7 +123,7 @@ Keyring::PendingLogin Keyring::next_choice(const Node& node, Search& search, con
                   fmt::format("use --{}password-file FILE{}{}", node.kind == NodeKind::sentinel ? "sentinel-" : "",
                               unread->hint.empty() ? "" : ", or ", unread->hint),
                   "NOAUTH"});
-    // The first choice again, so that the node's error is about that one.
+    // Return to the first password, so that the reported error refers to it.
     if (search.exhausted) return Result<std::optional<redis::Login>>(first);
     const Candidate& next = all[search.refusals - 1];
     in_use_.insert_or_assign(node_key(node), next.ref);
@@ -136,7 +136,7 @@ Keyring::PendingLogin Keyring::first_choice(const Node& node, net::Task& waiter)
     const GivenLogin& flags = given(node);
     if (uses_other(node)) return Answer(redis::Login{flags.user, *flags.other, true});
     in_use_.erase(node_key(node));
-    // Of two systems one may have no password.
+    // One of the two instances of a migration may have no password.
     if (trusted_ && flags.password && !beside_hosts(node))
         return Answer(redis::Login{flags.user, *flags.password, flags.other.has_value()});
 

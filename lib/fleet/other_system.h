@@ -25,7 +25,8 @@ struct OtherSystem {
     bool in_same_cluster() const { return in_kubernetes() && context.empty() && kubeconfig.empty(); }
 };
 
-// Marks its nodes, and names them by their place too: two systems of one chart have the same names.
+// Marks the nodes as the second instance's, and qualifies their names with `place`, because two releases of one chart
+// have the same names.
 void mark_as_other(Instance& instance, const std::string& place);
 bool is_other(const Instance& instance);
 

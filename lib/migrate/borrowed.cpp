@@ -16,7 +16,7 @@ using namespace failover;
 
 namespace {
 
-// The first is also a step of each switch.
+// Switch plans also use the id of over_tls_step.
 constexpr const char *over_tls_step = "replicate-over-tls", *in_clear_step = "replicate-in-clear", *bar_step = "bar";
 constexpr const char* priority_setting = "replica-priority";
 
@@ -54,7 +54,7 @@ void add_replication_tls(Plan& plan, const Facts& facts, const std::string& node
 }
 
 void add_barring(Plan& plan, const Facts& facts, const std::string& node) {
-    if (is_led(facts, node)) return;  // its operator does it
+    if (is_led(facts, node)) return;  // the operator sets the priority
     add_borrowing(plan, facts, bar_step, fmt::format("Prevent Sentinels from promoting {} or its replicas.", node),
                   side_of(facts, node), priority_setting, "0");
 }
@@ -62,7 +62,8 @@ void add_barring(Plan& plan, const Facts& facts, const std::string& node) {
 void add_own_settings(Plan& plan, const Facts& facts, const History& history, const std::string& node) {
     const std::vector<std::string> side = side_of(facts, node);
     std::map<std::pair<std::string, std::string>, std::string> own;  // by node and setting
-    // Nobody else bars a whole system. Where the journal is on another machine, Redis' default has to do.
+    // Only a migration sets priority 0 on a whole instance. If its journal is on another machine, restore the Redis
+    // default.
     const auto barred = [&](const std::string& one) { return setting_count(*facts.find(one), priority_setting) == 0; };
     if (!is_led(facts, node) && std::ranges::all_of(side, barred))
         for (const std::string& one : side) own[{one, priority_setting}] = "100";

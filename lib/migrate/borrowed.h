@@ -1,5 +1,5 @@
-// Settings that a system has only while it follows the other one. It gets its own back when it takes the writes, and
-// when the migration ends. Pure.
+// Temporary settings of an instance while it replicates from the other one. The original values are restored when it
+// takes over the writes, and when the migration ends. Pure.
 #pragma once
 
 #include "changes/plan/plan.h"
@@ -10,13 +10,14 @@
 
 namespace redisctl::migrate {
 
-// Each adds steps at the end of the plan, and none where all is as it has to be.
+// Each function appends steps to the plan, or none if the settings are already correct.
 
-// The node speaks TLS to its master, or not.
+// Sets tls-replication on the node.
 void add_replication_tls(changes::Plan& plan, const failover::Facts& facts, const std::string& node, bool tls);
-// No Sentinel of the other system promotes a node of this one's system: that would be a move without any check.
+// Sets replica-priority 0 on the node's instance. Otherwise the other instance's Sentinels could promote one of its
+// nodes, bypassing all checks.
 void add_barring(changes::Plan& plan, const failover::Facts& facts, const std::string& node);
-// For all of this node's system.
+// Restores the original settings on all nodes of this node's instance.
 void add_own_settings(changes::Plan& plan, const failover::Facts& facts, const History& history,
                       const std::string& node);
 

@@ -49,7 +49,7 @@ void check_target(const StartFacts& start, const NodeFacts& target, Checks& out)
     check_loading("target-loading", name, target, out);
 }
 
-// A server with fewer ends at the first SELECT that it does not know, or writes to the wrong one.
+// A replica with fewer databases exits at the first out-of-range SELECT, or writes to the wrong database.
 void check_databases(const StartFacts& start, const NodeFacts& source, const NodeFacts& target, Checks& out) {
     const auto here = setting_count(source, "databases"), there = setting_count(target, "databases");
     Verdicts databases(out, "databases", start.sides.target, "at least as many as the source",
@@ -66,7 +66,7 @@ std::string by_relay(const Sides& sides) {
     return "redisctl can relay the replication traffic: " + sides.line("relay");
 }
 
-// Each follows the other at some time, and a server without TLS has no certificates for that.
+// Replication runs in both directions during a migration, and a server without TLS has no certificates for it.
 void check_encryption(const StartFacts& start, Checks& out) {
     const auto said = [](bool tls) { return tls ? "TLS" : "no TLS"; };
     const std::string both = fmt::format("{}; the source has {}", said(start.target_tls), said(start.source_tls));
@@ -90,7 +90,7 @@ void check_format(const StartFacts& start, const NodeFacts& source, const NodeFa
     }
     const redis::Release reader = release_of(target);
     redis::Release writer = release_of(source);
-    // To a replica that is no Valkey 9 it writes as its versions before did.
+    // Valkey 9 writes the previous RDB format for a replica that is not Valkey 9.
     if (writer.server == "valkey" && failover::at_least(writer.version, "9.0") == true &&
         !(reader.server == "valkey" && failover::at_least(reader.version, "9.0") == true)) {
         writer.version = "8.1";
@@ -124,7 +124,7 @@ void check_lacking(const StartFacts& start, Checks& out) {
     if (lacking.modules.empty())
         modules.good_if(true, "none missing");
     else if (start.untranslated)
-        // Redis 8 has some of its own. A translation stops in front of the first value of one.
+        // Redis 8 bundles modules. The RDB translation aborts before the first value of a module type.
         modules
             .hint(
                 "module data outside keys, such as indexes, is skipped; if a key has a module type, `migrate start` "
@@ -146,7 +146,7 @@ void check_lacking(const StartFacts& start, Checks& out) {
                                                        : fmt::format("unknown: {}", fmt::join(lacking.commands, ", ")));
 }
 
-// A server that never had a replica keeps no offset; then all that its clients send has to stand for their writes.
+// A server that never had a replica does not advance its offset, so estimate its writes from all client input.
 std::optional<int64_t> written_in_a_second(NodeFacts source) {
     if (source.view->backlog_active == false && source.earlier && source.later) {
         source.earlier->offset = redis::count_of(source.info_before, "total_net_input_bytes").value_or(0);
@@ -155,7 +155,8 @@ std::optional<int64_t> written_in_a_second(NodeFacts source) {
     return failover::write_rate(source);
 }
 
-// What is written during the copy waits in the source's memory; above the limit the copy begins anew, for ever.
+// Writes during the full resync accumulate in the source's output buffer. Above its limit the resync restarts
+// indefinitely.
 void check_buffer(const StartFacts& start, const NodeFacts& source, Checks& out) {
     Verdicts buffer(out, "output-buffer", start.sides.source, "large enough for the writes during the full resync",
                     "raise client-output-buffer-limit for replicas on the source during the full resync");
@@ -170,7 +171,7 @@ void check_buffer(const StartFacts& start, const NodeFacts& source, Checks& out)
                            : fmt::format("{}, about {} needed", failover::bytes(limit->hard), failover::bytes(needed)));
 }
 
-// By its loopback the target would follow itself.
+// With a loopback address, the target would replicate from itself.
 void check_address(const StartFacts& start, Checks& out) {
     const failover::Facts& facts = start.facts;
     const net::HostPort address = failover::address_to_follow(facts, start.sides.source);
@@ -194,8 +195,8 @@ void check_login(const StartFacts& start, Checks& out) {
     login.good_if(true, start.lending == Lending::none ? "logged in" : "masterauth is set temporarily");
 }
 
-// Those that can be asked forget it for the time. Another one would promote one of its replicas, as its master is none
-// any more, and tear it off.
+// Reachable Sentinels stop monitoring the target temporarily. Any other would see its master become a replica, and
+// promote one of the target's replicas, which detaches that node.
 void check_sentinels(const StartFacts& start, const NodeFacts& target, Checks& out) {
     Verdicts sentinels(out, "target-sentinels", start.sides.target, "all reachable",
                        "specify each of the target's Sentinels: --to-sentinel HOST:PORT");
@@ -206,7 +207,7 @@ void check_sentinels(const StartFacts& start, const NodeFacts& target, Checks& o
                       connected == 0 ? "not monitored by any Sentinel" : fmt::format("{} of {}", known, connected));
 }
 
-// Scripts write on while min-replicas-to-write refuses all else, and there is no FAILOVER that would hold them.
+// In these versions scripts bypass min-replicas-to-write, and there is no FAILOVER command to pause them.
 void check_fence(const std::string& source, const NodeFacts& node, Checks& out) {
     if (!failover::writes_pass_fence(node.view->version) || failover::at_least(node.view->version, "6.2") == true)
         return;
@@ -219,7 +220,7 @@ bool has_any_name(const Check& check, std::initializer_list<std::string_view> na
     return std::ranges::count(names, check.name) > 0;
 }
 
-// Two systems differ on purpose: what the new one does otherwise is told, and refuses nothing.
+// The instances may differ on purpose, so these differences are reported but do not block.
 void only_tell(Checks& checks) {
     namespace names = failover::check_names;
     for (Check& check : checks)
@@ -272,7 +273,7 @@ std::vector<Check> start_checks(const StartFacts& start) {
             check.hint =
                 "the target's settings will apply after the switch; --copy-settings copies the source's settings that "
                 "affect clients";
-        // Versions and logins are judged above; whether enough replicas are left shows when it has some.
+        // Versions and logins are checked above. The replica count can be checked only once the target has replicas.
         if (has_any_name(check, {names::maxmemory, names::maxmemory_policy, names::persistence, names::backlog_size,
                                  names::maxclients, names::settings}))
             out.push_back(std::move(check));
@@ -320,7 +321,8 @@ Result<std::vector<Check>> switch_checks(const failover::Facts& facts, const std
                                          const failover::SwitchOptions& options, Lending lending,
                                          const std::string& way_out) {
     TRY_ASSIGN(std::vector<Check> checks, failover::pre_checks(facts, options, target));
-    // It follows, and that tells more than versions and pods do. The migration itself has barred it.
+    // Working replication is better evidence than the version and pod checks. The migration itself set the target's
+    // priority to 0.
     std::erase_if(checks, [&](const Check& check) {
         namespace names = failover::check_names;
         return has_any_name(check, {names::version, names::pod, names::target_priority, names::replication_errors,

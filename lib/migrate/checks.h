@@ -21,22 +21,22 @@ struct StartFacts {
     const failover::Facts& facts;  // facts.master is the source
     const Sides& sides;
     const Result<Lacking>& lacking;
-    Lending lending = Lending::none;  // to the target
+    Lending lending = Lending::none;  // the target's temporary masterauth
     bool replace_all = false;
-    // The copy needs a Translation: nullopt where it has one, else why there is none. nullptr: it needs none.
+    // nullptr: the RDB needs no Translation. Otherwise points to nullopt if one is available, or to the reason why not.
     const std::optional<Error>* untranslated = nullptr;
     bool relayed = false;
     bool source_tls = false, target_tls = false;
     std::vector<std::string> refused_rules = {};  // of the users to copy
 };
-// Does the target load what the source writes only by a Translation?
+// Whether the target can load the source's RDB only through a Translation.
 bool needs_translation(const failover::Facts& facts, const Sides& sides);
 std::vector<changes::Check> start_checks(const StartFacts& start);
 // Errors: usage.
 Result<void> override_start_checks(std::vector<changes::Check>& checks, const std::vector<std::string>& overrides);
 
-// A switch to `target`, which follows facts.master. `way_out`: what to type where its data have come to differ.
-// Errors: usage, for --override.
+// A switch to `target`, which follows facts.master. `way_out`: the command to suggest if its data has diverged. Errors:
+// usage, for --override.
 Result<std::vector<changes::Check>> switch_checks(const failover::Facts& facts, const std::string& target,
                                                   const failover::SwitchOptions& options, Lending lending,
                                                   const std::string& way_out);
@@ -44,8 +44,8 @@ Result<std::vector<changes::Check>> switch_checks(const failover::Facts& facts, 
 // Warns of commands in use that the old system could not replicate from the new one.
 void check_way_back(const failover::Facts& facts, const Sides& sides, std::vector<changes::Check>& out);
 
-// Commands that a replica got from its master and did not know: what they wrote is missing there. nullopt: its version
-// does not count them.
+// The number of replicated commands that a replica rejected as unknown, and whose writes it therefore lacks. nullopt:
+// its version has no such counter.
 std::optional<int64_t> refused_commands(const redis::InfoFields& stats);
 
 }  // namespace redisctl::migrate

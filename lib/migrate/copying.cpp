@@ -13,9 +13,9 @@ namespace redisctl::migrate {
 namespace {
 
 constexpr Millis look_every{50}, tell_every{5'000};
-// A copy that ended early for a moment's trouble is made once more. What ends each one does not go away by itself.
+// A full resync is retried after a transient failure. Repeated failures indicate a permanent cause.
 constexpr int64_t most_copies = 3;
-// One that writes or loads the copy may be busy for a while.
+// A server may not respond while it writes or loads the RDB.
 constexpr Millis silent_at_most{60'000};
 
 std::string how_far(const redis::InfoFields& replication) {
@@ -32,7 +32,7 @@ Result<Copy> await_copy(Context& context, const fleet::Node& source, const fleet
                         int64_t followers, Deadline deadline) {
     std::optional<int64_t> copies_before;
     Deadline tell_at = Deadline::after(tell_every), silent_until = Deadline::after(silent_at_most);
-    std::optional<Error> silence;  // of the last look
+    std::optional<Error> silence;  // the error of the last poll
     const auto tell = [&](const std::string& text) {
         if (!tell_at.passed()) return;
         context.messages().progress(text);
@@ -55,7 +55,7 @@ Result<Copy> await_copy(Context& context, const fleet::Node& source, const fleet
         }
         silence.reset();
         silent_until = Deadline::after(silent_at_most);
-        // While it loads what it has got it may refuse to answer.
+        // The target may reject INFO while it loads the RDB.
         const auto replication = redis::read_info(there->front(), "replication");
         TRY_ASSIGN(const redis::InfoFields stats, redis::read_info(here->front(), "stats"));
         const int64_t copies = redis::count_of(stats, "sync_full").value_or(0);

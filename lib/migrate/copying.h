@@ -1,4 +1,4 @@
-// The first copy of all data, which may take hours: nobody needs to wait for it, and no lock is held meanwhile.
+// Waits for the initial full resync, which may take hours. Waiting is optional, and no lock is held meanwhile.
 #pragma once
 
 #include "base/result.h"
@@ -8,10 +8,9 @@
 
 namespace redisctl::migrate {
 
-// Tells how far it is until the target has everything, or somebody presses Ctrl-C: the copy goes on then. Errors:
-// timeout; refused, when it begins anew again and again; conflict, when the target is a master again; those of a node
-// that does not answer any more.
-// `followers`: so many nodes may copy from the source.
+// await_copy() reports progress until the target is in sync, or until Ctrl-C, which leaves the resync running.
+// `followers`: the number of nodes that may sync from the source. Errors: timeout; refused, if the resync keeps
+// restarting; conflict, if the target is a master again; those of a node that stops responding.
 enum class Copy { complete, left_alone };
 Result<Copy> await_copy(Context& context, const fleet::Node& source, const fleet::Node& target, const Sides& sides,
                         int64_t followers, Deadline deadline);

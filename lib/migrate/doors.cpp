@@ -17,7 +17,7 @@ namespace {
 
 constexpr Millis connected_in{5'000}, read_in{10'000};
 
-// Its own one first: it has the program most likely.
+// Try the Redis container first: it is the most likely to have the program.
 Result<std::vector<std::string>> containers_of(kube::Client& client, const fleet::Node& node) {
     const Deadline deadline = Deadline::after(read_in);
     TRY_ASSIGN(const kube::Pod pod, kube::await(client, kube::read_pod(client, node.ns, node.pod, deadline), deadline));

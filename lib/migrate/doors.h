@@ -1,5 +1,5 @@
-// Two systems that cannot reach each other: redisctl reaches both, and carries the replication. Beside each one's
-// master it opens a port that leads to the other one, in the pod itself, or for a plain host on this machine.
+// Relays replication between two instances that cannot reach each other. For each master, redisctl opens a relay port
+// to the other one: inside the pod, or on this machine for a plain host.
 #pragma once
 
 #include "base/result.h"
@@ -17,12 +17,12 @@
 
 namespace redisctl::migrate {
 
-// Where this node finds the door with that port. Errors: unreachable.
+// The address at which this node reaches the relay port. Errors: unreachable.
 Result<net::HostPort> door_beside(const fleet::Node& node, uint16_t port);
 
 class Doors {
   public:
-    // Both. Errors: forbidden, unreachable and timeout for a pod that cannot be read.
+    // Opens both relay ports. Errors: forbidden, unreachable and timeout for a pod that cannot be read.
     static Result<std::unique_ptr<Doors>> open(Context& context, const failover::Facts& facts, const Sides& sides);
 
     struct State {
@@ -31,7 +31,7 @@ class Doors {
         bool open = false;
     };
     std::vector<State> states() const;
-    // What broke since the last call.
+    // The relay errors since the last call.
     std::vector<Error> take_errors();
 
   private:

@@ -23,7 +23,7 @@ std::vector<const Step*> History::steps(std::string_view id, std::string_view co
 
 bool History::old_one_returned(const Facts& facts, const Sides& sides) const {
     if (sides.stage != Stage::apart || changes.empty() || changes.front().plan.command != switch_command) return false;
-    // A journal alone would not know of a way back that was taken from another machine.
+    // Check the servers too: the local journal does not record a `migrate back` from another machine.
     return facts.view_of(sides.source)->role == redis::Role::master &&
            facts.view_of(sides.target)->replid2 == changes.front().plan.baseline.replid;
 }

@@ -1,5 +1,5 @@
-// What the earlier commands of a migration have done, by their journals on this machine: what was borrowed, and from
-// whom. How far it has come the servers tell (sides.h).
+// The earlier commands of a migration, from the local journals: which settings were changed temporarily, and on which
+// nodes. The current stage is read from the servers (sides.h).
 #pragma once
 
 #include "base/environment.h"

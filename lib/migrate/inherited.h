@@ -11,14 +11,14 @@
 
 namespace redisctl::migrate {
 
-// At the end of the plan: all nodes of the new system get them as the source has them.
+// Appends steps that copy these from the source to all nodes of the new instance.
 void add_users(changes::Plan& plan, const failover::Facts& facts, const Sides& sides,
                const std::vector<std::string>& users, const std::vector<std::string>& dropped_rules);
 void add_client_settings(changes::Plan& plan, const failover::Facts& facts, const Sides& sides);
-// The new system is as it was before both.
+// Reverts the copied users and settings on the new instance.
 void add_disinheriting(changes::Plan& plan, const History& history);
 
-// The facts as they are behind add_client_settings(), for the checks.
+// The facts as they will be after add_client_settings(), for the checks.
 failover::Facts with_client_settings(failover::Facts facts, const Sides& sides);
 
 }  // namespace redisctl::migrate

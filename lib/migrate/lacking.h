@@ -16,7 +16,7 @@ struct Lacking {
     std::vector<std::string> users;     // of the source's ACL only: their clients could not log in
 };
 
-// Errors: why one of the two did not tell.
+// Errors: why one of the two nodes could not be queried.
 inline Result<Lacking> lacking_in(const failover::Facts& facts, const std::string& source, const std::string& target) {
     const health::Inspection *from = facts.inspection_of(source), *to = facts.inspection_of(target);
     if (from == nullptr || to == nullptr) return fail(ErrorCode::timeout, "one of the two masters did not respond");

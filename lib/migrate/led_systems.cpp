@@ -16,7 +16,7 @@ using namespace failover;
 
 namespace {
 
-// It looks at once when the spec changes. Less than a Lease lasts.
+// The operator reconciles at once when the spec changes. This timeout is shorter than the Lease duration.
 constexpr int64_t operator_reads_in_ms = 25'000;
 
 std::string failover_of(const fleet::Node& node) {
@@ -109,7 +109,7 @@ SetBootstrapNode OperatorSteps::bootstrap(const net::HostPort& outside, bool sen
     return {ns_, failover_, outside.host, outside.port, sentinels, side_.front()};
 }
 
-// One that does not run gives no sign, and does no harm.
+// The step is not essential: a stopped operator never confirms the spec, but cannot interfere either.
 void OperatorSteps::await(Plan& plan, Condition sign) const {
     Step& step = add_step(plan, id("operator-knows"), "Wait until the operator has read the new spec.", "", Wait{});
     step.after = {std::move(sign)};

@@ -1,9 +1,9 @@
-// Systems under the Spotahome operator. It looks every 30 s, makes a master of its oldest pod where it finds none, and
-// so undoes a migration, unless its RedisFailover names one outside (spec.bootstrapNode).
+// Instances under the Spotahome operator. It reconciles every 30 s, and promotes its oldest pod if it finds no master.
+// That undoes a migration, unless the RedisFailover names an external master (spec.bootstrapNode).
 //
-// A look that has begun acts on the old spec to its end, and may demote the master that was just made. So the operator
-// is held off while roles change: it says SLAVEOF, which an ACL can refuse, and we say REPLICAOF. It has read the new
-// spec when it sets replica-priority: 0 with a bootstrapNode, else 100.
+// A running reconciliation finishes with the old spec, and may demote the newly promoted master. So the operator is
+// blocked while roles change: it sends SLAVEOF, which an ACL rule can deny, whereas redisctl sends REPLICAOF. It has
+// read the new spec once it sets replica-priority: 0 with a bootstrapNode, otherwise 100.
 // Source: github.com/spotahome/redis-operator operator/redisfailover/checker.go, api/redisfailover/v1/validate.go.
 // Pure.
 #pragma once
@@ -20,8 +20,8 @@ namespace redisctl::migrate {
 
 bool is_led(const failover::Facts& facts, const std::string& node);
 
-// What a node follows that is let go. The operator dials its own pods at the bootstrapNode's port (service/redis/
-// client.go MakeSlaveOfWithPort), so theirs is their own port, as at their start.
+// The unused address that a detached node replicates from. The operator connects to its own pods on the bootstrapNode's
+// port (service/redis/client.go MakeSlaveOfWithPort), so they use their own port, as they do at startup.
 net::HostPort parking_of(const failover::Facts& facts, const std::string& node);
 bool is_let_go(const failover::Facts& facts, const std::string& node);
 
@@ -30,20 +30,23 @@ class OperatorSteps {
   public:
     OperatorSteps(const failover::Facts& facts, const std::string& node);
 
-    // It changes the role of no node; or not of this one, behind which it may well gather the others.
+    // Keeps the operator from changing the role of any node, or only of this one, to which it may still attach the
+    // others.
     void hold_off_all(changes::Plan& plan) const { hold_off(plan, side_); }
     void hold_off_master(changes::Plan& plan) const { hold_off(plan, {side_.front()}); }
     void let_in(changes::Plan& plan) const;
 
-    // It makes all nodes follow one outside, which the plan calls `whom`. Each waits until it has read that.
+    // Makes the operator attach all nodes to an external master, named `whom` in the plan. This and the next two wait
+    // until the operator has read the spec.
     void lead(changes::Plan& plan, const net::HostPort& outside, const std::string& whom) const;
-    // They follow nobody, and refuse writes.
+    // Makes the operator keep the nodes detached and read-only.
     void park(changes::Plan& plan, const net::HostPort& parking) const;
-    // It sees to a master among them again.
+    // Lets the operator manage the instance's master again.
     void set_free(changes::Plan& plan) const;
-    // Behind lead(): it keeps its Sentinels at the one outside.
+    // After lead(): makes the operator point its Sentinels at the external master.
     void lead_sentinels(changes::Plan& plan, const net::HostPort& outside) const;
-    // A look that began before the switch points them at the old master once more; the next one mends that.
+    // A reconciliation that began before the switch points the Sentinels at the old master again. Waits for the next
+    // one to correct that.
     void await_sentinels(changes::Plan& plan, const std::vector<changes::Monitor>& sentinels,
                          const net::HostPort& master) const;
 

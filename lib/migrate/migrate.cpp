@@ -80,7 +80,7 @@ class Migration {
                     "{} has taken over, but {} is a master again and is missing the writes made since the switch",
                     sides_.target, sides_.source),
                 "finish");
-        // While both are masters the survey cannot know which one it is about.
+        // While both nodes are masters, the observation cannot choose one, so set it explicitly.
         facts.master = returned_ ? sides_.target : sides_.master();
         TRY(observe::try_logins(context_.fleet(), facts, Deadline::after(Millis(5'000))));
         if (verb_ == Verb::start) return start();
@@ -95,7 +95,7 @@ class Migration {
         return changes::none_unfinished(context_.environment(), identify(context_, facts.instance, facts.picture));
     }
 
-    // It stands at another point than this command begins at.
+    // Refuses a command that does not apply to the migration's current stage.
     changes::OperationResult not_now(const std::string& message, const std::string& next) {
         return change_.refuse({ErrorCode::refused, message, {}, sides_.line(next), "MIGRATION_STAGE"});
     }
@@ -119,7 +119,7 @@ class Migration {
                      : "stop the clients that write, and restore a backup on the new instance: " + Hint("backup rdb"),
                  "LED"});
         const failover::NodeFacts& target = *facts.find(sides_.target);
-        // A start that was killed while redisctl passed the copy on leaves it so.
+        // A `migrate start` that was killed while it relayed the RDB leaves the target a replica.
         if (target.view->role != redis::Role::master)
             if (const Result<void> clear = none_unfinished(); !clear) return change_.refuse(clear.error());
         start_.lending = lending_to(target, target.admitted_by_master, login_at(sides_.target));
@@ -128,7 +128,7 @@ class Migration {
         start_.second_password = start_.other_password && knows_both_passwords();
         start_.copy_settings = options_.copy_settings;
         Result<Lacking> lacking = lacking_in(facts, sides_.source, sides_.target);
-        // The operator's probes log in as this one (operator/redisfailover/service/generator.go).
+        // The operator's probes log in as the user "pinger" (operator/redisfailover/service/generator.go).
         if (lacking && is_led(facts, sides_.source)) std::erase(lacking->users, "pinger");
         UnknownRules rules;
         if (options_.copy_users) {
@@ -137,7 +137,7 @@ class Migration {
             TRY_ASSIGN(rules, try_user_rules(context_, node(sides_.source), node(sides_.target), start_.users));
             start_.dropped_rules = rules.dropped;
         }
-        // As long as the copy takes.
+        // The translation must live until the full resync ends.
         std::unique_ptr<Translation> translation;
         std::optional<Error> untranslated;
         if (options_.relayed) {
@@ -172,7 +172,7 @@ class Migration {
         return await_data(std::move(started));
     }
 
-    // It follows; now it copies everything, for as long as that takes.
+    // The target is attached. Waits for its full resync, however long that takes.
     Result<changes::Ended> await_data(changes::Ended started) {
         using enum changes::Outcome;
         if (!started || change_.is_dry_run()) return started;
@@ -193,7 +193,7 @@ class Migration {
         return started;
     }
 
-    // The hand-over, there or back.
+    // The hand-over of `migrate switch` and `migrate back`.
     Result<changes::Ended> move(Stage wanted, const std::string& from, const std::string& to) {
         result_.from = from;
         result_.to = to;
@@ -220,7 +220,8 @@ class Migration {
                    (check.name == failover::check_names::tls_replication && input.door);
         });
         if (!input.back) check_way_back(facts, sides_, checks);
-        // Behind NAT the master knows no address of its follower, and could not follow it.
+        // Behind NAT the master knows no usable address of its replica, so it could not replicate from it after the
+        // switch.
         for (Check& check : checks)
             if (check.name == failover::check_names::target_announced && !input.door && !input.back &&
                 facts.view_of(to)->link_up == true)
@@ -244,7 +245,7 @@ class Migration {
         const fleet::OtherSystem& other = context_.other_system();
         input.across = other.given() && !(context_.in_kubernetes() && other.in_same_cluster());
         input.councils = councils_of(facts, history_);
-        // One that promotes would be held off with the operator.
+        // The ACL rule that blocks the operator would also block a promotion by Sentinel.
         const bool promotes = input.councils.old_ones.size() == 1 ||
                               options_.of_switch.engine == changes::engines::fenced ||
                               !failover::why_no_failover_command(facts, to, options_.of_switch.overrides).empty();
@@ -261,7 +262,7 @@ class Migration {
         else
             input.next = {"to switch back: " + sides_.line("back"),
                           "when all clients have moved: " + sides_.line("finish")};
-        // The start's journal has their settings, and is on another machine.
+        // The Sentinels' settings are in the journal of `migrate start`, which is on another machine.
         if (!input.back && !is_led(facts, to) && input.councils.new_ones.empty() &&
             std::ranges::any_of(facts.instance.sentinels, &fleet::Node::of_other_system))
             input.next.push_back("the new instance's Sentinels are not monitoring the master yet: " +
@@ -302,21 +303,22 @@ class Migration {
         const bool let_go = is_let_go(one_->facts, sides_.source);
         if (sides_.stage == Stage::apart && (history_.changes.empty() || let_go)) return nothing_to_end();
         Plan plan = plan_cancel(one_->facts, sides_, history_, own_logins());
-        // What a killed start has left is undone here as well as by its abort. The target may still follow the address
-        // by which that passed the copy on.
+        // Cancelling also cleans up after a killed `migrate start`, as abort would. The target may still replicate from
+        // that run's relay address.
         for (const changes::Recorded& start : history_.changes) {
             if (start.plan.command != start_command || !changes::is_left(start)) continue;
             superseded_.push_back(start);
             for (const auto& [node, addresses] : start.plan.addresses)
                 plan.addresses[node].insert(plan.addresses[node].end(), addresses.begin(), addresses.end());
         }
-        // It empties a replica. Where no start of it is known that may be one which was always the old system's.
+        // Cancelling empties a replica. Without a recorded start, that replica may belong to the old instance, so warn
+        // first.
         const bool started = std::ranges::any_of(
             history_.changes, [](const changes::Recorded& change) { return change.plan.command == start_command; });
         return run_plan(std::move(plan), {}, "the cancellation", started ? "" : keys_go());
     }
 
-    // The two are apart, which they also are in the middle of a killed change.
+    // The instances are not linked. That can also be the result of a killed change, so check for one.
     changes::OperationResult nothing_to_end() {
         const Result<void> clear = none_unfinished();
         return clear ? change_.nothing_to_do() : change_.refuse(clear.error());
@@ -324,7 +326,7 @@ class Migration {
 
     std::string keys_go() const { return fmt::format("The keys on {} will be deleted. ", sides_.target); }
 
-    // `warning`: of what is lost; then the instance's name is asked for.
+    // `warning` describes the data loss. If it is set, the user must confirm with the instance's name.
     Result<changes::Ended> run_plan(Plan plan, std::vector<Check> checks, std::string_view what,
                                     std::string warning = {}) {
         plan.checks = std::move(checks);
@@ -332,7 +334,7 @@ class Migration {
         plan.new_nodes = side_of(one_->facts, sides_.target);
         std::ranges::sort(plan.sentinels);
         plan.sentinels.erase(std::unique(plan.sentinels.begin(), plan.sentinels.end()), plan.sentinels.end());
-        // Nothing leads to a plain host's Sentinels while they watch nothing: they are asked by name.
+        // On plain hosts, Sentinels that monitor nothing cannot be discovered, so add them by name.
         fleet::Instance instance = one_->facts.instance;
         for (const std::string& name : plan.sentinels) {
             if (std::ranges::find(instance.sentinels, name, &fleet::Node::name) != instance.sentinels.end()) continue;
@@ -366,7 +368,7 @@ class Migration {
         return source.has_value() != target.has_value() || (source && !(source->password == target->password));
     }
 
-    // Pods name their own. What a flag gives is offered to both systems, so that nobody can tell whose it is.
+    // A pod's spec names its password. A password from a flag is offered to both instances, so its owner is unknown.
     bool knows_both_passwords() const {
         const bool by_flag = context_.in_kubernetes() && context_.globals().redis.given();
         return !node(sides_.target).pod.empty() && !by_flag && login_at(sides_.source) && login_at(sides_.target);

@@ -1,4 +1,4 @@
-// A migration: look at both systems, check, plan, and carry it out.
+// Runs a migration command: observes both instances, checks, plans and executes.
 #pragma once
 
 #include "base/result.h"
@@ -12,16 +12,16 @@ namespace redisctl::migrate {
 
 struct Options {
     fleet::OtherSystem target;
-    failover::SwitchOptions of_switch;               // its overrides are those of the other steps too
-    Millis copied_in{24 * 3'600'000};                // so long the copy is waited for
-    bool replace_all = false;                        // the new system's keys may go
+    failover::SwitchOptions of_switch;               // its overrides also apply to the other commands
+    Millis copied_in{24 * 3'600'000};                // timeout for the full resync
+    bool replace_all = false;                        // the new instance's keys may be deleted
     bool copy_users = false, copy_settings = false;  // inherited.h
-    bool relayed = false;                            // the servers do not reach each other: through redisctl (doors.h)
+    bool relayed = false;  // replicate through redisctl, if there is no direct route (doors.h)
 };
 
 enum class Verb { start, move, back, finish, cancel };
 
-// What refuses it is in the result. Errors: usage; those of a look; output's own.
+// A refusal is in the result. Errors: usage; those of the observation and the output.
 Result<changes::Ended> migrate(Context& context, const Options& options, Verb verb, changes::ChangeObserver& observer);
 
 }  // namespace redisctl::migrate

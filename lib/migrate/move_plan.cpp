@@ -60,16 +60,16 @@ class MovePlanner {
         std::ranges::move(part.sentinels, std::back_inserter(plan_.sentinels));
     }
 
-    // An operator's Sentinels resolve no names, and it knows its own master by the IP.
+    // Under an operator, use the IP: its Sentinels do not resolve host names, and it identifies its master by IP.
     net::HostPort new_address() const {
         if (input_.door) return *input_.door;
         const bool by_ip = (is_led(facts_, from_) || is_led(facts_, to_)) && !node_named(facts_, to_).pod.empty();
         return by_ip ? node_named(facts_, to_).address : address_to_follow(facts_, to_);
     }
 
-    // Each system keeps its own replicas, which follow their old master, whomever that follows. Those of the target
-    // that follow the master itself, as Sentinels had it or an operator may at any moment, go with it. So do all plain
-    // hosts that Sentinels would send there anyway.
+    // Whether the switch attaches this replica to the target. Each instance normally keeps its replicas chained to its
+    // own former master. The target's replicas move if they replicate directly from the current master, as Sentinels
+    // may have arranged or an operator may at any time. So do all plain hosts that Sentinels would move anyway.
     bool goes_along(const std::string& node, bool watched) const {
         const bool belongs = node_named(facts_, node).of_other_system == node_named(facts_, to_).of_other_system ||
                              (watched && facts_.instance.other_system.empty());
@@ -82,10 +82,11 @@ class MovePlanner {
         cast.operation = input_.operation;
         std::erase_if(cast.others,
                       [&](const SwitchNode& one) { return !goes_along(one.name, cast.watch.has_value()); });
-        // A pod's file is written anew at each start.
+        // A pod's configuration file is regenerated at each start.
         for (SwitchNode& other : cast.others) other.has_config_file &= other.pod.empty();
         for (SwitchNode* node : {&cast.old, &cast.target}) node->has_config_file &= node->pod.empty();
-        // Sentinels send all to the address that they know, and who is sent to two loses what a partial resync needs.
+        // With Sentinels, keep the address that they send to all replicas. A replica that is given two addresses loses
+        // the state needed for a partial resync.
         if (input_.door || ((input_.across || !cast.target.pod.empty()) && !cast.watch)) {
             const net::HostPort address = new_address();
             cast.target.host = address.host, cast.target.port = address.port;
@@ -110,7 +111,8 @@ class MovePlanner {
 
     std::string why_no_failover(const SwitchInput& cast) const {
         if (input_.door) return "the servers cannot reach each other";
-        // FAILOVER dials the replica as the master lists it: by what NAT made of it, or by a name of another cluster.
+        // FAILOVER connects to the address that the master lists, which may be a NAT address or a name from another
+        // cluster.
         if (input_.across && cast.target.listed_host != cast.target.host)
             return fmt::format("{} lists {} under the address {}, which may not be reachable", from_, to_,
                                cast.target.listed_host);
@@ -155,7 +157,7 @@ class MovePlanner {
         return part;
     }
 
-    // Before clients lose their connections, and ask for the master.
+    // The steps that redirect Sentinels and Services, before clients are disconnected and rediscover the master.
     Plan leading_clients() const {
         Plan part;
         if (input_.old_ones_left_out && !input_.door) {
@@ -187,7 +189,7 @@ class MovePlanner {
         const bool watched = !input_.councils.old_ones.empty() || (!input_.back && !input_.councils.new_ones.empty());
         if (watched && !input_.door) add_barring(part, facts_, from_);
         if (!input_.back) return part;
-        // An operator resets its Sentinels itself, at each look, for as long as they know of too many.
+        // An operator resets its Sentinels at each reconciliation while they list too many peers.
         if (councils_meet() && !is_led(facts_, to_))
             add_forgetting(part, input_.councils.old_ones, "the new instance's Sentinels", {});
         if (options_.move_services) add_no_own_selectors(part, facts_);
@@ -206,7 +208,7 @@ class MovePlanner {
 }  // namespace
 
 std::string engine_beside_sentinels(const Facts& facts, const std::string& target, const SwitchOptions& options) {
-    // Each is told in the name of another one.
+    // Each Sentinel must know a peer, because its hello is sent in a peer's name.
     const bool all_can_be_told =
         facts.sentinels.size() > 1 && std::ranges::all_of(facts.sentinels, [](const auto& one) {
             return one.word && one.word->memory && !one.word->memory->sentinels.empty();

@@ -1,4 +1,4 @@
-// The plan of a migration's hand-over, there or back: a planned switch, and around it what two systems need. Pure.
+// Plans a migration's hand-over in either direction: a planned switch, plus the steps that two instances need. Pure.
 #pragma once
 
 #include "changes/plan/plan.h"
@@ -19,27 +19,27 @@ namespace redisctl::migrate {
 struct MoveInput {
     std::string operation;
     std::string target;                 // follows facts.master, and takes its place
-    Hint::Words target_flags;           // that name its system
-    bool back = false;                  // it is the old system's
-    Lending lending = Lending::none;    // to facts.master, which follows then
-    bool other_password = false;        // clients need another one at the target
-    std::optional<net::HostPort> door;  // where facts.master finds the target; nullopt: it reaches it
+    Hint::Words target_flags;           // the flags that select the target's instance
+    bool back = false;                  // the target belongs to the old instance
+    Lending lending = Lending::none;    // temporary masterauth of facts.master, the future replica
+    bool other_password = false;        // the target has a different password
+    std::optional<net::HostPort> door;  // relay address of the target for facts.master; nullopt: direct
     bool across = false;                // from one cluster to another, or between pods and plain hosts
     Councils councils;
-    // The engine does not tell the old Sentinels. Behind a door they could not reach the new master, and forget it;
-    // an operator resets its own at each look, so that they may not know each other.
+    // The engine does not notify the old Sentinels. With a relay they cannot reach the new master, and stop monitoring
+    // it. An operator resets its Sentinels at each reconciliation, so they may not know each other.
     bool old_ones_left_out = false;
     Routes routes;
-    std::vector<std::string> next;  // sentences for whom it has worked
+    std::vector<std::string> next;  // sentences to print on success
 };
 
-// While a Sentinel promotes, what the others publish goes on in the old master's stream. The old system then needs a
-// full copy, which an older server may not load, and the way back is closed. So the servers hand over by FAILOVER, and
-// the Sentinels are told, wherever that can be: "sentinel-ahead"; else "sentinel".
+// Returns "sentinel-ahead" (FAILOVER, with the Sentinels notified) if possible, otherwise "sentinel". During a
+// Sentinel's promotion, the other Sentinels keep publishing to the old master's stream. The old instance then needs a
+// full resync, which an older server may be unable to load, and `migrate back` becomes impossible.
 std::string engine_beside_sentinels(const failover::Facts& facts, const std::string& target,
                                     const failover::SwitchOptions& options);
 
-// `facts` have only the Sentinels that the engine tells.
+// `facts` contains only the Sentinels that the engine notifies.
 changes::Plan plan_move(const failover::Facts& facts, const History& history, const MoveInput& input,
                         const failover::SwitchOptions& options);
 

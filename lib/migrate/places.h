@@ -21,7 +21,7 @@ Hint::Words flags_of(const fleet::OtherSystem& system);
 // Before Context::find(), which then finds both systems. Errors: usage.
 Result<Places> places_of(Context& context, const fleet::OtherSystem& target);
 
-// The flags that lead any command to the system of this node: "--host db1:6379", "-n shop --instance redis".
+// The target flags that select this node's instance: "--host db1:6379", "-n shop --instance redis".
 Hint::Words flags_to(Context& context, const fleet::Instance& instance, const fleet::Node& node);
 
 }  // namespace redisctl::migrate

@@ -24,10 +24,10 @@ using namespace failover;
 
 constexpr int64_t reached_in_ms = 10'000;
 
-// A replica that leaves its master keeps the copy, which nobody asked for. It is deleted only while it is nothing else:
-// its history was another's until now, and behind that stands at most what begins this transaction (MULTI, SELECT). A
-// node that was promoted before, and has taken a write since, keeps everything; so does one that has never got as far
-// as a copy, and still has the history `own`.
+// A detached replica keeps the replicated data, which is unwanted. This script deletes it only if the node has no data
+// of its own: it was a replica until now, and its offset has advanced at most by the start of this transaction (MULTI,
+// SELECT). A node that was promoted earlier and has accepted a write keeps its data. So does one that never synced, and
+// still has the replication ID `own`.
 constexpr const char* empty_a_copy =
     "local i = redis.call('INFO', 'replication') "
     "local now = tonumber(string.match(i, 'master_repl_offset:(%d+)')) "
@@ -39,13 +39,13 @@ std::vector<Words> leave_and_empty(const std::string& own) {
     return {{"MULTI"}, {"REPLICAOF", "NO", "ONE"}, {"EVAL", empty_a_copy, "0", own}, {"EXEC"}};
 }
 
-// A pod's file is written anew at each start.
+// A pod's configuration file is regenerated at each start.
 bool has_file(const Facts& facts, const std::string& node) {
     const redis::NodeView* view = facts.view_of(node);
     return view != nullptr && !view->config_file.empty() && node_named(facts, node).pod.empty();
 }
 
-// A restart goes back to the role that the file gives.
+// Without CONFIG REWRITE, a restarted node returns to the role in its configuration file.
 void add_persist(Plan& plan, const Facts& facts, const std::vector<std::string>& nodes) {
     Send send;
     for (const std::string& node : nodes)
@@ -62,15 +62,15 @@ void add_giving_back(Plan& plan, const Facts& facts, const Sides& sides, const H
         add_step(plan, "own-login-" + login.node, fmt::format("Restore the masterauth of {}.", login.node), login.node,
                  login)
             .essential = false;
-    // One that somebody else gave it stays.
+    // Remove the second password only if this migration added it.
     if (!history.steps("second-password").empty()) add_one_password(plan, side_of(facts, sides.target), sides.source);
     for (const std::string& top : {sides.source, sides.target}) add_own_settings(plan, facts, history, top);
     add_no_own_selectors(plan, facts);
 }
 
-// Sentinels and operators make every replica that they know follow the new master, also those of the other system.
-// `lead` gets those of its own system back that follow `other_lead`. It has to succeed before a
-// parting, behind which that one gets no more writes.
+// Sentinels and operators attach every known replica to the new master, including the other instance's. This step
+// reattaches to `lead` those of its replicas that follow `other_lead`. It must succeed before the instances are
+// detached, because `other_lead` gets no more writes after that.
 void add_own_replicas(Plan& plan, const Facts& facts, const std::string& lead, const std::string& other_lead,
                       bool before_parting) {
     const net::HostPort address = address_to_follow(facts, lead);
@@ -93,7 +93,7 @@ void add_own_replicas(Plan& plan, const Facts& facts, const std::string& lead, c
     step.essential = before_parting;
 }
 
-// All that the target's system needs before it follows.
+// Prepares the new instance to replicate from the source.
 void add_preparing(Plan& plan, const Facts& facts, const Sides& sides, const StartOptions& options) {
     const std::string &source = sides.source, &target = sides.target;
     const std::vector<Monitor> watchers = watchers_of(facts, target);
@@ -101,7 +101,7 @@ void add_preparing(Plan& plan, const Facts& facts, const Sides& sides, const Sta
     if (!watchers.empty())
         plan.notes.push_back(
             fmt::format("the new instance's Sentinels will resume monitoring {} after the switch", target));
-    // Through a relay those of the source hear nothing of it.
+    // With a relay, the source's Sentinels do not discover the target.
     const Result<Company>& company = facts.find(source)->company;
     if (!options.door && (!watchers_of(facts, source).empty() || (company && !company->sentinels.empty()))) {
         if (options.second_password) add_second_password(plan, side_of(facts, target), source);
@@ -115,7 +115,7 @@ void add_preparing(Plan& plan, const Facts& facts, const Sides& sides, const Sta
     if (options.copy_settings) add_client_settings(plan, facts, sides);
 }
 
-// Of a migration where no master changes: `master` stays the one that takes the writes.
+// Starts a plan that detaches the instances without a switch: `master` keeps accepting the writes.
 Plan begin_parting(const Facts& facts, std::string command, const std::string& master) {
     Plan plan = begin_plan(facts, std::move(command), master);
     plan.master = std::exchange(plan.to, "");
@@ -146,7 +146,7 @@ Plan plan_start(const Facts& facts, const Sides& sides, const StartOptions& opti
                              sides.line("relay"));
     }
     std::vector<Words> words;
-    // The count of the commands that it does not know has to begin with this migration.
+    // Reset the count of rejected commands, so that it covers only this migration.
     if (refused_commands(facts.find(target)->info).value_or(0) != 0) words.push_back({"CONFIG", "RESETSTAT"});
     words.push_back(replicaof(address.host, address.port));
     Step& attach = add_step(plan, "attach", fmt::format("Make {} a replica of {}.", target, source), target,
@@ -174,7 +174,7 @@ Plan plan_start(const Facts& facts, const Sides& sides, const StartOptions& opti
     reached.timeout_ms = reached_in_ms;
     led.let_in(plan);
     add_persist(plan, facts, side_of(facts, target));
-    // The first step is undone last: no file keeps what was borrowed.
+    // The first step is undone last. Rewrite the files there, so that none keeps a temporary setting.
     if (plan.steps.back().id == "persist") plan.steps.front().undo.push_back(plan.steps.back().action);
     return plan;
 }
@@ -202,7 +202,7 @@ Plan plan_cancel(const Facts& facts, const Sides& sides, const History& history,
     add_disinheriting(plan, history);
     led.set_free(plan);
     led.let_in(plan);
-    // The old system's files were written by a switch only.
+    // Only a switch has rewritten the old instance's configuration files.
     add_persist(plan, facts, history.steps("", switch_command).empty() ? side_of(facts, target) : facts.names());
     return plan;
 }
@@ -213,7 +213,7 @@ Plan plan_finish(const Facts& facts, const Sides& sides, const History& history,
     Plan plan = begin_parting(facts, finish_command, target);
     const net::HostPort address = sides.door.value_or(address_to_follow(facts, target));
     Councils councils = councils_of(facts, history);
-    // Those that a restart has led back to the old master would replace it.
+    // Include Sentinels that monitor the old master again after a restart: they would fail it over.
     std::ranges::move(watchers_of(facts, source), std::back_inserter(councils.old_ones));
     if (!councils.old_ones.empty() && councils.new_ones.empty())
         plan.notes.push_back(

@@ -15,24 +15,25 @@
 namespace redisctl::migrate {
 
 struct StartOptions {
-    Lending lending = Lending::none;         // to the target
+    Lending lending = Lending::none;         // the target's temporary masterauth
     bool over_tls = false;                   // the source listens with TLS
-    bool other_password = false;             // the target has another one than the source
+    bool other_password = false;             // the target's password differs from the source's
     bool second_password = false;            // it can accept the source's too
-    std::vector<std::string> users = {};     // that are copied
+    std::vector<std::string> users = {};     // the ACL users to copy
     std::vector<std::string> dropped_rules;  // of those users
     bool copy_settings = false;
-    std::optional<net::HostPort> copied_through = {};  // a Translation; nullopt: the target copies by itself
-    std::optional<net::HostPort> door = {};            // where the target finds the source; nullopt: it reaches it
+    std::optional<net::HostPort> copied_through = {};  // a Translation's address; nullopt: direct sync
+    std::optional<net::HostPort> door = {};            // relay address of the source; nullopt: direct
 };
 // The target becomes a replica of the source, which is facts.master.
 changes::Plan plan_start(const failover::Facts& facts, const Sides& sides, const StartOptions& options);
 
-// The target leaves the source, empty as it was. `own_logins`: of those that have the other system's.
+// Detaches the target from the source, and empties it again. `own_logins`: the actions that restore each temporary
+// masterauth.
 changes::Plan plan_cancel(const failover::Facts& facts, const Sides& sides, const History& history,
                           const std::vector<changes::LogInAs>& own_logins);
 
-// The source leaves the target, and takes no writes any more.
+// Detaches the source from the target, and leaves it read-only.
 changes::Plan plan_finish(const failover::Facts& facts, const Sides& sides, const History& history,
                           const std::vector<changes::LogInAs>& own_logins);
 

@@ -1,4 +1,4 @@
-// How far a migration has come: both sides now, and what to type next.
+// The progress of a migration: the state of both instances, and the next commands.
 #pragma once
 
 #include "base/finding.h"
@@ -16,18 +16,18 @@ namespace redisctl::migrate {
 struct SideState {
     std::string node, server, version;
     std::optional<int64_t> keys;
-    // Applications that are connected, "10.0.0.7:51234 (orders)"; servers, Sentinels and redisctl are none. nullopt: it
-    // does not tell.
+    // Connected applications, as "10.0.0.7:51234 (orders)", excluding servers, Sentinels and redisctl. nullopt:
+    // unknown.
     std::optional<std::vector<std::string>> clients;
 };
 
 struct NextLine {
-    std::string line, why;  // to paste; "closes the way back"
+    std::string line, why;  // a command, and a remark such as "closes the way back"
 };
 struct Progress {
     Sides sides;
     SideState source, target;
-    // Of the one that follows the other, empty while neither does.
+    // These describe the side that replicates from the other; empty if neither does.
     std::string follower;
     bool link_up = false, copying = false;
     bool let_go = false;  // the migration is finished, and the source still read-only
@@ -38,14 +38,14 @@ struct Progress {
     std::string sentence() const;  // "new:6379 follows old:6379, 0B behind"
 };
 
-// As far as a look tells them.
+// The subset of the facts that one observation provides.
 failover::Facts facts_of(const Look& seen);
 
 struct ProgressLook {
     Look look;
     Progress progress;
 };
-// Errors: usage; those of a look, and of sides_of().
+// Errors: usage; those of the observation, and of sides_of().
 Result<ProgressLook> look_at_progress(Context& context, const fleet::OtherSystem& target);
 
 }  // namespace redisctl::migrate

@@ -1,5 +1,4 @@
-// In one namespace the old system's Services can lead to the new master: their clients then need no other address.
-// Pure.
+// Within one namespace, the old instance's Services can route to the new master, so clients need no new address. Pure.
 #pragma once
 
 #include "changes/plan/plan.h"
@@ -14,18 +13,19 @@ namespace redisctl::migrate {
 
 struct Routes {
     std::vector<changes::MovedService> ahead;   // moved before the hand-over, as in any switch
-    std::vector<changes::MovedService> behind;  // they select a role's label, which the pod gets as the master
+    std::vector<changes::MovedService> behind;  // moved after it: they select a label that only the master gets
     std::vector<std::string> notes;
 };
 
-// To `node`, whose pod is `pod`. `obstacle`: why no client of the old system could use the new one; empty: nothing.
+// The routes to `node`, whose pod is `pod`. `obstacle`: why the old instance's clients cannot use the new one; empty if
+// they can.
 Routes routes_there(const failover::Facts& facts, const fleet::Node& node, const kube::Pod& pod,
                     const std::string& obstacle);
 Routes routes_back(const failover::Facts& facts, const kube::Pod& pod);
 
-// At the end of the plan: each Service notes its own selector, so that any machine finds the way back.
+// Appends steps that store each Service's original selector in an annotation, so that any machine can restore it.
 void add_own_selectors(changes::Plan& plan, const Routes& routes);
-// These notes are removed.
+// Removes those annotations.
 void add_no_own_selectors(changes::Plan& plan, const failover::Facts& facts);
 
 }  // namespace redisctl::migrate

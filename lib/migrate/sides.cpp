@@ -19,7 +19,8 @@ using failover::Facts;
 Result<std::string> named_node(const Facts& facts, const net::HostPort& address) {
     for (size_t i = 0; i < facts.instance.nodes.size(); i++) {
         if (!known_as(facts.instance.nodes[i], address)) continue;
-        // Who is asked much without a password hears nothing but a closed connection; the first look was a short one.
+        // Prefer the error of the first, short probe. A server just closes an unauthenticated connection that sends
+        // many requests.
         if (facts.picture.nodes[i].error) return fail(*facts.picture.nodes[i].error);
         if (!facts.nodes[i].view) return fail(facts.nodes[i].view.error());
         return facts.instance.nodes[i].name;
@@ -27,7 +28,7 @@ Result<std::string> named_node(const Facts& facts, const net::HostPort& address)
     return fail(ErrorCode::not_found, fmt::format("{} was not found", net::to_string(address)));
 }
 
-// The node, whom it follows, and so on; only nodes that are known and answer.
+// The node, its master, that node's master, and so on; only known nodes that answer.
 std::vector<std::string> chain_from(const Facts& facts, const std::string& node) {
     std::vector<std::string> chain{node};
     for (;;) {
@@ -38,8 +39,8 @@ std::vector<std::string> chain_from(const Facts& facts, const std::string& node)
     }
 }
 
-// Of one of the systems the node whom its others follow: its master, or who follows the other system. Where Sentinels
-// have moved the master all of them may do that: then one that gets the data.
+// The replication root of one instance: its master, or the node that replicates from the other instance. After a
+// Sentinel failover all its nodes may do so; then one whose link is up is preferred.
 Result<std::string> top_of(const Facts& facts, bool other_system) {
     std::vector<std::string> masters, followers, cut_off;
     const Error* silent = nullptr;
@@ -72,7 +73,7 @@ Result<std::string> top_of(const Facts& facts, bool other_system) {
         Hint("status"), "SPLIT_BRAIN"});
 }
 
-// One that stands in both systems has two names.
+// Compares run IDs too, because a server that is listed in both instances has two names.
 bool same_process(const Facts& facts, const std::string& a, const std::string& b) {
     const redis::NodeView *one = facts.view_of(a), *other = facts.view_of(b);
     return a == b || (one && other && !one->run_id.empty() && one->run_id == other->run_id);

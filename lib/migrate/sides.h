@@ -1,4 +1,5 @@
-// The two systems of a migration, and how far it has come. Who follows whom tells, so nothing needs to be stored. Pure.
+// The two instances of a migration, and its stage. The stage follows from the replication topology, so it is not
+// stored. Pure.
 #pragma once
 
 #include "base/result.h"
@@ -19,33 +20,33 @@ enum class Stage {
 std::string_view stage_name(Stage stage);  // "apart", "follows", "moved"
 
 struct Sides {
-    std::string source, target;  // of each system the node at its top: the master, or who follows the other system
+    std::string source, target;  // each instance's root: its master, or the replica of the other instance
     Stage stage = Stage::apart;
 
     bool from_hosts = true;   // the source is named by its host; else the command line has it already
-    Hint::Words to_instance;  // as of Places
+    Hint::Words to_instance;  // see Places
 
-    // Where who follows finds the other one, when that is a port of redisctl (doors.h).
+    // The relay address that the replicating side uses, if any (doors.h).
     std::optional<net::HostPort> door = {};
 
     const std::string& master() const { return stage == Stage::moved ? target : source; }
-    // "redisctl migrate VERB" with both, to paste.
+    // The command "redisctl migrate VERB" with the flags for both instances.
     Hint line(std::string_view verb) const;
 };
 
 const fleet::Node& node_named(const failover::Facts& facts, const std::string& name);
 bool is_among(const std::vector<std::string>& names, const std::string& name);
 
-// Plain hosts do not say whose they are: those of `known` are the new system's, or without any the target and all
-// behind it. Sentinels mix the two later.
+// Marks the plain hosts of the new instance, which have no labels: those in `known`, or else the target and its direct
+// and chained replicas. Sentinels mix the replicas of both instances later.
 void mark_new_hosts(failover::Facts& facts, const Sides& sides, const std::vector<std::string>& known);
-// This node, and behind it all others of its system that answer.
+// This node, followed by the other nodes of its instance that answer.
 std::vector<std::string> side_of(const failover::Facts& facts, const std::string& node);
-// Only those others.
+// side_of() without the node itself.
 std::vector<std::string> replicas_of(const failover::Facts& facts, const std::string& node);
 
-// A host that the user named may be any node of its system while the two are apart, and has to be its top later.
-// Errors: refused, when one does not answer, or both are one node.
+// A host from the user may be any node of its instance while the instances are apart; later it must be the replication
+// root. Errors: refused, if a node does not answer or both are the same node.
 Result<Sides> sides_of(const failover::Facts& facts, const Places& places);
 
 }  // namespace redisctl::migrate

@@ -74,7 +74,7 @@ void Translation::advance() {
     look_at_ = Deadline::after(errors_every);
     if (const std::vector<Error> errors = relay_->take_errors(); !errors.empty() && !error_) {
         error_ = errors.front();
-        // The target would begin anew, and come to the same value.
+        // Reject reconnects: the target would restart the resync and fail at the same value.
         relay_->lead_to(std::nullopt);
     }
     if (!tell_at_.passed() || passed_ == 0) return;

@@ -14,8 +14,8 @@
 
 namespace redisctl::migrate {
 
-// The master gets no port of the replica, which its Sentinels would remember. `translated`: the copy is written anew
-// for Valkey (redis/translated_copy.h). `passed`, where it is given, counts the bytes to the replica.
+// Hides the replica's port from the master, because the master's Sentinels would remember it. `translated`: the RDB is
+// rewritten for Valkey (redis/translated_copy.h). `passed`, if given, counts the bytes sent to the replica.
 std::unique_ptr<fleet::Passage> carried(bool translated, uint64_t* passed = nullptr);
 
 // The first full resync between two servers whose RDB formats differ only by a number, which redisctl rewrites. When
@@ -29,7 +29,7 @@ class Translation final : private net::Task {
     ~Translation() override;
 
     const net::HostPort& address() const { return address_; }
-    // What ended the copy; nothing is passed on behind it.
+    // The error that ended the resync; nothing is forwarded after it.
     const std::optional<Error>& error() const { return error_; }
 
   private:

@@ -102,7 +102,7 @@ void leave_out_sentinels(failover::Facts& facts, const std::function<bool(const 
         facts.sentinels.erase(facts.sentinels.begin() + at);
         facts.picture.sentinels.erase(facts.picture.sentinels.begin() + at);
     }
-    // Under one master's name the two systems' Sentinels have met, and count each other.
+    // Sentinels of both instances that monitor one master name count each other as peers. Remove the excluded ones.
     for (failover::SentinelFacts& sentinel : facts.sentinels) {
         if (!sentinel.word || !sentinel.word->memory) continue;
         std::vector<redis::Remembered>& others = sentinel.word->memory->sentinels;

@@ -1,5 +1,5 @@
-// Sentinels on either side. Those of the new system would promote one of its replicas as soon as its master follows
-// another one, so they forget it for that time. Those of the old system name the master, wherever it is. Pure.
+// The Sentinels of both instances. The new instance's would fail over as soon as its master becomes a replica, so they
+// stop monitoring it meanwhile. The old instance's report the current master in either instance. Pure.
 #pragma once
 
 #include "changes/plan/plan.h"
@@ -14,33 +14,33 @@
 
 namespace redisctl::migrate {
 
-// What each of those that watch this node would be told to watch it anew.
+// For each Sentinel that monitors this node, the Monitor action that recreates its configuration.
 std::vector<changes::Monitor> watchers_of(const failover::Facts& facts, const std::string& node);
 
 bool has_sentinel(const std::vector<changes::Monitor>& watchers, const std::string& name);
 
-// At the end of the plan: each forgets what it watches.
+// Appends a SENTINEL REMOVE step for each Sentinel.
 void add_unwatching(changes::Plan& plan, const std::vector<changes::Monitor>& watchers);
-// Each watches it again.
+// Appends a SENTINEL MONITOR step for each Sentinel.
 void add_watching(changes::Plan& plan, const std::vector<changes::Monitor>& watchers);
 
-// Those that this command of the migration told to forget their master, and that are still there.
+// The Sentinels that `command` sent SENTINEL REMOVE to, and that still exist.
 std::vector<changes::Monitor> told_to_forget(const failover::Facts& facts, const History& history,
                                              std::string_view command);
 
 struct Councils {
-    std::vector<changes::Monitor> old_ones;  // that watch facts.master
-    std::vector<changes::Monitor> new_ones;  // all of the new system, be they watching or not
+    std::vector<changes::Monitor> old_ones;  // the old instance's Sentinels that monitor facts.master
+    std::vector<changes::Monitor> new_ones;  // all Sentinels of the new instance, monitoring or not
 };
 Councils councils_of(const failover::Facts& facts, const History& history);
 
-// For the checks and the engine of a switch these are not there: the plan tells them by steps of its own.
+// Hides these Sentinels from the checks and the engine of a switch. The plan reconfigures them in separate steps.
 void leave_out_sentinels(failover::Facts& facts, const std::function<bool(const fleet::Node&)>& is_left_out);
 
-// Sentinels remember every replica that their master ever had, and make it one again when it says that it is a master.
-// They forget it by a RESET, behind which they find the rest again within two seconds. nullopt: nobody watches.
+// Sentinels remember every former replica of their master, and reattach it if it reports the role master. SENTINEL
+// RESET clears that list; they rediscover the remaining nodes within two seconds. nullopt if `watchers` is empty.
 std::optional<changes::Send> forget_replicas(const std::vector<changes::Monitor>& watchers);
-// The same as a step, behind which none of them remembers these addresses, and they have their quorum again.
+// forget_replicas() as a step that waits until no Sentinel lists these addresses and the quorum is restored.
 void add_forgetting(changes::Plan& plan, const std::vector<changes::Monitor>& watchers, const std::string& whom,
                     const std::vector<std::string>& addresses);
 

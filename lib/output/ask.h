@@ -1,5 +1,4 @@
-// Asking somebody at the terminal. The terminal itself is read, so that it goes with --password-stdin and with a piped
-// stdout.
+// Prompts the user. Reads the terminal directly, so that prompts work with --password-stdin and a piped stdout.
 #pragma once
 
 #include "base/result.h"

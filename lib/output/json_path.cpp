@@ -310,7 +310,7 @@ bool passes(const Step& step, const Json& item) {
     return left.size() == 1 && right.size() == 1 && holds(step.compare, *left.front(), *right.front());
 }
 
-// With all that is inside it, itself first.
+// Collects the value and its nested containers, in pre-order.
 void descend(const Json& value, Found& out) {
     if (!value.is_structured()) return;
     out.push_back(&value);

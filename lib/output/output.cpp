@@ -15,7 +15,7 @@ namespace redisctl::output {
 
 namespace {
 
-// A node that does not answer is a finding too, in the same words.
+// Whether a finding already reports this node's error.
 bool told_by(const std::vector<Finding>& findings, const ErrorItem& item) {
     return std::ranges::any_of(findings, [&](const Finding& finding) {
         return !item.node.empty() && finding.node == item.node &&
@@ -73,7 +73,7 @@ Result<void> Output::write(std::string_view text) {
 
 Result<void> Output::clear_screen() {
     settings_.out.columns = columns_of(settings_.out_fd);
-    return write("\x1b[H\x1b[J");  // ECMA-48: the cursor to the top, and nothing on the screen
+    return write("\x1b[H\x1b[J");  // ECMA-48: cursor home, erase the screen
 }
 
 Result<std::string> Output::by_template(const nlohmann::ordered_json& document) const {

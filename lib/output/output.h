@@ -9,15 +9,15 @@ class Output : public Messages {
   public:
     using Messages::Messages;
 
-    // The one document of a command that looks. With json and yaml nothing else is said; else findings follow the
-    // tables (on stderr with --no-headers or -o name, where stdout is for programs) and errors go to stderr, each hint
-    // once. Errors: io when stdout cannot be written. A reader that went away is none: the answer stays what it is, and
-    // closed() says so.
+    // Prints the document of a read-only command. With json and yaml nothing else is printed. Otherwise findings follow
+    // the tables (on stderr with --no-headers or -o name, where stdout is for programs), and errors go to stderr, each
+    // hint once. Errors: io, if stdout cannot be written. A closed pipe is not an error and does not affect the result;
+    // see closed().
     Result<void> print(Document& document);  // its hints are completed
 
-    // The same for what follows or changes: by the template that was asked for, else as one line of NDJSON.
+    // For streaming and changing commands: prints with the requested template, or else as one line of NDJSON.
     Result<void> print_line(const nlohmann::ordered_json& document);
-    // And as one of several documents of YAML.
+    // Prints one document of a YAML stream.
     Result<void> print_yaml(const nlohmann::ordered_json& document);
 
     // Text as it is: help, scripts, schemas.
@@ -27,7 +27,7 @@ class Output : public Messages {
     Result<void> clear_screen();
 
     bool printed() const { return printed_; }  // something was meant for stdout
-    bool closed() const { return closed_; }    // nobody reads any more: a follower may stop
+    bool closed() const { return closed_; }    // the reader closed stdout, so streaming may stop
 
   private:
     Result<std::string> by_template(const nlohmann::ordered_json& document) const;

@@ -43,7 +43,7 @@ redisReplyObjectFunctions scalar_functions() {
     return functions;
 }
 
-// How peers that are no Redis begin.
+// The first bytes of other protocols.
 struct Stranger {
     std::string_view begins, speaks, hint;
 };
@@ -68,7 +68,7 @@ std::optional<Error> name_stranger(std::string_view said) {
     return std::nullopt;
 }
 
-// More bytes could still make it one of them.
+// Whether the bytes are an incomplete prefix of one of those protocols.
 bool may_be_stranger(std::string_view said) {
     for (const auto& stranger : strangers)
         if (said.size() < stranger.begins.size() && stranger.begins.starts_with(said)) return true;

@@ -75,8 +75,8 @@ Result<void> Connection::take_greeting(const Value& reply) {
     greetings_--;
     if (!reply.is_error()) return {};
     Error error = reply_error(reply, is_auth ? "AUTH" : "CLIENT");
-    // A node that takes no client at all says so once and hangs up. Else the name is a courtesy: an ACL may deny
-    // CLIENT, and the replies count all the same.
+    // A node that accepts no clients sends one error and disconnects. Other errors of CLIENT SETNAME are ignored: the
+    // name is optional, and an ACL may deny CLIENT.
     const bool turned_away = error.reason == reasons::max_clients || error.reason == reasons::denied;
     if (!turned_away && (!is_auth || (login_->found && error.reason == reasons::no_password_set))) return {};
     return fail(std::move(error));

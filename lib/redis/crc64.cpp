@@ -16,7 +16,7 @@ constexpr uint64_t through(const Table& table, uint64_t crc) {
            table[3][crc >> 32 & 0xff] ^ table[2][crc >> 40 & 0xff] ^ table[1][crc >> 48 & 0xff] ^ table[0][crc >> 56];
 }
 
-// Eight bytes a step: table k is what a byte does that k more follow.
+// Slicing-by-8: table k holds the contribution of a byte that is followed by k more bytes.
 constexpr Table make_table() {
     constexpr uint64_t reflected_polynomial = 0x95ac9329ac4bc9b5;
     Table table{};
@@ -33,12 +33,12 @@ constexpr Table make_table() {
 
 constexpr Table table = make_table();
 
-// A step waits for the one before it, so four lanes are summed up side by side: three times as fast. A CRC is linear:
-// the sum of two lanes is that of the first, taken through as many zeros as the second is long, and that of the second.
+// Each step depends on the previous one, so four lanes are computed in parallel, which is three times as fast. A CRC is
+// linear: crc(A + B) is crc(A), advanced over len(B) zero bytes, XOR crc(B).
 constexpr size_t lanes = 4;
 constexpr size_t lane_size = 2048;
 
-// What each bit of a CRC becomes behind so many zeros, by doubling.
+// The table that advances a CRC over lane_size zero bytes, built for each bit by repeated doubling.
 constexpr Table make_lane_of_zeros() {
     std::array<uint64_t, 64> bits{};
     for (size_t bit = 0; bit < 64; bit++) bits[bit] = through(table, uint64_t{1} << bit);

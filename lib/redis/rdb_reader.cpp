@@ -29,8 +29,8 @@ uint64_t RdbFacts::keys() const {
     return sum;
 }
 
-// `redis-cli --rdb -` writes the mark too by which the server ends what it sends without a length: 40 hexadecimal
-// digits. Servers that load such a file do not read so far. Also of the beginning of one.
+// Whether this is the EOF mark of a diskless transfer (40 hexadecimal digits), or a prefix of one. `redis-cli --rdb -`
+// writes the mark too; a server that loads the file stops before it.
 bool is_end_of_transfer(std::string_view mark) {
     return mark.size() <= 40 && mark.find_first_not_of("0123456789abcdef") == mark.npos;
 }
@@ -76,7 +76,7 @@ Result<RdbFacts> RdbReader::finish() {
     if (walk_.going()) return cut("its EOF marker is missing");
     const size_t size = size_of_checksum();
     if (walk_.ended() && fed_ != walk_.walked() + size) return cut("its checksum is incomplete");
-    // Where nothing was walked to its end, the end mark is in front of the checksum or nowhere.
+    // If parsing stopped early, the EOF opcode must directly precede the checksum.
     if (!walk_.ended() && (size == 0 || before_tail_ != end_mark)) return cut("its EOF marker is missing");
     if (size > 0) {
         const uint64_t wanted = rdb::little_endian(tail_);

@@ -17,7 +17,7 @@ void hide_from(Request& command, size_t first) {
     for (size_t i = first; i < command.size(); i++) command[i] = hidden;
 }
 
-// Behind each word AUTH or AUTH2, that many words.
+// Hides `auth` words after each AUTH, and `auth2` words after each AUTH2.
 void hide_behind_auth(Request& command, size_t auth, size_t auth2) {
     for (size_t i = 1; i < command.size(); i++) {
         const std::string word = lower(command[i]);

@@ -14,8 +14,8 @@ namespace redisctl::redis {
 
 namespace {
 
-constexpr std::string_view known_header = "REDIS0011";  // the last that both know
-constexpr size_t zeros_size = 8;                        // of zeros: it has none
+constexpr std::string_view known_header = "REDIS0011";  // the last RDB version that Redis and Valkey share
+constexpr size_t zeros_size = 8;                        // an all-zero checksum means that there is none
 constexpr size_t longest_reply = 65'536;
 constexpr size_t max_module_data = 64 << 20;
 constexpr uint8_t of_module = 7;
@@ -50,7 +50,7 @@ void TranslatedCopy::module_data(uint64_t begin, uint64_t end) {
     std::ranges::copy(field, data.begin());
 }
 
-// A reply, the announcement of the copy, or a newline that only keeps the line alive.
+// Consumes one line: a reply, the header of the RDB transfer, or a keepalive newline.
 bool TranslatedCopy::take_line(std::string& to_replica) {
     const size_t end = held_.find('\n');
     if (end == held_.npos) return false;

@@ -1,4 +1,4 @@
-// One line of JSON a change, of ports that lead to a node.
+// The events of a forwarded port, as one JSON line per change.
 #pragma once
 
 #include "base/error.h"

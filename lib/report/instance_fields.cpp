@@ -49,7 +49,7 @@ Json each_of(const Fields<T>& fields, const std::vector<T>& list) {
     return json;
 }
 
-// Of one that did not answer nothing is known.
+// The node's view, or an empty one if it did not answer.
 const redis::NodeView& of(const NodePicture& node) {
     static const redis::NodeView nothing;
     return node.view ? *node.view : nothing;

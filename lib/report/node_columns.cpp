@@ -24,7 +24,7 @@ Cell role(Node node) {
     return {redis::role_name(node.view->role), node.view->role == redis::Role::master ? Tone::strong : Tone::plain};
 }
 
-// The address where it is none of ours.
+// The name of a replica's master, or its address if it is outside the instance.
 Cell master(Node node) {
     if (!is_replica(node)) return {};
     if (!node.master_node.empty()) return node.master_node;

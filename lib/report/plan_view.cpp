@@ -69,7 +69,7 @@ Table candidate_table(const Plan& plan) {
     return table;
 }
 
-// Of a change that writes keys: how many there are, and how many will come.
+// For a change that writes keys: the current and the incoming key counts.
 std::optional<Table> keys_table(const Json& baseline) {
     const auto databases = baseline.find("databases");
     if (databases == baseline.end()) return std::nullopt;

@@ -9,16 +9,16 @@
 
 namespace redisctl {
 
-// People get a summary: who, how, what it costs, the checks that are not good, and the steps. Where the plan is all
-// there is (`only_plan`: a dry run) they get all candidates, the exact commands and their undo too, and programs get
-// the Plan; programs that wait for a change get its Events and its result. With -o name nothing is shown.
+// Text output is a summary: nodes, method, impact, checks that did not pass, and steps. A dry run (`only_plan`) adds
+// all candidates, and the exact commands with their undo. Structured output is the Plan for a dry run, and otherwise
+// the Events and the result. With -o name nothing is shown.
 Result<void> show_plan(output::Output& output, const changes::ShownPlan& plan, bool only_plan);
 
-// What a plan is of, which every plan says first: "default/redis in context staging".
+// The target that heads every plan: "default/redis in context staging".
 std::string place_text(const std::string& full_name, const std::string& kube_context);
 
-// How many of its checks are ok; each of the others (with -o wide all) in a row, and below the table what to do about
-// it: a command is longer than a column.
+// Prints the number of passed checks, and a row for each other check (for all with -o wide). Hints follow the table,
+// because a command does not fit in a column.
 Result<void> show_checks(output::Output& output, const changes::Plan& plan);
 
 }  // namespace redisctl

@@ -12,7 +12,7 @@ namespace {
 
 using changes::Outcome;
 std::string sentence_of(const changes::OperationResult& result) {
-    // A change that proves itself otherwise has moved no master.
+    // A change with its own proof has not moved the master.
     const std::string to = result.own_proof.is_null() ? result.to : std::string();
     switch (result.report.outcome) {
         case Outcome::done:

@@ -11,20 +11,20 @@
 
 namespace redisctl {
 
-// What a change cost, by its OperationResult, which may be an older program's: how long writes stopped, what was lost,
-// how each replica came to follow, and which keys were restored. Lines, or nothing.
+// The impact of a change, from an OperationResult that an older version may have written: write downtime, lost data,
+// each replica's kind of resync, and restored keys. Zero or more lines.
 std::string cost_text(const nlohmann::ordered_json& result);
 
 // One line of NDJSON, or one document of YAML.
 Result<void> print_document(output::Output& output, const nlohmann::ordered_json& json);
 
-// What happens to a step, as it happens: a document, or a line of the ends only.
+// Prints a step event at once: as a document, or as a text line only when the step ends.
 void print_event(output::Output& output, const std::string& operation, int seq, const changes::StepReport& report);
 
-// Its errors, and its OperationResult, its sentences or the master's name. Errors: only output's.
+// Prints the errors, and the OperationResult, its summary or the master's name. Errors: those of the output.
 Result<void> print_result(output::Output& output, const changes::OperationResult& result);
 
-// A change that did not come to a result of its own ends with one all the same.
+// Prints an OperationResult for a change that failed before it produced one.
 Result<void> print_refusal(output::Output& output, std::string_view command, const Error& error, ExitCode code);
 
 }  // namespace redisctl

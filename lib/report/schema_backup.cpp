@@ -7,7 +7,7 @@ namespace {
 
 using namespace pieces;
 
-// The manifest, and what more there is to say.
+// The members of a manifest, plus `more`.
 Json with_manifest(const Members& more) {
     const Json database = object({{"keys", integer()}, {"expiring", integer("keys with a time to live")}});
     Members members{

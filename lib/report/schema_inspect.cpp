@@ -7,7 +7,7 @@ namespace {
 
 using namespace pieces;
 
-// What SCAN went through: one node of an instance.
+// The schema of a SCAN result for one node of an instance.
 Json scanned(Members rest) {
     Members members{{"node", text_or_null("the node whose keys were read")},
                     {"role", {{"enum", Json::array({"master", "replica", "unknown", nullptr})}}},

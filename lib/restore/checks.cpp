@@ -89,8 +89,8 @@ class RestoreJudge {
                     : "");
     }
 
-    // One answer tells whether it is permitted, whether it is a master that takes writes, and whether it knows the
-    // format.
+    // One trial RESTORE shows whether the command is permitted, the node is a writable master, and the format is
+    // supported.
     void command() {
         constexpr const char* wanted = "RESTORE is allowed, and the RDB format is supported";
         const std::optional<Error>& said = target_.restore_said;
@@ -128,7 +128,8 @@ class RestoreJudge {
     // Above either limit the server hangs up (redis src/networking.c processMultibulkBuffer, readQueryFromClient).
     void largest() {
         if (file_.largest == 0) return;
-        // Their defaults; CONFIG may be denied. What stands around the value in its command is in the buffer too.
+        // Fall back to the defaults, because CONFIG may be denied. The rest of the command counts against the query
+        // buffer too.
         constexpr int64_t usual_bulk = 512 << 20, usual_query = 1 << 30, around = 64 << 10;
         const int64_t bulk = target_.max_bulk_bytes.value_or(usual_bulk),
                       query = target_.max_query_bytes.value_or(usual_query) - around;
@@ -141,7 +142,7 @@ class RestoreJudge {
             fits ? "" : Hint("config set", name, file_.largest + file_.largest / 4 + 2 * around).text());
     }
 
-    // The server that saved it says what the data took in its memory; without that the file's size is the least.
+    // The RDB records the memory usage of the server that saved it. Without that, the file size is a lower bound.
     void memory() {
         if (!target_.maxmemory || !target_.used_memory)
             return add("memory", Verdict::unknown, "unknown", "enough memory for the data", Hint("memory"), true);
@@ -167,8 +168,8 @@ class RestoreJudge {
 
     bool empties() const { return mode_ == RestoreMode::replace_all && !resumed_at_; }
 
-    // The share of the file that is not there yet: by its place, or, where the keys that are there are its own, by
-    // their number, since another master has most of what was sent to the one before.
+    // The fraction of the file that remains to be restored, by the resume position. Unless merging, the target's key
+    // count is used too, because a new master has most of the keys sent to its predecessor.
     double still_to_come() const {
         const auto all = static_cast<double>(file_.facts.keys());
         if (!resumed_at_ || all == 0) return 1;

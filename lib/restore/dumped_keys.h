@@ -1,5 +1,5 @@
-// An RDB that redisctl cannot parse is loaded by a local server, which then says DUMP of each key. The dumps are kept
-// as the string values of another RDB, so that they can be checked and sent without being understood.
+// An RDB that redisctl cannot parse is loaded by a local server, from which each key is read with DUMP. The dumps are
+// kept as the string values of another RDB, so that they can be checked and sent without being understood.
 #pragma once
 
 #include "backup/private_folder.h"

@@ -21,7 +21,7 @@ namespace {
 
 using Holds = FlushedNode::Holds;
 
-// Of all keys of a large database; the server answers when they are gone.
+// Long enough for a large database: the server replies only after all keys are deleted.
 constexpr Millis flush_in{300'000};
 constexpr Millis replicas_follow_in{30'000};
 
@@ -77,13 +77,13 @@ Result<void> see_that_it_can(Context& context, const FlushPlan& plan) {
               "COMMAND_DISABLED"});
 }
 
-// The role once more in the same write: a node that was demoted meanwhile would refuse the flush by itself.
+// Pipelines ROLE with the flush. A node that was demoted meanwhile rejects the flush anyway.
 Result<std::optional<Error>> send_flush(Context& context, const FlushPlan& plan, std::optional<int64_t>& flushed_at) {
     std::vector<redis::Request> requests{{"ROLE"}};
     if (plan.database) requests.push_back({"SELECT", std::to_string(*plan.database)});
     requests.push_back(plan.command);
     requests.push_back({"INFO", "replication"});
-    // On a connection of its own, because a database is chosen there: the lock is a key of database 0.
+    // Use a separate connection because of SELECT: the lock key is in database 0.
     const fleet::Call call{plan.nodes.front().node, requests, {}, true};
     const fleet::Outcome outcome = context.fleet().exec({&call, 1}, Deadline::after(flush_in)).front();
     if (!outcome.replies && !outcome.sent) return fail(outcome.replies.error());
@@ -100,8 +100,7 @@ Result<std::optional<Error>> send_flush(Context& context, const FlushPlan& plan,
     return std::nullopt;
 }
 
-// A replica is through when it has applied all that the master had written behind the flush: keys that are there
-// then were written since.
+// A replica is done when it reaches the master's offset after the flush. Any keys that it has then were written later.
 std::string replica_behind(Context& context, FlushPlan& plan, std::optional<int64_t> flushed_at) {
     const std::vector<fleet::Outcome> outcomes = ask_all(context, plan);
     std::string behind;

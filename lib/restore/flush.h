@@ -18,7 +18,7 @@
 namespace redisctl {
 
 struct FlushedNode {
-    // What it holds, and how far it is.
+    // A node's key counts and replication offset.
     struct Holds {
         std::map<std::string, int64_t> keys;  // by database
         std::optional<int64_t> offset;        // a master's own, of a replica what it has applied
@@ -43,8 +43,8 @@ struct FlushPlan {
     std::map<std::string, int64_t> hit() const;
 };
 
-// Errors: refused, where there is no master (NO_MASTER), --node names another node (NOT_MASTER), or the master does
-// not know the command (COMMAND_DISABLED); those of the look and of the master.
+// Errors: refused, where there is no master (NO_MASTER), --node names another node (NOT_MASTER), or the master does not
+// know the command (COMMAND_DISABLED); those of the observation and of the master.
 Result<FlushPlan> plan_flush(Context& context, std::optional<int64_t> database, bool in_background);
 
 // `unknown` is set if the connection broke, so that nobody knows whether the keys were deleted. All arguments must

@@ -45,7 +45,7 @@ TemporaryServer::TemporaryServer(Context& context, kube::TemporaryServer wanted,
       wanted_(std::move(wanted)),
       model_(std::move(model)),
       password_(new_password(32)),
-      // Of its own: what flags give is for the user's servers.
+      // Use a separate keyring: credentials from flags are meant for the user's servers.
       keyring_(context.client(), {}, {}, {}),
       fleet_(context.dialer(), keyring_, "redisctl:" + wanted_.operation) {
     wanted_.name = "redisctl-restore-" + lower(wanted_.operation);
@@ -143,7 +143,7 @@ Result<void> TemporaryServer::wait_for_data(Deadline deadline) {
     });
 }
 
-// Its log says why, and goes with it.
+// Reads the cause from the pod's log, which is deleted with the pod.
 Error TemporaryServer::ended(const kube::TemporaryState& state) {
     const kube::Resource& pods = kube::resource::pods;
     const kube::Access access{"get", "", "pods/log", wanted_.ns, wanted_.name};
@@ -156,7 +156,7 @@ Error TemporaryServer::ended(const kube::TemporaryState& state) {
             "check that the server was healthy when the snapshot was taken: " + Hint("snapshot list"), "NOT_LOADED"};
 }
 
-// What the provisioner says of its volume.
+// The provisioner's events for the temporary PVC.
 std::string TemporaryServer::events_of_claim() {
     const auto listing = kube::list_events(*context_.client(), wanted_.ns);
     const auto events = kube::await(*context_.client(), *listing, Deadline::after(server_round));
@@ -177,7 +177,7 @@ void TemporaryServer::remove() {
     const interrupt::Patience patience(3);
     std::optional<Error> error;
     for (Object& made : objects) {
-        // Without an uid it may have been made all the same, save that the pod owns what came behind it.
+        // An object without a UID may still have been created. Only the pod needs a lookup, because it owns the others.
         if (made.uid.empty() && made.resource != &kube::resource::pods) continue;
         if (made.uid.empty()) {
             const auto state = look();
@@ -189,7 +189,7 @@ void TemporaryServer::remove() {
         }
         const Result<void> deleted = kube::delete_object(*context_.client(), *made.resource, wanted_.ns, wanted_.name,
                                                          made.uid, Deadline::after(removed_in));
-        // The collector may have been faster.
+        // The garbage collector may have deleted it already.
         if (!deleted && deleted.error().code != ErrorCode::not_found && !error) error = deleted.error();
     }
     if (!error) return;

@@ -66,7 +66,7 @@ Result<void> Restore::load(const backup::Named& source) {
     const backup::Manifest ours = backup::manifest_for(context_, seen_->found.inventory.instances.front());
     file_->is_of_namesake = source.manifest && source.manifest->full_name() == ours.full_name() &&
                             backup::compare_origin(*source.manifest, ours) == backup::Origin::other;
-    // The current data must not lie in clear next to an encrypted backup.
+    // The safety backup must not be stored unencrypted next to an encrypted backup.
     if (source.passphrase->has_key()) safety_encoding_ = {true, source.passphrase};
     result_.file = &*file_;
     result_.target = &*target_;
@@ -78,7 +78,7 @@ Result<std::vector<changes::Check>> Restore::checks() const {
     return restore_checks(*file_, *target_, seen_->pictures.front(), mode_, resumed_at_, options_.overrides);
 }
 
-// They work from any directory.
+// Builds the command hints, which must work from any directory.
 void Restore::set_lines() {
     const Hint restore = options_.words.empty() ? Hint(options_.command, storage::absolute(file_->path))
                                                 : Hint(options_.command, options_.words);
@@ -123,7 +123,7 @@ Result<void> Restore::find_stopped_one() {
     const bool same = stopped.goes_on_in(target);
     if (same) {
         result_.replayed = stopped.replayed;
-        // Counted since its first key, so that what expired in between is not missed.
+        // Use the counters from before the first attempt, so that keys that expired since then are accounted for.
         target.expired_keys = stopped.expired_keys;
         target.evicted_keys = stopped.evicted_keys;
     }
@@ -176,7 +176,7 @@ void Restore::describe(changes::OperationResult& operation) {
     });
     if (failed != operation.report.errors.end() && (operation.report.changed || resumed_at_) &&
         !operation.journal.empty()) {
-        // Keys that are missing although all were sent do not come by continuing.
+        // If keys are missing although all were sent, resuming cannot restore them.
         const bool all_sent = result_.replayed.place == places_in(*file_) && failed->reason == reasons::keys_missing;
         failed->hint += (failed->hint.empty() ? "" : "\n") + (all_sent ? again_ : continue_command_);
         if (!all_sent) result_.continue_command = continue_command_;

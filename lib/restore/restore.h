@@ -23,16 +23,16 @@ namespace redisctl {
 struct RestoreOptions {
     std::string command;  // as plan, result and history name it: "restore rdb"
     std::vector<std::string> overrides;
-    // dir: for the safety backup; empty: the folder of the file, which a caller whose file is not to stay has to fill.
+    // dir: for the safety backup; empty: the file's directory. A caller whose file is temporary must set it.
     std::string dir, wait, passphrase_file;
     std::string server;  // the program that loads what redisctl cannot; empty: one from PATH
     bool merge = false, replace_all = false, resume = false, no_safety_backup = false;
-    // Where the file is made anew each time, with its keys in another order: the arguments of `command` that make it
-    // once more. What was stopped is begun again then, for it has no place to go on from. Empty: the file stays.
+    // For a file that is regenerated on each run, with a different key order: the arguments of `command` that
+    // regenerate it. Such a restore has no position to resume from, and starts over. Empty: the file is permanent.
     std::vector<std::string> words = {};
 };
 
-// Where it is to go: known to have one master, and to be no Redis Cluster. Lives as long as the restore.
+// The target of a restore: an instance with exactly one master, and not a Redis Cluster. Valid for the whole restore.
 struct RestorePlace {
     const Look& seen;
     const fleet::Instance& instance;
@@ -40,12 +40,12 @@ struct RestorePlace {
     const fleet::Node& master;
 };
 
-// Called once, with dry runs too and before the consent: the checks are about what is in the file, so fetching must
-// change nothing that is the user's. The file stays until restore_backup() returns; what is to go then is the caller's.
-// A `refused` ends as a result that says so (exit 6), other errors as themselves.
+// Called once before confirmation, also in a dry run, because the checks need the file's content. It must therefore
+// change none of the user's data. The file must exist until restore_backup() returns; the caller cleans up. A `refused`
+// error becomes a refused result (exit 6); other errors are passed on.
 using FetchBackup = std::function<Result<backup::Named>(const RestorePlace& place)>;
 
-// What is wrong with the flags themselves, for a caller who wants to know before it does anything else. Errors: usage.
+// Validates the flags alone, so that a caller can fail early. Errors: usage.
 Result<void> check_restore_options(const RestoreOptions& options);
 
 // One run of a backup may have saved several instances under one id, and each instance has a latest one. Errors:
@@ -116,8 +116,8 @@ class Restore {
     RestoreResult result_;
 };
 
-// Errors, of what was not even planned: usage; those of the look; those of `fetch`; those
-// of the file; those of the connection to the master.
+// Errors, all before planning: usage; those of the observation; those of `fetch`; those of the file; those of the
+// connection to the master.
 Result<changes::Ended> restore_backup(Context& context, const RestoreOptions& options,
                                       changes::ChangeObserver& observer, const FetchBackup& fetch);
 

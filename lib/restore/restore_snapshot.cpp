@@ -48,7 +48,7 @@ class SnapshotRestore {
           restore_options_(completed(options)),
           restore_(context, restore_options_, observer) {}
 
-    // All that can be known is asked before anything is made.
+    // Runs all possible checks before it creates any object.
     Result<changes::Ended> run() {
         TRY(check_restore_options(restore_options_));
         TRY_ASSIGN(seen_, look_at_one(context_));
@@ -106,7 +106,7 @@ class SnapshotRestore {
                      fmt::format("it has {} keys", keys_now_), "use --merge or --replace-all", "NOT_EMPTY"});
     }
 
-    // The node that the data are of, else the one that has that claim now, else the master.
+    // The model is the snapshot's source node, or else the node that now uses its PVC, or else the master.
     Result<void> find_model() {
         const fleet::Node* model = master_;
         for (const fleet::Node& node : instance().nodes) {
@@ -129,7 +129,7 @@ class SnapshotRestore {
         return {};
     }
 
-    // Others made it: what the server says and has now stands for what it was then.
+    // For a snapshot from another tool, assume that the server's current configuration applied when it was taken.
     Result<void> ask_model(const fleet::Node& model) {
         TRY_ASSIGN(const NodeDisk disk, ask_disk(context_, model));
         TRY_ASSIGN(const NodeVolume volume, read_node_volume(*context_.client(), instance(), model, disk.directory));
@@ -145,7 +145,8 @@ class SnapshotRestore {
         return {};
     }
 
-    // As large as the snapshot wants it, and as its volume is, of the same storage class.
+    // Sizes the temporary volume from the snapshot's restoreSize and the source PVC, whose storage class is the
+    // default.
     Result<void> find_size() {
         kube::Client& client = *context_.client();
         wanted_.size = snapshot_.restore_size;

@@ -19,7 +19,7 @@ struct SnapshotRestoreOptions {
     RestoreOptions restore;
 };
 
-// Errors: refused, before anything is made; those of the look, of TemporaryServer and of restore_backup().
+// Errors: refused, before anything is made; those of the observation, of TemporaryServer and of restore_backup().
 Result<changes::Ended> restore_snapshot(Context& context, const SnapshotRestoreOptions& options,
                                         changes::ChangeObserver& observer);
 

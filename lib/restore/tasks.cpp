@@ -83,7 +83,7 @@ Result<void> Restore::delete_keys(changes::TaskRun& run) {
     const std::optional<RestoreRecord> ours = record();
     if (ours) std::ranges::move(restore_record_requests(*ours), std::back_inserter(call.requests));
     const fleet::Outcome outcome = context_.fleet().exec({&call, 1}, Deadline::after(Millis(30'000))).front();
-    // It may have arrived.
+    // The flush may have run although no reply arrived.
     if (!outcome.replies) run.mark_changed();
     TRY(outcome.replies);
     has_emptied_ = !outcome.replies->front().is_error();

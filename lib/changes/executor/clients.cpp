@@ -105,7 +105,7 @@ Result<std::vector<Words>> hold_clients(InstanceClient& client, const HandOver& 
     std::vector<Words> kills;
     for (const ConnectedClient& one : clients)
         if (waits_to_pop(one)) kills.push_back(kill_command(one));
-    // Those that are closed get the whole time, to reconnect and be held.
+    // After closing clients, wait for the whole drain time, so that they can reconnect and be paused.
     const bool reconnecting = !kills.empty();
     for (Millis wait(2); !drained.passed() && (reconnecting || std::ranges::any_of(clients, may_write_soon));
          wait *= 2) {
