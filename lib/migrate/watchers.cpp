@@ -129,7 +129,7 @@ void add_forgetting(changes::Plan& plan, const std::vector<Monitor>& watchers, c
 
 std::optional<changes::Send> forget_replicas(const std::vector<Monitor>& watchers) {
     changes::Send send;
-    for (const Monitor& one : watchers) send.to.push_back({one.node, {{"SENTINEL", "RESET", one.master}}});
+    for (const Monitor& one : watchers) send.to.push_back({one.node, {changes::reset_words(one.master)}});
     return send.to.empty() ? std::nullopt : std::optional(std::move(send));
 }
 

@@ -38,16 +38,6 @@ std::vector<const Recalled*> stale_entries(const CouncilMember& member) {
     return gone;
 }
 
-// SENTINEL RESET takes a glob pattern.
-std::string escaped(const std::string& name) {
-    std::string pattern;
-    for (const char c : name) {
-        if (c == '*' || c == '?' || c == '[' || c == ']' || c == '\\') pattern += '\\';
-        pattern += c;
-    }
-    return pattern;
-}
-
 // Sentinel adds every replica that the master lists (redis src/sentinel.c sentinelRefreshInstanceInfo).
 bool found_again(const Recalled& replica, const GroupFacts& facts) {
     const NodePicture& master = *facts.master();
@@ -187,7 +177,7 @@ Plan plan_reset(const GroupFacts& facts, const ResetOptions& options) {
             gone_replica |= entry.standing == Standing::ghost;
         Step& reset = add_step(plan, "reset-" + sentinel.name,
                                fmt::format("Reset {} to remove {}.", sentinel.name, some_of(gone)), sentinel.name,
-                               Send{{{sentinel.name, {{"SENTINEL", "RESET", escaped(name)}}}}});
+                               Send{{{sentinel.name, {reset_words(name)}}}});
         reset.before = stable_conditions(facts);
         reset.before.insert(reset.before.end(), settled.begin(), settled.end());
         reset.after = reset.already = {forgot};

@@ -286,3 +286,7 @@ TEST_CASE("What is no plan is refused, not half read") {
     unknown["steps"][0]["action"] = {{"type", "format-the-disk"}};
     CHECK_FALSE(plan_from_json(unknown));
 }
+
+TEST_CASE("SENTINEL RESET matches only the named master") {
+    CHECK(changes::reset_words("cache[1]*").back() == R"(cache\[1\]\*)");
+}

@@ -87,8 +87,7 @@ class PromotionCheck {
             is_address_of(plan_, plan_.to, master.host, master.port.value_or(0)))
             return fail(ErrorCode::timeout, fmt::format("Sentinel {} reports a promotion", failover_->sentinel));
         if (redis::has_flag(master.flags, "failover_in_progress"))
-            TRY(client_.ask_one({failover_->sentinel, {{"SENTINEL", "RESET", failover_->master}}},
-                                promotion_probe_timeout));
+            TRY(client_.ask_one({failover_->sentinel, {reset_words(failover_->master)}}, promotion_probe_timeout));
         return {};
     }
 

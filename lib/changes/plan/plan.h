@@ -456,6 +456,9 @@ const SentinelFailover* held_by(const Plan& plan);
 // SET key 1 EX 600: the key expires even if redisctl is killed.
 Words probe_words(const std::string& key);
 
+// SENTINEL RESET of exactly this master: the command takes a glob pattern.
+Words reset_words(const std::string& master);
+
 // SENTINEL REMOVE, MONITOR and SET, without the login.
 std::vector<Words> monitor_words(const Monitor& monitor);
 

@@ -84,6 +84,15 @@ std::string describe_settings(const std::map<std::string, std::string>& settings
     return text;
 }
 
+Words reset_words(const std::string& master) {
+    std::string pattern;
+    for (const char c : master) {
+        if (c == '*' || c == '?' || c == '[' || c == ']' || c == '\\') pattern += '\\';
+        pattern += c;
+    }
+    return {"SENTINEL", "RESET", pattern};
+}
+
 std::vector<Words> monitor_words(const Monitor& monitor) {
     std::vector<Words> commands;
     for (const std::string& name : monitor.forget) commands.push_back({"SENTINEL", "REMOVE", name});
@@ -119,7 +128,7 @@ std::vector<Words> hello_commands(const NotifySentinels& notification, const Not
     std::vector<Words> commands{{"PUBLISH", "__sentinel__:hello",
                                  fmt::format("{},{},{},{},{},{}", sender, notification.epoch, notification.master,
                                              word.host, word.port, notification.epoch)}};
-    if (alone) commands.push_back({"SENTINEL", "RESET", notification.master});
+    if (alone) commands.push_back(reset_words(notification.master));
     return commands;
 }
 
