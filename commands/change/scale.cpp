@@ -20,7 +20,9 @@ struct ScaleFlags {
 
 Result<ExitCode> run_scale(Context& context, const ScaleFlags& flags) {
     ScaleOptions options = flags.options;
-    options.count = 1;
+    // An unset shell variable must not remove pods.
+    if (flags.count.front().empty())
+        return fail(ErrorCode::usage, "N is empty", "it must be the number of pods", Hint("help", "scale"));
     TRY(read_value("N", flags.count.front(), AtLeast{1, &options.count}));
     Console console(context);
     return console.ended(scale(context, std::move(options), console));

@@ -62,6 +62,10 @@ class Owners(unittest.TestCase):
         self.assertEqual(answer.code, code, answer)
         return " ".join((answer.out + answer.err).split())
 
+    def test_an_empty_number_of_pods_is_a_usage_error(self):
+        self.install()
+        self.plan("scale", "replicas", "", code=2)
+
     def test_an_unknown_operator(self):
         self.install([self.create(f"{GROUP}/v1beta2", "KeyStore", "cache", {"size": 3})])
         for words in CHANGES:
