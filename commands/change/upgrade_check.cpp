@@ -14,6 +14,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <ctime>
 #include <functional>
@@ -60,10 +61,11 @@ bool add(output::Document& document, const topology::Picture& picture, const Upg
     return all;
 }
 
-// The gates of any time, and those that `more` has for an instance of the look.
-Result<ExitCode> judge(
-    Context& context, const UpgradeOptions& options, std::string_view kind,
-    const std::function<std::vector<changes::Check>(const failover::Facts&, const UpgradeState&)>& more) {
+using Gates = std::vector<changes::Check>;
+using MoreGates = std::function<Gates(const failover::Facts&, const UpgradeState&, const Gates& common)>;
+
+// Prints the gates that `check` and `verify` have in common, and then the command's own.
+Result<ExitCode> judge(Context& context, const UpgradeOptions& options, std::string_view kind, const MoreGates& more) {
     TRY_ASSIGN(const observe::Observation examined, examine(context));
     const Look& seen = examined.roles;
     const std::vector<UpgradeState> states = upgrade_states(context, seen.found.inventory.instances, seen.pictures);
@@ -72,7 +74,7 @@ Result<ExitCode> judge(
     for (size_t i = 0; i < seen.pictures.size(); i++) {
         const topology::Picture& picture = seen.pictures[i];
         std::vector<changes::Check> gates = gates_of_any_time(picture, states[i], options.max_lag);
-        for (changes::Check& gate : more(examined.instances[i], states[i])) gates.push_back(std::move(gate));
+        for (changes::Check& gate : more(examined.instances[i], states[i], gates)) gates.push_back(std::move(gate));
         all = add(document, picture, states[i], gates) && all;
     }
     TRY(context.output().print(document));
@@ -98,19 +100,22 @@ Result<ExitCode> check(Context& context, const UpgradeOptions& options) {
         TRY_ASSIGN(catalog, backup::read_catalog(context, options.dir));
     }
     if (options.dir.empty()) context.output().note("backups were not checked; to check them: --dir DIR");
-    return judge(context, options, "UpgradeCheck", [&](const failover::Facts& facts, const UpgradeState&) {
-        std::vector<changes::Check> gates = failover_gates(facts, options);
+    const auto own_gates = [&](const failover::Facts& facts, const UpgradeState&, const Gates& common) {
+        Gates gates;
+        // Failover checks would repeat the cause of a closed gate.
+        if (std::ranges::all_of(common, &changes::Check::is_ok)) gates = failover_gates(facts, options);
         if (options.dir.empty()) return gates;
         const backup::Manifest instance = backup::manifest_for(context, facts.instance);
         gates.push_back(backup_gate(facts.picture, options.dir, backup::newest_with_data(catalog, instance),
                                     static_cast<int64_t>(std::time(nullptr)), options.max_age));
         return gates;
-    });
+    };
+    return judge(context, options, "UpgradeCheck", own_gates);
 }
 
 Result<ExitCode> verify(Context& context, const UpgradeOptions& options, const std::string& file) {
     TRY_ASSIGN(const auto before, read_upgrade_states(file));
-    return judge(context, options, "UpgradeVerify", [&](const failover::Facts& facts, const UpgradeState& now) {
+    const auto own_gates = [&](const failover::Facts& facts, const UpgradeState& now, const Gates&) {
         const topology::Picture& picture = facts.picture;
         auto found = before.find(picture.full_name());
         // Plain hosts that were given no name go by their master's address, which may be another one by now.
@@ -118,7 +123,8 @@ Result<ExitCode> verify(Context& context, const UpgradeOptions& options, const s
         if (found != before.end()) return gates_since(picture, found->second, now, options.fewer_keys);
         return std::vector<changes::Check>{{"before", changes::Verdict::block, "", "unknown",
                                             fmt::format("{} in {}", picture.full_name(), file), save_state_hint()}};
-    });
+    };
+    return judge(context, options, "UpgradeVerify", own_gates);
 }
 
 Option lag_option(UpgradeOptions& options) {

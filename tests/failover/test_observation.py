@@ -30,7 +30,7 @@ class Observation(Changing):
         master, *_ = self.written(SAVES)
         self.assertEqual((self.warnings(master), self.closed_gates(master)), ([], []))
         master.command("CONFIG", "SET", "replica-read-only", "no")
-        self.plan("failover", nodes=[master], code=6)
+        self.assertEqual(self.ask("failover", master, "--dry-run").code, 6)
         finding, = self.warnings(master)
         self.assertEqual(finding["code"], "FAILOVER_REFUSED")
         self.assertIn("master-read-only", finding["message"])

@@ -26,11 +26,11 @@ class Api(Looking):
     def roles(self, answer) -> list:
         return [(node["name"], node["role"]) for node in answer.document["items"][0]["nodes"]]
 
-    def test_one_look_is_three_lists_and_one_port_forward_a_pod(self):
+    def test_one_look_is_four_lists_and_one_port_forward_a_pod(self):
         api = self.good(self.fake())
         self.look(api)
         paths = sorted(path for path, _, _ in api.asked)
-        self.assertEqual(paths, sorted([PODS, SERVICES, SLICES, f"{PODS}/redis-0/portforward"]))
+        self.assertEqual(paths, sorted([PODS, SERVICES, SLICES, "/apis/apps/v1/namespaces/default/statefulsets", f"{PODS}/redis-0/portforward"]))
 
     def test_pages_are_followed(self):
         api = self.good(self.fake())

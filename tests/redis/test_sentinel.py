@@ -5,7 +5,7 @@ import time
 
 from asking import Asking, by_name, codes
 from instance import NAME, Instance, known, master
-from servers import eventually, free_port
+from servers import Server, eventually, free_port
 
 
 class Viewing(Asking):
@@ -77,7 +77,7 @@ class Healthy(Viewing):
             self.assertIn(f"redisctl sentinel {meant}", answer.err)
 
     def test_a_system_without_sentinels(self):
-        answer = self.ask("sentinel", "--host", self.council.replicas[0].address, "--json", code=3)
+        answer = self.ask("sentinel", "--host", self.enterContext(Server()).address, "--json", code=3)
         self.assertIn("no Sentinel was found", self.error(answer)["message"])
         self.assertEqual(self.error(answer)["hint"], "redisctl sentinel --sentinel HOST:26379")
 
