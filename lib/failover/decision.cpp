@@ -54,6 +54,7 @@ Decision without_master(const Facts& facts, const SwitchOptions& options, const 
     if (is_being_replaced && !options.only_plan && may_retry(progress, Retry::Reason::election, election_limit))
         return Retry{Retry::Reason::election, fmt::format("the Sentinels are replacing {}; waiting up to {} s",
                                                           progress.failed_master, election_limit.count() / 1'000)};
+    if (const std::optional<Error> unread = no_node_read(facts)) return Refuse{*unread};
     std::string hint = topology::way_to_one_master(facts.picture.system);
     if (const std::optional<size_t> denying = keeps_us_out(facts)) hint = facts.nodes[*denying].view.error().hint;
     return refuse_switch("NO_MASTER",

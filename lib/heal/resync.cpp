@@ -281,6 +281,7 @@ Result<Ended> resync_replica(Context& context, ResyncOptions options, ChangeObse
     change.examined(facts.instance, facts.picture);
     change.result().replica = options.node;
     if (facts.find(options.node) == nullptr) return fail(unknown_node(options.node, facts.names()));
+    if (const std::optional<Error> unread = no_node_read(facts)) return change.refuse(*unread);
     if (const Result<void> found = find_only_master(facts, options.node); !found) return change.refuse(found.error());
     change.result().to = facts.master;
     TRY(observe::try_logins(context.fleet(), facts, Deadline::after(Millis(5'000))));

@@ -125,6 +125,15 @@ const Error* denied_everywhere(const Facts& facts) {
     return all ? &facts.nodes.front().view.error() : nullptr;
 }
 
+std::optional<Error> no_node_read(const Facts& facts) {
+    const auto was_read = [](const NodeFacts& node) { return node.view.has_value(); };
+    if (facts.nodes.empty() || std::ranges::any_of(facts.nodes, was_read)) return std::nullopt;
+    const Error& error = facts.nodes.front().view.error();
+    std::string hint = error.hint.empty() ? Hint("status").text() : error.hint;
+    return Error{ErrorCode::refused, fmt::format("cannot determine which node of {} is the master", facts.picture.name),
+                 "no node could be read: " + error.message, std::move(hint), "NO_MASTER"};
+}
+
 void find_master(Facts& facts) {
     std::set<std::string> run_ids, candidates;
     std::string parked;

@@ -151,6 +151,9 @@ std::optional<size_t> keeps_us_out(const Facts& facts);
 // Why not one node lets us in: there is nothing to decide by. nullptr: one does, or does not answer at all.
 const Error* denied_everywhere(const Facts& facts);
 
+// The refusal of a change if no node could be read. Its cause is the error, which may be the API server's.
+std::optional<Error> no_node_read(const Facts& facts);
+
 // Fills master or why_no_master. It is the one node that calls itself master, or the one that is followed and does not
 // answer; with both, or with several, nobody knows.
 void find_master(Facts& facts);

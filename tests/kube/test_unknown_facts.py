@@ -1,4 +1,5 @@
 """A failure of the API server or the kubelet is no fact about Redis or its Services."""
+import json
 import re
 import time
 
@@ -41,12 +42,12 @@ class EachReadFails(Switching):
     """A command gives the same verdict, reports an error, or says that something is unknown."""
 
     def verdict(self, command):
-        answer = self.start(*command, "--kubeconfig", self.config, "--via", "port-forward").finish()
-        document = answer.document
+        answer = self.answer = self.start(*command, "--kubeconfig", self.config, "--via", "port-forward").finish()
+        document, _ = json.JSONDecoder().raw_decode(answer.out)  # a refused dry run prints the result after the plan
         findings = {finding["code"] for finding in document.get("findings", [])}
         checks = {check["name"] for check in document.get("checks", []) if check["verdict"] != "ok" and check["name"] != "latency"}
         steps = [step["id"] for step in document.get("steps", [])]
-        unknowns = len(re.findall("because a test says so|UNKNOWN|unknown", answer.out + answer.err))
+        unknowns = len(re.findall("returned 500|UNKNOWN|unknown", answer.out + answer.err))
         return (answer.code, findings, checks, steps), unknowns
 
     def check_each_read(self, *command):
@@ -59,7 +60,7 @@ class EachReadFails(Switching):
                 found, unknowns = self.verdict(command)
                 fault.clear()
                 if unknowns <= usual_unknowns:
-                    self.assertEqual(found, expected)
+                    self.assertEqual(found, expected, self.answer)
 
     def misroute(self):
         self.cluster.change("services", f"{NAME}-master", lambda service: service["spec"]["selector"].update({POD_NAME: SECOND}))
@@ -74,7 +75,7 @@ class EachReadFails(Switching):
 
     def test_heal(self):
         self.misroute()
-        self.check_each_read("heal", "--apply", "--dry-run")
+        self.check_each_read("heal")
 
     def test_resync_replica(self):
         self.check_each_read("resync-replica", SECOND, "--full", "--dry-run")
