@@ -170,7 +170,7 @@ class NewMasterDies(Walking):
         nodes[1].stop()
         change = self.finished(running.go_on(), code=9, outcome="incomplete")
         self.assertIn(f"{nodes[1].address} failed right after it became the master", [error["message"] for error in change.result["errors"]], change)
-        self.walk([nodes[0], nodes[2]], *self.hosts(nodes), meanwhile=lambda: nodes[1].process.poll() is not None and nodes[1].start())
+        self.walk(nodes, *self.hosts(nodes), meanwhile=lambda: nodes[1].process.poll() is not None and nodes[1].start())
 
     def test_behind_failover(self):
         self.dies_at("repoint")
