@@ -76,6 +76,11 @@ Result<Decision> without_candidate(const Facts& facts, Error why) {
 Result<Decision> with_live_master(const Facts& facts, const SwitchRequest& request, const SwitchProgress& progress) {
     const SwitchOptions& options = request.options;
     if (options.promote == facts.master || options.emergency_only) return decision::NothingToDo{};
+    // Two people who start a failover at the same time want one switch.
+    if (progress.first_master != facts.master && facts.find(progress.first_master) != nullptr)
+        return refuse_switch("OTHER_MASTER",
+                             fmt::format("the master is {}, not {}", facts.master, progress.first_master),
+                             "another failover happened while this command was running", Hint("status"));
     TRY_ASSIGN(CheckedChoice checked, choose_passing(facts, options));
     if (!checked.choice.node) return without_candidate(facts, checked.choice.node.error());
 

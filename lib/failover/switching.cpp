@@ -88,9 +88,11 @@ class Switch {
         const Facts& facts = one.facts;
         progress_.elapsed = std::chrono::floor<Millis>(SteadyClock::now() - began_);
         for (const auto* pictures : {&one.roles.outdated, &one.roles.pictures})
-            for (const topology::Picture& picture : *pictures)
+            for (const topology::Picture& picture : *pictures) {
+                if (progress_.first_master.empty()) progress_.first_master = picture.master;
                 if (progress_.failed_master.empty())
                     progress_.failed_master = failover::failed_master_in(picture, options_);
+            }
 
         change_.examined(facts.instance, facts.picture);
         result_.from = facts.master;

@@ -49,6 +49,12 @@ TEST_CASE("The successor of a failed master is not switched away from") {
     CHECK(std::holds_alternative<decision::AlreadyReplaced>(next));
 }
 
+TEST_CASE("A master that another failover has just promoted is not switched away from") {
+    const FactsWorld world;
+    const Decision next = decide(world.facts, {}, {.first_master = "redis-1"}).value();
+    CHECK(std::get<decision::Refuse>(next).why.reason == "OTHER_MASTER");
+}
+
 TEST_CASE("Sentinels get a limited time to converge") {
     MonitoredHosts world;
     world.facts.sentinels.front().word->tilt = true;
