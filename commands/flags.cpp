@@ -17,7 +17,7 @@ constexpr int64_t kMostDatabases = 1'000'000;
 Result<void> read_number(std::string_view flag, const std::string& text, const AtLeast& target) {
     const auto number = parse_int(text);
     if (number && *number >= target.minimum) {
-        std::visit([&](auto* value) { *value = *number; }, target.value);
+        std::visit([parsed = *number](auto* value) { *value = parsed; }, target.value);
         return {};
     }
     const auto initial = std::visit([](auto* value) { return std::optional<int64_t>(*value); }, target.value);

@@ -69,9 +69,9 @@ bool is_left_to_failover(const Check& check) {
     return check.name == "latency" || check.name == "credentials";
 }
 
-// A monitoring user may lack permissions that the operator's user has.
+// A monitoring user may lack permissions or passwords that the operator's user has.
 bool may_depend_on_caller(const failover::Facts& facts, const Check& check) {
-    if (check.verdict == Verdict::unknown) return true;
+    if (check.verdict == Verdict::unknown || check.name == "sentinels") return true;
     if (check.name != "commands") return false;
     const auto is_denied = [](const auto& entry) { return entry.second == failover::Ability::denied; };
     return std::ranges::any_of(facts.find(check.node)->abilities, is_denied);

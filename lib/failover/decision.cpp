@@ -172,6 +172,11 @@ std::string failed_master_in(const topology::Picture& picture, const SwitchOptio
         // Once the successor is promoted, only an emergency command can still refer to the old master.
         if (!has_master || (options.accept_data_loss && leads_failover(sentinel))) return monitored->name;
     }
+    if (has_master) return {};
+    for (const topology::NodePicture& replica : picture.nodes) {
+        const topology::NodePicture* followed = picture.node(replica.master_node);
+        if (followed != nullptr && !followed->view) return followed->name;
+    }
     return {};
 }
 

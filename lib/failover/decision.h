@@ -47,7 +47,7 @@ using Decision = std::variant<decision::NothingToDo, decision::Refuse, decision:
 // What the command has seen and done so far.
 struct SwitchProgress {
     Millis elapsed{0};
-    std::string first_master = {};  // the first one that all witnesses agreed on
+    std::string first_master = {};  // the first one that was observed, live or failed
     std::string failed_master = {};
     std::map<decision::Retry::Reason, Millis> first_retry = {};  // `elapsed` at that time
 };

@@ -92,6 +92,7 @@ class Switch {
                 if (progress_.first_master.empty()) progress_.first_master = picture.master;
                 if (progress_.failed_master.empty())
                     progress_.failed_master = failover::failed_master_in(picture, options_);
+                if (progress_.first_master.empty()) progress_.first_master = progress_.failed_master;
             }
 
         change_.examined(facts.instance, facts.picture);

@@ -58,7 +58,25 @@ Result<bool> discover_sentinels(Context& context, const Look& roles, Scope scope
     if (std::ranges::none_of(outcomes, has_sentinel_connection)) return false;
     // A report keeps the name that `status` and backups use for the same flags.
     if (scope == Scope::all) context.aim_at_instance("", "", instance.name);
-    return hear_sentinels(context, nodes, instance.sentinels);
+    TRY_ASSIGN(const bool heard, hear_sentinels(context, nodes, instance.sentinels));
+    if (heard || scope != Scope::with_sentinels) return heard;
+    return fail(ErrorCode::not_found, "Sentinels are connected, but their addresses are unknown",
+                "no hello message was received; your user may not be allowed to subscribe",
+                Hint::again("--sentinel", "HOST:26379"));
+}
+
+Result<Look> read_roles_with_sentinels(Context& context, const Options& options) {
+    TRY_ASSIGN(Look roles, read_roles(context, options));
+    if (options.depth == Depth::roles) return roles;
+    TRY_ASSIGN(const bool discovered, discover_sentinels(context, roles, options.scope));
+    if (!discovered) return roles;
+    TRY_ASSIGN(roles, read_roles_again(context, options, roles));
+    const auto was_read = [](const topology::SentinelPicture& sentinel) { return sentinel.view.has_value(); };
+    if (options.scope != Scope::all || std::ranges::any_of(roles.pictures.front().sentinels, was_read)) return roles;
+    // The caller has no password or no route for them, which is no fault of the instance. The failover check
+    // `sentinels` reports that they were not read.
+    context.add_sentinels({}, "");
+    return read_roles_again(context, options, roles);
 }
 
 Result<void> add_kubernetes(Context& context, const fleet::Found& found, const AccessNeeded& access, Facts& facts) {
@@ -148,13 +166,7 @@ OneInstance only_instance(Observation observation) {
 
 Result<Observation> observe(Context& context, const Options& options) {
     constexpr int max_attempts = 3;
-    TRY_ASSIGN(Look roles, read_roles(context, options));
-    if (options.depth >= Depth::details) {
-        TRY_ASSIGN(const bool discovered, discover_sentinels(context, roles, options.scope));
-        if (discovered) {
-            TRY_ASSIGN(roles, read_roles_again(context, options, roles));
-        }
-    }
+    TRY_ASSIGN(Look roles, read_roles_with_sentinels(context, options));
     for (int attempt = 1;; attempt++) {
         TRY_ASSIGN(Observation result, deepen(context, options, std::move(roles)));
         if (options.scope == Scope::with_sentinels && result.instances.empty())

@@ -26,6 +26,19 @@ class Observation(Changing):
         item, = self.ask("upgrade check", master).document["items"]
         self.assertEqual((item["ready"], item["instance"]), (False, master.address), "backups are filed under this name")
 
+    def test_sentinels_that_were_not_named_and_deny_access_are_no_fault_of_the_instance(self):
+        instance = self.start_instance(SAVES, sentinels=1, quorum=1, down_after=30_000)
+        instance.sentinels[0].command("ACL", "SETUSER", "default", ">another")
+        answer = self.ask("doctor", instance.master, "--fail-on", "warning")
+        self.assertEqual(answer.code, 0, answer)
+        self.assertIn("FAILOVER_REFUSED", [finding["code"] for finding in answer.document["findings"]], answer)
+
+    def test_an_election_is_noticed_if_only_a_replica_is_named(self):
+        instance = self.start_instance(sentinels=1, quorum=1, down_after=4000)
+        instance.master.freeze()
+        change = self.change("failover", "--yes", "--timeout", "7s", nodes=instance.replicas[:1], outcome="noop")
+        self.assertEqual((change.result["from"], change.result["lostBytes"]), (instance.master.address, None), change)
+
     def test_what_refuses_a_failover_is_reported(self):
         master, *_ = self.written(SAVES)
         self.assertEqual((self.warnings(master), self.closed_gates(master)), ([], []))
