@@ -6,7 +6,7 @@ import threading
 
 from world import looking, systems
 from world.charts import Switching
-from world.kubectl import OWN, eventually, kubectl
+from world.kubectl import OWN, eventually, kubectl, pods, ready
 from world.program import AskingCluster
 from world.switching import Client, Switched
 
@@ -148,11 +148,12 @@ class Switch(Switching):
             lost = [number for number in acknowledged if connection.command("GET", f"tls:{number}") != str(number).encode()]
         self.assertEqual(lost, [])
 
-    def replica_was_killed(self) -> bool:
-        selector = f"reason=Killing,involvedObject.name={self.REPLICA}"
-        return "failed liveness probe" in kubectl("get", "events", "-n", self.redis.namespace, "--field-selector", selector)
+    def replica_failed_a_probe(self) -> bool:
+        events = kubectl("get", "events", "-n", self.redis.namespace, "--field-selector", f"involvedObject.name={self.REPLICA}")
+        is_unready = not ready(pods(self.redis.namespace)[self.REPLICA])
+        return "failed liveness probe" in events or (is_unready and "Readiness probe" in events)
 
-    @known_fault("the replica's liveness probe pings the frozen master-0, so the kubelet kills the promoted replica", replica_was_killed, sometimes=True)
+    @known_fault("the replica's probes ping the frozen master-0, so the promoted replica leaves its Service and is killed", replica_failed_a_probe, sometimes=True)
     def test_the_master_is_frozen(self):
         """Replaced when its replica has noticed; thawed, it is a second master: attached again, and led home."""
         self.redis.reset(self.MASTER)
