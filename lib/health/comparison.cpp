@@ -43,6 +43,17 @@ class Comparison {
   private:
     std::string full_resync() const { return hints_.command("resync-replica", name_, "--full"); }
 
+    // One short command can empty a database, and one can be in flight at both readings. That needs a master that runs
+    // such commands, and enough writes between the readings to create the keys again.
+    bool flushes_can_explain(const redis::DataSummary& first, redis::DataSummary master,
+                             redis::DataSummary replica) const {
+        const auto has_run = [&](const char* name) { return redis::statistic_of(master_->info, name, "calls") > 0; };
+        if (!has_run("cmdstat_flushdb") && !has_run("cmdstat_flushall")) return false;
+        master.offset = std::max(master.offset, replica.offset);
+        replica.offset = first.offset;
+        return !topology::compare_keys(master, replica);
+    }
+
     // Under live writes no two readings have the same offset. A difference then counts if a later pair of readings
     // shows it too, by which time the replica has applied all that the master had at the first.
     void compare_data() {
@@ -53,7 +64,9 @@ class Comparison {
         if (master_ != nullptr && candidate_ != nullptr)
             if (const auto theirs = redis::data_summary(master_->info), own = redis::data_summary(candidate_->info);
                 theirs && own && redis::text_of(candidate_->info, "master_link_status") == "up") {
-                const bool seen_before = keys && (keys->is_certain || own->offset >= master->view->data->offset);
+                const redis::DataSummary& first = *master->view->data;
+                const bool is_repeated = own->offset >= first.offset && !flushes_can_explain(first, *theirs, *own);
+                const bool seen_before = keys && (keys->is_certain || is_repeated);
                 keys = topology::compare_keys(*theirs, *own);
                 if (keys && seen_before) keys->is_certain = true;
             }
