@@ -90,6 +90,7 @@ class Survey {
     Result<std::map<size_t, fleet::Outcome>> ask_present(const std::vector<redis::Request>& requests) {
         const std::vector<size_t> nodes = present();
         std::vector<fleet::Call> calls;
+        calls.reserve(nodes.size());
         for (const size_t i : nodes) calls.push_back({&facts_.instance.nodes[i], requests});
         TRY_ASSIGN(std::vector<fleet::Outcome> outcomes, ask(calls));
         std::map<size_t, fleet::Outcome> by_node;
