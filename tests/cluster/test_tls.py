@@ -158,6 +158,9 @@ class Switch(Switching):
         """Replaced when its replica has noticed; thawed, it is a second master: attached again, and led home."""
         self.redis.reset(self.MASTER)
         change = lambda command, *arguments: self.redis.change(command, *arguments, XDG_STATE_HOME=self.state)  # noqa: E731
+        # A replica that has never received a write is no candidate.
+        self.redis.ask(self.MASTER, "SET", "before-freeze", "1")
+        eventually("the replica has the key", lambda: self.redis.ask(self.REPLICA, "GET", "before-freeze") == b"1")
         thaw = self.redis.freeze(self.MASTER)
         self.addCleanup(thaw)
         self.redis.ask(self.REPLICA, "CONFIG", "SET", "repl-timeout", "2")
