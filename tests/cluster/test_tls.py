@@ -114,7 +114,7 @@ class OverTls(Switched):
             writer.join(20)
 
 
-class Switch(Switching):
+class TlsSwitch(Switching):
     MASTER, REPLICA, SERVICE = "secure-redis-master-0", "secure-redis-replicas-0", "secure-redis-master"
 
     def setUp(self):
@@ -153,8 +153,10 @@ class Switch(Switching):
         is_unready = not ready(pods(self.redis.namespace)[self.REPLICA])
         return "failed liveness probe" in events or (is_unready and "Readiness probe" in events)
 
-    @known_fault("the replica's probes ping the frozen master-0, so the promoted replica leaves its Service and is killed", replica_failed_a_probe, sometimes=True)
-    def test_the_master_is_frozen(self):
+    # This test and its class sort last, because the known fault leaves the system broken.
+    @known_fault("the replica's probes ping the frozen master-0, so the promoted replica leaves its Service and is killed",
+                 replica_failed_a_probe, sometimes=True)
+    def test_when_the_master_is_frozen(self):
         """Replaced when its replica has noticed; thawed, it is a second master: attached again, and led home."""
         self.redis.reset(self.MASTER)
         change = lambda command, *arguments: self.redis.change(command, *arguments, XDG_STATE_HOME=self.state)  # noqa: E731
