@@ -1,5 +1,7 @@
 """Mutations of the directives in redis.conf, and of the servers' files."""
 from mutation import BGSAVE, DROP_CLIENTS, FULL_RESYNC, RECONNECT, REDISCOVER, Mutation, Step, config_set, on, read_only, restart_with, row, send
+from nodes import Node
+from systems import SETUP_SECONDS, System
 
 PLAIN = ("password", "password+sentinel", "tls")
 ACL = ("acl", "acl+sentinel")
@@ -26,6 +28,13 @@ def renamed(target: str, command: str, systems: tuple[str, ...], *then: Step, **
     """Only for systems without ACL users: a server does not start if a user's rule names an unknown command."""
     return row(target, f"rename-command.{command.lower()}", systems, ("rename-command", command), restart_with(f'rename-command {command} ""'), *then,
                **options)
+
+
+def block_rdb_file(system: System, node: Node) -> None:
+    """The resync after the restart creates the file, so it must end first."""
+    system.require(system.settle(SETUP_SECONDS))
+    (node.data_dir / "blocked").unlink(missing_ok=True)
+    (node.data_dir / "blocked").mkdir()
 
 
 def certificate(name: str, prefix: str = "tls") -> str:
@@ -177,7 +186,7 @@ DISK = [
     row("follower", "config-dir.read-only", ANY, CONFIG, read_only("config_dir")),
     row("candidate", "config-file.read-only", ANY, CONFIG, read_only("config_file"), harmless=True),
     row("candidate", "dbfilename.is-a-directory", PLAIN, "dbfilename", restart_with("dbfilename blocked"),
-        Step("mkdir blocked", lambda _, node: (node.data_dir / "blocked").mkdir()), FULL_RESYNC),
+        Step("mkdir blocked", block_rdb_file), FULL_RESYNC),
     harmless("candidate", "appendonly yes"),
     harmless("candidate", "appendfsync always appendonly yes"),
     harmless("follower", "save ''"),
