@@ -2,12 +2,14 @@
 
 Needs `helm` on the PATH and these directories in REDISCTL_TEST_CHARTS, but no cluster:
 
-    bitnami-redis    bitnami/charts, bitnami/redis, with the chart `common` in charts/
-    sb-redis         ScriptonBasestar-containers/sb-helm-charts, charts/redis
-    valkey           valkey-io/valkey-helm, valkey
+    bitnami-redis         bitnami/charts, bitnami/redis, with the chart `common` in charts/
+    sb-redis              ScriptonBasestar-containers/sb-helm-charts, charts/redis
+    valkey                valkey-io/valkey-helm, valkey
+    redis-ha              DandyDeveloper/charts, charts/redis-ha
+    cloudpirates-redis    CloudPirates-io/helm-charts, charts/redis, with the chart `common` in charts/
 
-A fixture differs from its chart in two ways. Its pods are ready sooner: see `probe_traits`. Its data directory is an emptyDir where the chart has
-a PVC, because the CSI driver is an add-on that CI does not build; a test that needs the PVC uses `on_volumes` in world/volumes.py.
+A fixture differs from its chart in three ways. Its pods are ready sooner: see `probe_traits`. Sidecars are not compared. Most have an emptyDir
+where the chart has a PVC, because the CSI driver is an add-on that CI does not build; a test that needs the PVC uses `on_volumes` in world/volumes.py.
 """
 import os
 import re
@@ -25,6 +27,7 @@ from fixtures import render  # noqa: E402
 
 CHARTS = os.environ.get("REDISCTL_TEST_CHARTS")
 WORDS = {"RELEASE": "shop", "NAMESPACE": "default", "PASSWORD": "secret", "REPLICAS": 3, "IMAGE": "redis", "PULL": "Never"}
+SIDECARS = ("haproxy", "split-brain-fix")
 SCRIPT = re.compile(r"[\w-]+\.sh")
 
 
@@ -107,7 +110,7 @@ def traits_of(manifest: str) -> dict[str, dict]:
             "pod management policy": spec.get("podManagementPolicy", "OrderedReady"),
             "unready pods are in DNS": services[spec["serviceName"]].get("publishNotReadyAddresses", False),
             "init containers": [container["name"] for container in init_containers],
-            "probes": {container["name"]: probe_traits(container, files) for container in pod["containers"]},
+            "probes": {container["name"]: probe_traits(container, files) for container in pod["containers"] if container["name"] not in SIDECARS},
             "health ConfigMap": [volume["configMap"]["name"] for volume in pod["volumes"] if volume["name"] == "health"],
             "disabled commands": setting("rename-command", config),
             "appendonly": setting("appendonly", config),
@@ -120,18 +123,19 @@ def traits_of(manifest: str) -> dict[str, dict]:
 class Traits(unittest.TestCase):
     maxDiff = None
 
-    def compare(self, fixture: str, chart: str, *values: str, fullname: str = "shop-redis") -> None:
+    def compare(self, fixture: str, chart: str, *values: str, fullname: str = "shop-redis", volume: str = "emptyDir") -> None:
         if not CHARTS or not (Path(CHARTS) / chart).is_dir():
             self.skipTest(f"REDISCTL_TEST_CHARTS has no directory {chart}")
         self.assertTrue(shutil.which("helm"), "REDISCTL_TEST_CHARTS needs helm on the PATH")
-        command = ["helm", "template", "shop", Path(CHARTS) / chart, "--namespace", "default", *(f"--set={value}" for value in values)]
+        command = ["helm", "template", "shop", Path(CHARTS) / chart, "--namespace", "default", "--skip-schema-validation"]
+        command += [f"--set={value}" for value in values]
         rendered = subprocess.run(command, capture_output=True, text=True, timeout=60)
         self.assertEqual(rendered.returncode, 0, rendered.stderr)
 
         expected = traits_of(rendered.stdout)
         self.assertEqual({traits["data volume"] for traits in expected.values()}, {"PVC"})
         for traits in expected.values():
-            traits["data volume"] = "emptyDir"
+            traits["data volume"] = volume
         self.assertEqual(traits_of(render(fixture, WORDS | {"FULLNAME": fullname})), expected)
 
     def test_bitnami_replication(self):
@@ -155,3 +159,9 @@ class Traits(unittest.TestCase):
     def test_valkey_replica(self):
         user = ["auth.enabled=true", "auth.aclUsers.default.password=secret", "auth.aclUsers.default.permissions=~* &* +@all"]
         self.compare("valkey-replica.yaml", "valkey", "replica.enabled=true", "replica.persistence.size=1Gi", *user, fullname="shop-valkey")
+
+    def test_announced(self):
+        self.compare("announced.yaml", "redis-ha", "fullnameOverride=shop-ha", "auth=true", "redisPassword=secret", "haproxy.enabled=true", volume="PVC")
+
+    def test_pinned_sentinel(self):
+        self.compare("pinned-sentinel.yaml", "cloudpirates-redis", "fullnameOverride=shop", "architecture=replication", "sentinel.enabled=true", volume="PVC")

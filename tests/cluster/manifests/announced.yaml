@@ -17,6 +17,9 @@ data:
     dir /data
     repl-diskless-sync-delay 0
     min-replicas-to-write 1
+    save 900 1
+    rename-command FLUSHDB ""
+    rename-command FLUSHALL ""
     requirepass $AUTH
     masterauth $AUTH
     replica-announce-ip $own
@@ -47,6 +50,19 @@ data:
       server r0 shop-ha-announce-0:6379
       server r1 shop-ha-announce-1:6379
       server r2 shop-ha-announce-2:6379
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: shop-ha-health-configmap, namespace: @NAMESPACE@}
+data:
+  redis_liveness.sh: |
+    REDISCLI_AUTH=$AUTH redis-cli ping | grep -q -E '^(PONG|LOADING)'
+  # A replica is ready only while its link is up.
+  redis_readiness.sh: |
+    export REDISCLI_AUTH=$AUTH
+    redis-cli ping | grep -q PONG && redis-cli role | grep -q -x -E 'master|connected'
+  sentinel_liveness.sh: |
+    redis-cli -p 26379 ping | grep -q PONG
 ---
 apiVersion: v1
 kind: Service
@@ -131,14 +147,20 @@ spec:
         command: [redis-server, /data/redis.conf]
         env: [{name: AUTH, valueFrom: {secretKeyRef: {name: shop-ha, key: auth}}}]
         ports: [{name: redis, containerPort: 6379}]
-        volumeMounts: [{name: data, mountPath: /data}]
+        startupProbe: {exec: {command: [sh, /health/redis_readiness.sh]}, periodSeconds: 1, timeoutSeconds: 15, failureThreshold: 105}
+        livenessProbe: {exec: {command: [sh, /health/redis_liveness.sh]}, initialDelaySeconds: 30, periodSeconds: 15, timeoutSeconds: 15, failureThreshold: 5}
+        readinessProbe: {exec: {command: [sh, /health/redis_readiness.sh]}, periodSeconds: 15, timeoutSeconds: 15, failureThreshold: 5}
+        volumeMounts: [{name: data, mountPath: /data}, {name: health, mountPath: /health}]
       - name: sentinel
         image: @IMAGE@
         imagePullPolicy: @PULL@
         command: [redis-sentinel, /data/sentinel.conf]
         ports: [{name: sentinel, containerPort: 26379}]
-        volumeMounts: [{name: data, mountPath: /data}]
-      volumes: [{name: config, configMap: {name: shop-ha}}]
+        startupProbe: {exec: {command: [sh, /health/sentinel_liveness.sh]}, periodSeconds: 1, timeoutSeconds: 15, failureThreshold: 35}
+        livenessProbe: {exec: {command: [sh, /health/sentinel_liveness.sh]}, initialDelaySeconds: 30, periodSeconds: 15, timeoutSeconds: 15, failureThreshold: 5}
+        readinessProbe: {exec: {command: [sh, /health/sentinel_liveness.sh]}, periodSeconds: 15, timeoutSeconds: 15, failureThreshold: 5}
+        volumeMounts: [{name: data, mountPath: /data}, {name: health, mountPath: /health}]
+      volumes: [{name: config, configMap: {name: shop-ha}}, {name: health, configMap: {name: shop-ha-health-configmap}}]
   volumeClaimTemplates:
   - metadata: {name: data}
     spec: {storageClassName: folders, accessModes: [ReadWriteOnce], resources: {requests: {storage: 100Mi}}}

@@ -1,5 +1,6 @@
 # The behaviour of the Opstree operator with RedisSentinel: every server starts as a master, the Sentinels are a StatefulSet that shares no
 # label with the servers, and a custom resource owns everything. The operator itself is played by world/foreign.py.
+# The probes are those of getProbeInfo in the operator's internal/k8sutils/statefulset.go, for a resource that sets timeoutSeconds: 5.
 apiVersion: tests.redisctl.io/v1
 kind: Replication
 metadata: {name: shop, namespace: @NAMESPACE@}
@@ -47,6 +48,12 @@ spec:
         imagePullPolicy: @PULL@
         command: [redis-server, --requirepass, $(REDIS_PASSWORD), --masterauth, $(REDIS_PASSWORD), --repl-diskless-sync-delay, "0"]
         env: [{name: REDIS_PASSWORD, valueFrom: {secretKeyRef: {name: shop, key: password}}}]
+        livenessProbe:
+          exec: {command: [sh, -c, 'REDISCLI_AUTH=$REDIS_PASSWORD redis-cli ping']}
+          timeoutSeconds: 5
+        readinessProbe:
+          exec: {command: [sh, -c, 'REDISCLI_AUTH=$REDIS_PASSWORD redis-cli ping']}
+          timeoutSeconds: 5
         volumeMounts: [{name: data, mountPath: /data}]
   volumeClaimTemplates:
   - metadata: {name: data}
@@ -68,3 +75,9 @@ spec:
         image: @IMAGE@
         imagePullPolicy: @PULL@
         command: [sh, -c, "echo protected-mode no >/tmp/sentinel.conf; exec redis-sentinel /tmp/sentinel.conf"]
+        livenessProbe:
+          exec: {command: [sh, -c, 'redis-cli -p 26379 ping']}
+          timeoutSeconds: 5
+        readinessProbe:
+          exec: {command: [sh, -c, 'redis-cli -p 26379 ping']}
+          timeoutSeconds: 5

@@ -121,6 +121,17 @@ spec:
         command: [redis-server, /tmp/redis.conf]
         env: [{name: REDIS_PASSWORD, valueFrom: {secretKeyRef: {name: shop, key: password}}}]
         ports: [{name: redis, containerPort: 6379}]
+        livenessProbe:
+          exec: {command: [sh, -c, 'REDISCLI_AUTH=$REDIS_PASSWORD redis-cli ping']}
+          initialDelaySeconds: 30
+          periodSeconds: 10
+          timeoutSeconds: 5
+          failureThreshold: 6
+        readinessProbe:
+          exec: {command: [sh, -c, 'REDISCLI_AUTH=$REDIS_PASSWORD redis-cli ping | grep -q PONG']}
+          periodSeconds: 10
+          timeoutSeconds: 5
+          failureThreshold: 6
         volumeMounts: [{name: data, mountPath: /data}, {name: tmp, mountPath: /tmp}]
       - name: sentinel
         image: @IMAGE@
@@ -128,6 +139,17 @@ spec:
         command: [redis-sentinel, /tmp/sentinel.conf]
         env: [{name: REDIS_PASSWORD, valueFrom: {secretKeyRef: {name: shop, key: password}}}]
         ports: [{name: sentinel, containerPort: 26379}]
+        livenessProbe:
+          exec: {command: [sh, -c, 'REDISCLI_AUTH=$REDIS_PASSWORD redis-cli -p 26379 ping | grep -q PONG']}
+          initialDelaySeconds: 30
+          periodSeconds: 10
+          timeoutSeconds: 5
+          failureThreshold: 6
+        readinessProbe:
+          exec: {command: [sh, -c, 'REDISCLI_AUTH=$REDIS_PASSWORD redis-cli -p 26379 ping | grep -q PONG']}
+          periodSeconds: 10
+          timeoutSeconds: 5
+          failureThreshold: 6
         volumeMounts: [{name: tmp, mountPath: /tmp}]
       - name: haproxy
         image: @IMAGE@
