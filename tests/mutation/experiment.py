@@ -45,7 +45,7 @@ def wait_for_sentinels(system: System, check: Callable[[], object], seconds: flo
 
 def fail_over(system: System, application: Application, master: Node, seconds: float) -> None:
     before = elections(system)
-    master.kill()
+    master.stop()
     if system.has_sentinels:
         require("Sentinel failover", wait_for_sentinels(system, lambda: check_replaced(application, master), seconds, before))
         return

@@ -93,10 +93,10 @@ def edit_and_restart(system: System, step: re.Match) -> None:
     if step["file"] not in (str(node.config_file), node.config_file.name):
         raise NotMet(f"the node's config file is {node.config_file}")
     # Otherwise the restart alone would undo a mutation that was made by a command. A Sentinel saves by itself.
-    if not node.is_sentinel:
+    if not node.sentinel:
         problem_of(lambda: node.command("CONFIG", "REWRITE"))
     if step.re is SET:
-        directives = [" ".join(with_passwords(system, text.split(" "), node.is_sentinel)) for text in step["directive"].split('", "')]
+        directives = [" ".join(with_passwords(system, text.split(" "), node.sentinel)) for text in step["directive"].split('", "')]
         node.restart(lambda lines: functools.reduce(config_file.with_directive, directives, lines))
         return
     prefix = step["directive"].rstrip(" .…")
@@ -108,7 +108,7 @@ def edit_and_restart(system: System, step: re.Match) -> None:
 
 def make_writable(system: System, step: re.Match) -> None:
     path = Path(step["path"]).resolve()
-    if not path.is_relative_to(node_named(system, step["node"]).directory.resolve()) or not path.exists():
+    if not path.is_relative_to(node_named(system, step["node"]).folder.resolve()) or not path.exists():
         raise NotMet("the node has no such file or directory")
     path.chmod(path.stat().st_mode | stat.S_IWUSR)
 

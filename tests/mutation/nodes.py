@@ -7,12 +7,13 @@ from collections.abc import Callable
 from pathlib import Path
 
 from failures import SetupError
+from ports import free_port
 from resp import Client, ReplyError
-from versions import environment, program
+from servers import START_SECONDS, Server
+from versions import environment
 from waiting import NotMet, wait_for
 
-HOST = "127.0.0.1"
-START_SECONDS = 30
+HOST = Server.host
 STOP_SECONDS = 15
 REPLY_SECONDS = 20
 # Root without capabilities obeys file permissions, and can still read the servers in root's cache directory.
@@ -22,30 +23,20 @@ UNPRIVILEGED = ["setpriv", "--pdeathsig=KILL", *(["--bounding-set=-all", "--inh-
 SENTINEL_PERIODS = ("info-period", 500, "publish-period", 400, "ask-period", 500, "ping-period", 600, "tilt-trigger", 600_000)
 
 
-def reserve_port() -> socket.socket:
-    """A bound socket that does not listen. Redis can bind the same port, but no other test is given it, even while the node is down."""
-    reservation = socket.socket()
-    reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-    reservation.bind((HOST, 0))
-    return reservation
-
-
-class Node:
+class Node(Server):
     """The harness reaches a node through a Unix socket, so that a mutation of its address or TLS settings does not lock the harness out."""
 
     def __init__(self, name: str, root: Path, version: str, logins: list[tuple[str, ...]], is_sentinel: bool = False):
         """logins: arguments of AUTH for the harness, tried in order."""
-        self.name, self.program, self.logins, self.is_sentinel = name, program(version), logins, is_sentinel
-        self.directory = root / name
-        self.data_dir, self.config_dir = self.directory / "data", self.directory / "etc"
+        super().__init__(version=version)
+        self.name, self.logins, self.sentinel = name, logins, is_sentinel
+        self.folder = root / name
+        self.data_dir, self.config_dir = self.folder / "data", self.folder / "etc"
         self.config_file = self.config_dir / ("sentinel.conf" if is_sentinel else "redis.conf")
-        self.socket_file, self.log_file = self.directory / "socket", self.directory / "log"
+        self.socket_file, self.log_file = self.folder / "socket", self.folder / "log"
         self.data_dir.mkdir(parents=True)
         self.config_dir.mkdir()
-        self.reservations = [reserve_port(), reserve_port()]
-        self.port, self.spare_port = (each.getsockname()[1] for each in self.reservations)
-        self.address = f"{HOST}:{self.port}"
-        self.process: subprocess.Popen | None = None
+        self.port, self.spare_port = free_port(), free_port()
         self.connection: Client | None = None
 
     def configure(self, lines: list[str]) -> None:
@@ -54,13 +45,13 @@ class Node:
 
     def start(self) -> None:
         with self.log_file.open("ab") as log:
-            self.process = subprocess.Popen([*UNPRIVILEGED, *self.program, self.config_file, *(["--sentinel"] if self.is_sentinel else [])],
-                                            cwd=self.directory, env=environment(), stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            self.process = subprocess.Popen([*UNPRIVILEGED, *self.program, self.config_file, *(["--sentinel"] if self.sentinel else [])],
+                                            cwd=self.folder, env=environment(), stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         if problem := wait_for(self.check_started, START_SECONDS, every=0.01):
             raise SetupError(f"{self.name} did not start: {problem}\n{self.log()[-1000:]}")
         if self.process.poll() is not None:
             raise NotMet(f"{self.name} exited at its start: {self.log()[-400:]}")
-        if self.is_sentinel:
+        if self.sentinel:
             self.command("SENTINEL", "DEBUG", *SENTINEL_PERIODS)
 
     def check_started(self) -> None:
@@ -76,14 +67,12 @@ class Node:
         self.process.terminate()
         with contextlib.suppress(subprocess.TimeoutExpired):
             self.process.wait(STOP_SECONDS)
-        self.kill()
+        self.stop()
         self.config_file.write_text("\n".join(edit(self.config_file.read_text().splitlines())) + "\n")
         self.start()
 
-    def kill(self) -> None:
-        if self.process:
-            self.process.kill()
-            self.process.wait()
+    def stop(self) -> None:
+        super().stop()
         self.disconnect()
 
     def children(self) -> list[int]:
@@ -94,11 +83,6 @@ class Node:
                 if f"\nPPid:\t{self.process.pid}\n" in status.read_text(errors="replace"):
                     found.append(int(status.parent.name))
         return found
-
-    def close(self) -> None:
-        self.kill()
-        for reservation in self.reservations:
-            reservation.close()
 
     def connect(self) -> Client:
         raw = socket.socket(socket.AF_UNIX)
@@ -132,9 +116,6 @@ class Node:
                 self.disconnect()
         self.connection = self.connect()
         return self.connection.command(*words)
-
-    def info(self, section: str) -> dict[str, str]:
-        return dict(line.split(":", 1) for line in self.command("INFO", section).decode().splitlines() if ":" in line)
 
     def log(self) -> str:
         return self.log_file.read_text(errors="replace")

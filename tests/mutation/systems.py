@@ -2,16 +2,16 @@
 
 The follower has priority 0. The candidate is thus the only replica that can be promoted, and redundancy cannot hide its faults.
 """
+import itertools
 import os
 import shutil
 import tempfile
 import time
-from contextlib import ExitStack
 from pathlib import Path
 
 import logins
 from failures import SetupError
-from instance import fields
+from instance import Instance, fields
 from logins import MASTER_NAME, password_of
 from nodes import HOST, Node
 from servers import Authority
@@ -42,42 +42,43 @@ class Certificates(Authority):
         super().make(name, extension, days)
 
 
-class System:
+class System(Instance):
     """`master`, `candidate` and `follower` name the roles at the start."""
 
     def __init__(self, kind: str, version: str, certificates: Certificates, quorum: int = 2):
-        self.kind, self.version, self.certificates, self.quorum = kind, version, certificates, quorum
+        self.kind, self.version, self.certificates = kind, version, certificates
         self.has_acl, self.has_tls, self.has_sentinels = kind.startswith("acl"), kind.startswith("tls"), kind.endswith("+sentinel")
+        super().__init__(sentinels=3 if self.has_sentinels else 0, quorum=quorum, sentinel_versions=(version,))
+        self.sentinel_numbers = itertools.count(1)
 
-    def __enter__(self):
-        with ExitStack() as stack:
-            self.root = Path(tempfile.mkdtemp(prefix="redisctl-test-", dir=MEMORY_DIRECTORY))
-            stack.callback(self.remove_files)
-            self.servers = [self.add_node(stack, name, False) for name in ("master", "candidate", "follower")]
-            self.master, self.candidate, self.follower = self.servers
-            self.sentinels = [self.add_node(stack, f"sentinel{number}", True) for number in (1, 2, 3) if self.has_sentinels]
-            for node in self.servers:
-                node.configure(self.server_lines(node))
-                node.start()
-            self.require(wait_for(self.check_replication, SETUP_SECONDS))
-            for node in self.sentinels:
-                node.configure(self.sentinel_lines(node))
-                node.start()
-            self.require(self.settle(SETUP_SECONDS))
-            self.stack = stack.pop_all()
-        return self
+    def start_servers(self) -> None:
+        self.root = Path(tempfile.mkdtemp(prefix="redisctl-test-", dir=MEMORY_DIRECTORY))
+        self.stack.callback(self.remove_files)
+        self.servers = [self.add_node(name, self.version, False) for name in ("master", "candidate", "follower")]
+        self.master, self.candidate, self.follower = self.servers
+        self.replicas = self.servers[1:]
+        for node in self.servers:
+            node.configure(self.server_lines(node))
+            node.start()
+        self.require(wait_for(self.check_replication, SETUP_SECONDS))
 
-    def __exit__(self, *_):
-        self.stack.close()
+    def start_sentinel(self, version: str) -> Node:
+        node = self.add_node(f"sentinel{next(self.sentinel_numbers)}", version, True)
+        node.configure(self.sentinel_lines(node))
+        node.start()
+        return node
+
+    def wait_settled(self) -> None:
+        self.require(self.settle(SETUP_SECONDS))
 
     def require(self, problem: str | None) -> None:
         if problem:
             raise SetupError(f"the system {self.kind} did not become healthy: {problem}")
 
-    def add_node(self, stack: ExitStack, name: str, is_sentinel: bool) -> Node:
+    def add_node(self, name: str, version: str, is_sentinel: bool) -> Node:
         login = self.login(logins.HARNESS, is_sentinel)
-        node = Node(name, self.root, self.version, [login] if self.has_acl else [login, (logins.WRONG_PASSWORD,)], is_sentinel)
-        stack.callback(node.close)
+        node = Node(name, self.root, version, [login] if self.has_acl else [login, (logins.WRONG_PASSWORD,)], is_sentinel)
+        self.stack.callback(node.stop)
         return node
 
     def remove_files(self) -> None:

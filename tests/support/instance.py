@@ -61,10 +61,7 @@ class Instance:
 
     def __enter__(self) -> "Instance":
         with ExitStack() as self.stack, self.waiting():
-            self.master = self.start_server(*self.master_options)
-            self.replicas = [self.start_server(replica_of=self.master) for _ in range(self.replica_count)]
-            for replica in self.replicas:
-                replica.wait_linked()
+            self.start_servers()
             self.sentinels = [self.start_sentinel(version=version) for version in self.sentinel_versions]
             self.wait_settled()
             self.stack = self.stack.pop_all()
@@ -76,6 +73,12 @@ class Instance:
     def add(self, node: Server) -> Server:
         """Starts the node, and stops it with the instance."""
         return self.stack.enter_context(node)
+
+    def start_servers(self) -> None:
+        self.master = self.start_server(*self.master_options)
+        self.replicas = [self.start_server(replica_of=self.master) for _ in range(self.replica_count)]
+        for replica in self.replicas:
+            replica.wait_linked()
 
     def start_server(self, *options: str, **arguments: Any) -> Server:
         return self.add(self.new_server(*self.server_options, *options, password=self.password, **self.server_arguments, **arguments))
