@@ -24,3 +24,8 @@ foreach(linker mold lld gold)
     break()
   endif()
 endforeach()
+
+# mold and lld do not read an archive's symbol table, which takes as long to write as the link.
+if(REDISCTL_HAS_mold OR REDISCTL_HAS_lld)
+  set(CMAKE_CXX_ARCHIVE_CREATE "<CMAKE_AR> qcST <TARGET> <LINK_FLAGS> <OBJECTS>")
+endif()

@@ -18,6 +18,8 @@ function(redisctl_test_program name)
 endfunction()
 
 redisctl_test_program(parse_hints support/parse_hints.cpp)
+# It is linked again after every change, and contains the whole program.
+target_link_options(parse_hints PRIVATE LINKER:--strip-debug)
 add_subdirectory(unit)
 add_subdirectory(fuzz)
 add_subdirectory(kube)
