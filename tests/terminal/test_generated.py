@@ -14,6 +14,7 @@ from program import REDISCTL, environment
 
 ROOT = Path(__file__).resolve().parents[2]
 UPDATE = os.environ.get("UPDATE_GOLDEN") == "1"
+HAND_WRITTEN = ROOT / "docs/reference/compatibility.md"
 PATH = f"{REDISCTL.parent}:{os.environ['PATH']}"
 COMPLETIONS = {"bash": "redisctl.bash", "zsh": "_redisctl", "fish": "redisctl.fish"}
 
@@ -34,12 +35,16 @@ class Generated(unittest.TestCase):
 
     def check_folder(self, folder: str, expected: dict) -> None:
         place = ROOT / folder
+
+        def generated() -> list:
+            return [path for path in place.iterdir() if path != HAND_WRITTEN]
+
         if UPDATE:
-            for old in place.iterdir():
+            for old in generated():
                 old.unlink()
             for name, text in expected.items():
                 (place / name).write_text(text, encoding="utf-8")
-        self.assertEqual(sorted(path.name for path in place.iterdir()), sorted(expected))
+        self.assertEqual(sorted(path.name for path in generated()), sorted(expected))
         for name, text in expected.items():
             with self.subTest(file=f"{folder}/{name}"):
                 self.assertEqual((place / name).read_text(encoding="utf-8"), text)
