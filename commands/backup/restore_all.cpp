@@ -3,6 +3,8 @@
 #include "backup/redact_objects.h"
 #include "base/reasons.h"
 #include "base/text.h"
+#include "changes/executor/live_instance_client.h"
+#include "changes/runner/recheck.h"
 #include "commands/backup/restore_config.h"
 #include "commands/backup/restore_flags.h"
 #include "commands/command.h"
@@ -62,6 +64,12 @@ class RestoreAll {
         if (planned != ExitCode::ok || context_.globals().change.dry_run) return planned;
         TRY(Console(context_).agree(instance_,
                                     {"The settings and keys in the backup will be written to this instance. "}));
+        // Each part plans again, and would take a changed instance for the one that was confirmed.
+        changes::LiveInstanceClient client(context_.loop(), context_.fleet(), seen_.found.inventory.instances.front(),
+                                           context_.client());
+        changes::Plan plan;
+        plan.command = "restore all";
+        TRY(changes::recheck_state(client, seen_.pictures.front(), plan, true));
         return do_both(false);
     }
 
@@ -71,7 +79,7 @@ class RestoreAll {
 
     // Where there is none its objects come first, and those are for the user to apply.
     Result<void> find_instance() {
-        const Result<Look> seen = look_at_one(context_);
+        Result<Look> seen = look_at_one(context_);
         if (!seen) {
             Error error = seen.error();
             const std::vector<std::string> lines = lines_to_apply(named_.front());
@@ -87,6 +95,7 @@ class RestoreAll {
         instance_ = seen->pictures.front().name;
         full_name_ = seen->pictures.front().full_name();
         TRY_ASSIGN(chosen_, backup_of(context_, seen->found.inventory.instances.front(), named_));
+        seen_ = std::move(*seen);
         if (!chosen_.manifest_error.empty()) return fail(not_whole(chosen_.manifest_error));
         if (chosen_.manifest && chosen_.manifest->has_rdb()) return {};
         return fail(
@@ -196,6 +205,7 @@ class RestoreAll {
     RestoreOptions restore_;
     std::vector<Named> named_;
     Named chosen_;
+    Look seen_;
     std::string instance_, full_name_;
     bool no_settings_ = false;
 };

@@ -44,6 +44,7 @@ class Planner : SwitchSteps {
         last_look().already = {HandsOver{cast_.old.name, true}};
         hand_over();
         redirect_clients();
+        persist_promotion();
         finish();
         return std::move(plan_);
     }
@@ -63,6 +64,7 @@ class Planner : SwitchSteps {
         promotion.before.insert(promotion.before.begin(), detached);
         demote();
         redirect_clients();
+        persist_promotion();
         finish();
         return std::move(plan_);
     }
@@ -73,10 +75,12 @@ class Planner : SwitchSteps {
         route_services();
         delete_old_pod();
         add_promotion(plan_, cast_.target, second_probe());
+        persist_promotion();
         move_labels();
         lower_minimum();
-        repoint_others();
+        // A repointed replica becomes eligible, so Sentinels that still monitor the old master would promote it.
         name_to_sentinels();
+        repoint_others();
         await_others();
         await_old();
         probe_after();

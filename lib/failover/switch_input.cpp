@@ -98,19 +98,9 @@ std::optional<SentinelWatch> watch_of(const Facts& facts, size_t target) {
         watch.epoch = std::max(watch.epoch, said.config_epoch.value_or(0));
         const int64_t down_after = said.down_after_ms.value_or(0);
         if (watch.sentinels.empty() || down_after < watch.down_after_ms) watch.down_after_ms = down_after;
-        NotifySentinels::Hello& word = watch.words.emplace_back();
-        word.sentinel = sentinel.name;
-        word.from_host = said.host;
-        word.from_port = said.port.value_or(0);
-        if (const auto& memory = sentinel.word->memory; memory && !memory->sentinels.empty()) {
-            const auto up = std::ranges::find_if(memory->sentinels, [](const redis::Remembered& peer) {
-                return !redis::has_flag(peer.flags, "s_down") && !redis::has_flag(peer.flags, "disconnected");
-            });
-            const redis::Remembered& by = up == memory->sentinels.end() ? memory->sentinels.front() : *up;
-            word.by_host = by.host;
-            word.by_port = by.port.value_or(0);
-            word.by_id = by.id;
-        }
+        const auto& memory = sentinel.word->memory;
+        NotifySentinels::Hello& word = watch.words.emplace_back(
+            hello_for(sentinel.name, said, memory ? memory->sentinels : std::vector<redis::Remembered>()));
         for (const redis::Remembered& replica : sentinel.word->replicas) {
             if (book.find(replica.host, replica.port.value_or(0), facts.instance.sentinels[i]) != target) continue;
             word.host = replica.host;

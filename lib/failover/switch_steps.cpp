@@ -424,20 +424,27 @@ void SwitchSteps::annotate() {
         plan_.steps[first].achieved = "before any restart, drain or helm upgrade, run: " + Hint("return-home");
 }
 
-// Without it a restarted process goes back to the role that its file gives it.
-void SwitchSteps::persist() {
+// Without CONFIG REWRITE, a restarted node returns to the role in its configuration file.
+void SwitchSteps::add_rewrite(std::string id, std::string why, const std::vector<SwitchNode>& replicas) {
     if (!cast_.config_stays) return;
     Send send;
-    const auto rewrite = [&](const SwitchNode& player) {
-        if (player.has_config_file) send.to.push_back({player.name, {{"CONFIG", "REWRITE"}}});
+    const auto rewrite = [&](const SwitchNode& node) {
+        if (node.has_config_file) send.to.push_back({node.name, {{"CONFIG", "REWRITE"}}});
     };
     rewrite(cast_.target);
     if (plan_.mode == Mode::planned) rewrite(cast_.old);
-    for (const SwitchNode& other : cast_.others) rewrite(other);
+    for (const SwitchNode& replica : replicas) rewrite(replica);
     if (send.to.empty()) return;
-    add_step(plan_, "persist", "Save the roles in the configuration files, so that a restart keeps them.", "",
-             std::move(send))
-        .essential = false;
+    add_step(plan_, std::move(id), std::move(why), "", std::move(send)).essential = false;
+}
+
+// Before any wait: a new master that restarts with its old file would replicate from its own replica.
+void SwitchSteps::persist_promotion() {
+    add_rewrite("persist-promotion", "Save the promotion in the configuration files.", {});
+}
+
+void SwitchSteps::persist() {
+    add_rewrite("persist", "Save the roles in the configuration files, so that a restart keeps them.", cast_.others);
 }
 
 void SwitchSteps::finish() {

@@ -91,6 +91,8 @@ class SwitchSteps {
     void await_old();
     void probe_after();
     void annotate();
+    void add_rewrite(std::string id, std::string why, const std::vector<SwitchNode>& replicas);
+    void persist_promotion();  // a Sentinel does this itself when it promotes
     void persist();
     void finish();  // all that every engine does when the new master takes writes
 

@@ -6,6 +6,7 @@
 #include "changes/lock/lease_lock.h"
 #include "changes/plan/journal.h"
 #include "changes/plan/steps.h"
+#include "changes/runner/instance_lock.h"
 #include "guard/attach.h"
 #include "guard/failover.h"
 #include "guard/guard.h"
@@ -227,7 +228,11 @@ class GuardLoop {
         Judgement judgement = guard_.judge(ask_own_writes(context_.fleet(), instance, guard_.suspects()));
         if (judgement.attach.empty()) return judgement;
         // Take the lock, so as not to interfere with a running switch.
-        const auto lock = LeaseLock::acquire(*context_.client(), ns_, name_, holder(), {});
+        const Deadline judgement_expires = Deadline::after(lease_read_timeout);
+        const auto lock =
+            LeaseLock::acquire(*context_.client(), ns_, name_, holder(), changes::takeover_for(context_, {}, ""));
+        // After the wait for an abandoned Lease, the next poll decides again.
+        if (lock && judgement_expires.passed()) return judgement;
         for (const Judgement::Attach& target : judgement.attach) {
             if (lock)
                 attach(instance, target);

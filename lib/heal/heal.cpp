@@ -2,6 +2,7 @@
 
 #include "base/reasons.h"
 #include "changes/executor/live_instance_client.h"
+#include "changes/executor/supersession.h"
 #include "changes/plan/same_system.h"
 #include "failover/access_needed.h"
 #include "heal/diagnosis.h"
@@ -23,6 +24,19 @@ namespace redisctl::heal {
 namespace {
 
 constexpr size_t journals_searched_by_heal = 20;
+
+// heal closes such an operation, instead of asking the user to resume it.
+bool cannot_be_resumed(const Recorded& recorded, const Facts& facts) {
+    ObservedRoles roles;
+    for (const topology::NodePicture& node : facts.picture.nodes)
+        if (node.view) roles.nodes.emplace(node.name, *node.view);
+    for (const topology::SentinelPicture& sentinel : facts.picture.sentinels)
+        if (sentinel.master) roles.sentinels.emplace(sentinel.name, *sentinel.master);
+    const Plan& plan = recorded.plan;
+    if (plan.from != plan.to && roles.is_master(plan.from) && roles.is_master(plan.to)) return true;
+    const std::optional<Supersession> found = find_supersession(plan, roles, recorded.promoted);
+    return found && !found->can_undo;
+}
 
 class Heal {
   public:
@@ -103,10 +117,7 @@ class Heal {
         journals.insert(journals.begin(), open.begin(), open.end());
         for (Recorded& recorded : journals) {
             if (!concerns(recorded, system)) continue;
-            // A switch whose two nodes are both masters cannot be resumed: only heal can choose between them.
-            const Plan& plan = recorded.plan;
-            if (!recorded.ended && plan.from != plan.to && std::ranges::count(masters, plan.from) > 0 &&
-                std::ranges::count(masters, plan.to) > 0) {
+            if (!recorded.ended && cannot_be_resumed(recorded, facts)) {
                 superseded_.push_back(recorded);
                 recorded.ended = true;
             }

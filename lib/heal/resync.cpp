@@ -69,6 +69,8 @@ struct ReplicaState {
 
     // The writes that the replica has and the master lacks.
     DivergentWrites own_writes() const {
+        // The offsets are not read at the same moment, so a linked replica can appear to be ahead.
+        if (linked()) return {options.node, facts.master, 0, 0};
         redis::Divergence divergence = redis::compare(*node.view, *master.view);
         // Data replicated from another system is not lost, because that system still has it.
         const bool copied = linked() || (node.view->link_up == true && facts.instance.stranger_over(options.node));

@@ -90,7 +90,7 @@ Result<void> read_kubernetes(kube::Client& client, const std::vector<kube::Pod>&
     }
     for (auto& [name, reading] : machines) found.k8s_nodes.emplace(name, taken(reading, waited));
     if (Result<kube::Lease> held = taken(lease, waited); held)
-        found.lock_holder = LeaseLock::may_have_expired(*held) && !LeaseLock::has_note(*held) ? "" : held->holder;
+        found.lock_holder = LeaseLock::may_have_expired(*held) ? "" : held->holder;
     else if (held.error().code != ErrorCode::not_found)
         found.lock_holder = fail(held.error());
     found.budgets = taken(*budgets, waited);

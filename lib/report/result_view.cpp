@@ -32,6 +32,7 @@ std::string sentence_of(const changes::OperationResult& result) {
                        : fmt::format("rolled back: {} is the master again, and all temporary settings are removed",
                                      result.from);
         case Outcome::incomplete:
+            if (result.report.superseded) return "superseded: the operation is closed, and blocks no other change";
             if (result.report.committed && !result.replica.empty())
                 return fmt::format("incomplete: {} was reconfigured to replicate from {}, but not all steps succeeded",
                                    result.replica, to);

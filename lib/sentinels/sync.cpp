@@ -36,9 +36,27 @@ std::string majority(const std::map<std::string, size_t>& votes, size_t total) {
 struct Correction {
     size_t sentinel = 0;
     SentinelValues set, before;       // if it watches the master with other settings
+    bool by_hello = false;            // it monitors an outdated address, which a hello corrects
     bool remonitor = false;           // it needs SENTINEL MONITOR
     std::vector<SentinelMaster> old;  // the masters that it must stop watching
 };
+
+// The Sentinel's entry for the real master, if it lists that node as a replica.
+const redis::Remembered* entry_of_master(const GroupFacts& facts, const SentinelMaster& monitored) {
+    const auto& replicas = monitored.memory->replicas;
+    const auto entry = std::ranges::find(replicas, facts.master()->view->run_id, &redis::Remembered::id);
+    return entry == replicas.end() ? nullptr : &*entry;
+}
+
+// A hello keeps the Sentinel's settings, and outranks its peers; after MONITOR their higher epoch would win. It spreads
+// to all peers, so it must never reach the Sentinels of another instance.
+bool can_correct_by_hello(const GroupFacts& facts, const SentinelPicture& sentinel, const Agreement& agreement) {
+    if (!sentinel.master || !sentinel.master->memory || sentinel.master->name != agreement.name) return false;
+    if (facts.master() == nullptr || !facts.master()->view) return false;
+    const topology::NodePicture* monitored = facts.picture.node(sentinel.master_node);
+    if (monitored != nullptr && monitored->is_replica()) return monitored->master_node == facts.council.master;
+    return is_unreachable(*sentinel.master) && entry_of_master(facts, *sentinel.master) != nullptr;
+}
 
 std::vector<Correction> corrections(const GroupFacts& facts, const Agreement& agreement) {
     std::vector<Correction> fixes;
@@ -48,9 +66,12 @@ std::vector<Correction> corrections(const GroupFacts& facts, const Agreement& ag
         Correction fix;
         fix.sentinel = i;
         const bool wrong_address = topology::names_loopback(sentinel) && !topology::is_loopback(agreement.host);
-        if (facts.council.members[i].on_master && sentinel.master->name == agreement.name && !wrong_address) {
+        const bool is_right =
+            facts.council.members[i].on_master && sentinel.master->name == agreement.name && !wrong_address;
+        fix.by_hello = !is_right && !wrong_address && can_correct_by_hello(facts, sentinel, agreement);
+        if (is_right || fix.by_hello) {
             fix.set = to_change(*sentinel.master, agreement.settings, fix.before);
-            if (!fix.set.empty()) fixes.push_back(std::move(fix));
+            if (!fix.set.empty() || fix.by_hello) fixes.push_back(std::move(fix));
             continue;
         }
         fix.remonitor = true;
@@ -116,6 +137,49 @@ void check_remonitor(const GroupFacts& facts, const Agreement& agreement, const 
     const bool elsewhere = topology::is_loopback(agreement.host) && !sentinel.pod.empty();
     Verdicts(out, "address", sentinel.name, "an address that all Sentinels can use", Hint("sentinel"))
         .good_if(!elsewhere, fmt::format("{}:{}", agreement.host, agreement.port));
+}
+
+// Sends the hellos, and verifies that no corrected Sentinel is overruled by a peer.
+void add_master_announcement(Plan& plan, const GroupFacts& facts, const Agreement& agreement,
+                             const std::vector<Correction>& fixes) {
+    NotifySentinels notice{{}, agreement.name, facts.council.master, 0, true};
+    notice.addresses = {fmt::format("{}:{}", agreement.host, agreement.port)};
+    notice.stable_ms = 2'500;  // Sentinels send their own hellos every two seconds
+    for (const SentinelPicture& sentinel : facts.picture.sentinels) {
+        const bool is_on_master = sentinel.master && sentinel.master_node == facts.council.master;
+        if (is_on_master || can_correct_by_hello(facts, sentinel, agreement))
+            notice.epoch = std::max(notice.epoch, sentinel.master->config_epoch.value_or(0) + 1);
+    }
+    std::vector<Condition> unchanged;
+    std::vector<std::string> notified;
+    for (const Correction& fix : fixes) {
+        const SentinelPicture& sentinel = facts.picture.sentinels[fix.sentinel];
+        if (fix.remonitor) notice.words.emplace_back().sentinel = sentinel.name;
+        if (!fix.by_hello) continue;
+        NotifySentinels::Hello hello = hello_for(sentinel.name, *sentinel.master, sentinel.master->memory->sentinels);
+        const redis::Remembered* entry = entry_of_master(facts, *sentinel.master);
+        hello.host = entry != nullptr ? entry->host : agreement.host;
+        hello.port = entry != nullptr ? entry->port.value_or(0) : agreement.port;
+        notice.addresses.push_back(fmt::format("{}:{}", hello.host, hello.port));
+        unchanged.emplace_back(SentinelWatches{sentinel.name, agreement.name, hello.from_host, hello.from_port});
+        notice.words.push_back(std::move(hello));
+        notified.push_back(sentinel.name);
+    }
+    if (notice.words.empty()) return;
+    const std::string& master = facts.council.master;
+    if (notified.empty()) {
+        add_step(plan, "sentinels-agree", fmt::format("Check that the Sentinels keep reporting {}.", master), "",
+                 notice);
+        return;
+    }
+    Step& step = add_step(plan, "tell-sentinels",
+                          fmt::format("Notify the Sentinels that {} is the master; their settings are kept.", master),
+                          "", notice);
+    step.before = {SameProcess{master, facts.master()->view->run_id}, RoleIs{master, "master"}};
+    // A hello is not taken back, so the change counts as rolled back only if no Sentinel has accepted it.
+    step.undo = {Wait{}};
+    step.undone = std::move(unchanged);
+    step.achieved = fmt::format("{} is now monitored by {}", master, fmt::join(notified, ", "));
 }
 
 }  // namespace
@@ -206,12 +270,14 @@ Result<std::vector<Check>> sync_checks(const GroupFacts& facts, const Agreement&
 
 Plan plan_sync(const GroupFacts& facts, const Agreement& agreement, const SyncOptions& options) {
     Plan plan = begin_sentinel_plan(facts, "sentinel sync");
-    for (const Correction& fix : corrections(facts, agreement)) {
+    const std::vector<Correction> fixes = corrections(facts, agreement);
+    for (const Correction& fix : fixes) {
         const std::string& name = facts.picture.sentinels[fix.sentinel].name;
         const SentinelWatches watches{name, agreement.name, agreement.host, agreement.port};
         if (!fix.remonitor) {
-            add_settings_step(plan, facts.picture.sentinels[fix.sentinel], fix.set, fix.before,
-                              " to match the majority");
+            if (!fix.set.empty())
+                add_settings_step(plan, facts.picture.sentinels[fix.sentinel], fix.set, fix.before,
+                                  " to match the majority");
             continue;
         }
         Monitor monitor{
@@ -264,6 +330,7 @@ Plan plan_sync(const GroupFacts& facts, const Agreement& agreement, const SyncOp
                         "is disabled), because its auth-user and auth-pass cannot be read back",
                         name));
     }
+    add_master_announcement(plan, facts, agreement, fixes);
     if (facts.picture.traits().has_operator())
         plan.notes.emplace_back(
             "the operator reapplies the settings from the RedisFailover within 30 s: change them there");

@@ -19,7 +19,12 @@ class Through(Changing):
         promised = self.plan("failover", "--promote", nodes[1].address, *chosen, nodes=nodes)["lossBoundBytes"] == 0
         kinds = ("set", "transaction", "script") if version in BEFORE_7 else ("set", "transaction", "script", "function")
         writers = {kind: self.writing(nodes, kind=kind, writers=1, rate=300) for kind in kinds}
-        change = self.change("failover", "--promote", nodes[1].address, *chosen, "--yes", nodes=nodes)
+        change = self.change("failover", "--promote", nodes[1].address, *chosen, "--yes", nodes=nodes, code=None)
+        # docs/engines.md: without a pause, a script that runs just before the demotion rolls the failover back.
+        if version == "6.0" and (change.code, change.steps("failed")) == (8, ["drain"]):
+            self.assertEqual({writer.stop(master=nodes[0].address).lost for writer in writers.values()}, {0}, change)
+            return nodes
+        self.assertEqual((change.code, change.result["outcome"]), (0, "done"), change)
         lost = {kind: writer.stop(master=nodes[1].address).lost for kind, writer in writers.items()}
         said = change.result["proof"]["nothingLost"]
         self.assertEqual((promised, lost, said), (True, dict.fromkeys(kinds, 0), True), change)

@@ -86,6 +86,8 @@ class Split(Healing):
 
     def test_the_lost_writes_are_in_the_file_in_their_order_and_their_database(self):
         one, other, third = nodes = self.split()
+        # Otherwise the third node can get the data through the demoted master, before it is moved.
+        other.command("CONFIG", "SET", "repl-diskless-sync-delay", 3)
         other.command("SET", "kept", 1)
         with one.client() as client:
             client.command("SELECT", 3)

@@ -160,14 +160,16 @@ class Sleeping(Changing):
     def test_row_2_the_tool_stands_still_for_20_s(self):
         """Row 2: SIGSTOP for 20 s in the middle of a hand-over, behind the fence, and with the old master parked: longer than every timer that we set. No master is
         made by a timer, nothing is lost, and it is finished when the tool wakes up."""
-        # All servers start first, and all processes continue together, so that none stops for the 30 s of its lock.
+        # All servers and writers start first, and all processes stop and continue together, so that none stops for the 30 s of its lock.
         held, systems = [], [self.system() for _ in range(4)]
+        writers = [self.writing(nodes, writers=1, rate=100, timeout=30) for nodes in systems]
         for engine, env in (("failover-command", dying.at_send(FAILOVER_SENT)), ("fenced", dying.at_intent("park")), ("fenced", dying.at_send("$9\r\nREPLICAOF\r\n$9\r\n127.0.0.1\r\n$1\r\n1\r\n")),
                             ("fenced", dying.at_intent("promote"))):
-            nodes = systems.pop()
-            writer = self.writing(nodes, writers=1, rate=100, timeout=30)
-            running = self.start("failover", "--promote", nodes[1].address, "--engine", engine, "--yes", nodes=nodes, env=env).until_stopped()
+            nodes, writer = systems.pop(), writers.pop()
+            running = self.start("failover", "--promote", nodes[1].address, "--engine", engine, "--yes", nodes=nodes, env=env)
             held.append((engine, env, nodes, writer, running))
+        for *_, running in held:
+            running.until_stopped()
         time.sleep(20)
         masters = [[node for node in nodes if is_master(node)] for _, _, nodes, _, _ in held]
         for *_, running in held:

@@ -109,8 +109,8 @@ class Planned(Ahead):
         nodes = self.system(f"masterauth {PASSWORD}", replicas=1, password=PASSWORD)
         plan = self.plan("failover", "--engine", "sentinel-ahead", nodes=nodes)
         self.assertEqual([step["id"] for step in plan["steps"]],
-                         ["probe", "sentinels-listen", "verify", "hand-over", "tell-sentinels", "move-clients", "old-follows", "write", "sentinels-agree",
-                          "move-late-clients", "persist"])
+                         ["probe", "sentinels-listen", "verify", "hand-over", "tell-sentinels", "move-clients", "persist-promotion", "old-follows", "write",
+                          "sentinels-agree", "move-late-clients", "persist"])
         lines, at_once = (next(step for step in plan["steps"] if step["id"] == name)["action"]["commands"] for name in ("tell-sentinels", "hand-over"))
         self.assertLess(set(lines), set(at_once), "it is said in the moment of the promotion")
         self.assertEqual(len(lines), 3)

@@ -105,6 +105,16 @@ class Astray(Syncing):
         self.journals()
         self.assert_in_step(council)
 
+    def test_all_monitor_a_replica_after_an_earlier_failover(self):
+        group = self.council(down_after=60_000, sentinel_options=(f"sentinel config-epoch {NAME} 3", f"sentinel notification-script {NAME} /bin/true"))
+        promoted, other = group.replicas
+        group.master.command("FAILOVER", "TO", promoted.host, promoted.port)
+        other.command("REPLICAOF", promoted.host, promoted.port)
+        eventually("both follow the promoted replica", lambda: promoted.info()["connected_slaves"] == "2")
+        self.assertEqual(self.sync(group, "--yes").steps(), ["tell-sentinels"])
+        reported = {(one["port"], one["config-epoch"], one["notification-script"]) for one in map(master, group.sentinels)}
+        self.assertEqual(reported, {(str(promoted.port), "4", "/bin/true")})
+
     def test_the_operators_own_login_is_not_written(self):
         council = self.council(password=PASSWORD)
         for server in council.master, *council.replicas, *council.sentinels:

@@ -13,6 +13,7 @@ from instance import master
 from keyboard import Keyboard
 from program import REDISCTL, redisctl
 from servers import eventually
+from walking import answer_to_prompt
 
 RENEWAL_SECONDS = 5
 # They only save data, or run the user's own program. Cron jobs have always run them without --yes.
@@ -33,6 +34,8 @@ class Contract(Changing):
         if command in LONG_RUNNING:
             return
         self.check_refused_while_locked()
+        if command not in WITHOUT_CONSENT:
+            self.check_changed_at_the_prompt()
         if command not in CONTINUING:
             self.check_lock_is_renewed()
             for number in signal.SIGINT, signal.SIGTERM, signal.SIGHUP:
@@ -118,6 +121,18 @@ class Contract(Changing):
             answer = self.run_to_end(self.confirmed())
             self.assert_refused(answer)
             self.assertIn("jane@laptop", answer.out + answer.err)
+
+    def check_changed_at_the_prompt(self):
+        """A node that becomes unreadable is a change that every scenario can take back. failover/test_outdated_plan.py has the other kinds."""
+        operations, node = set(self.journals()), self.scenario.servers[-1]
+        with Keyboard([REDISCTL, *self.command.split(), *self.words()], self.environment(self.scenario.env)) as terminal:
+            answer = answer_to_prompt(terminal)
+            node.command("ACL", "SETUSER", "default", "-info")
+            terminal.type(answer)
+            code = terminal.end()
+        node.command("ACL", "SETUSER", "default", "+@all")
+        self.assertIn("has changed since the plan was made", terminal.shown)
+        self.assertEqual((code, self.observe(), set(self.journals())), (6, self.untouched, operations), terminal.shown)
 
     @contextlib.contextmanager
     def waiting_at_first_step(self):

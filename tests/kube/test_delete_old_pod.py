@@ -58,6 +58,16 @@ class DeleteOldPod(Changing):
         self.change("abort", *self.flags, outcome="rolled-back")
         self.assertEqual((self.followed_ports(), self.cluster.deleted), ({self.nodes[0].port}, []))
 
+    def test_a_master_that_accepts_writes_again_is_not_deleted(self):
+        arguments = ["--accept-data-loss", "--delete-old-pod", "--confirm", NAME, "--promote", SECOND]
+        running = self.start("failover", *self.flags, *arguments, env=dying.at_intent("delete-old-pod")).until_stopped()
+        self.nodes[0].start()
+        self.nodes[0].command("SET", "later", "1")
+        change = self.finished(running.go_on(), 9, "incomplete")
+        self.assertEqual({error["code"] for error in change.result["errors"]}, {"DATA_AT_RISK"}, change)
+        self.assertEqual((self.cluster.deleted, self.followed_ports()), ([], {1}), "the replicas have a key that the restarted master lacks")
+        self.assert_journals_closed()
+
     def test_a_forbidden_deletion_is_rolled_back(self):
         self.cluster.on("DELETE", "/pods/", refused(403, "Forbidden"))
         self.fail_over(code=8, outcome="rolled-back")

@@ -96,8 +96,8 @@ class LeaseLock(Calling):
         self.assertGreaterEqual(said.seconds, 2)
 
     def test_a_lock_that_looks_abandoned_is_waited_for_by_who_waits_for_no_other(self):
-        """An hour old by its own times; unless it says that something is to be finished. A time in the future comes from a clock that is ahead."""
-        for essence, renewed, waits in ("", "2026-01-01T00:00:05.000000Z", True), ("half", "2026-01-01T00:00:05.000000Z", False), ("", self.from_now(60), True):
+        """An hour old by its own times, with or without an unfinished plan. A time in the future comes from a clock that is ahead."""
+        for essence, renewed, waits in ("", "2026-01-01T00:00:05.000000Z", True), ("half", "2026-01-01T00:00:05.000000Z", True), ("", self.from_now(60), True):
             with self.subTest(essence=essence, renewed=renewed):
                 self.stands("jane@laptop/7/op-2", seconds=2, essence=essence)
                 self.lease["spec"]["renewTime"] = renewed

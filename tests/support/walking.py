@@ -18,6 +18,15 @@ SETTLED_IN = 20  # links come up, a Sentinel hears
 SILENT_FOR = 90  # longer than any command says nothing: it waits for an answer
 
 
+def answer_to_prompt(terminal: Keyboard) -> str:
+    """Waits for the question of a change, and returns the keys that agree to it."""
+    while not YES.search(terminal.shown):
+        if name := NAME.search(terminal.shown):
+            return f"{name[1]}\n"
+        assert select.select([terminal.fd], [], [], SILENT_FOR)[0] and terminal.read(), f"no prompt\n{terminal.shown}"
+    return "y\n"
+
+
 class Pasted:
     """One line in a shell on a terminal of its own."""
 

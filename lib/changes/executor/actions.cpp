@@ -51,8 +51,6 @@ bool may_be_refused(const std::vector<Words>& commands, size_t index) {
     });
 }
 
-constexpr const char* not_saved_reason = "CONFIG_NOT_SAVED";
-
 // A Sentinel that cannot write its file has made the change all the same (redis src/sentinel.c
 // sentinelFlushConfigAndReply). Undoing it would send clients to the wrong node again.
 bool is_applied_but_not_saved(const redis::Value& reply) {
@@ -66,7 +64,8 @@ bool has_no_acl_file(const redis::Value& reply) {
 
 class Performer {
   public:
-    Performer(InstanceClient& client, Readings& readings) : client_(client), readings_(readings) {}
+    Performer(InstanceClient& client, Readings& readings, const Reverify& reverify)
+        : client_(client), readings_(readings), reverify_(reverify) {}
 
     // The executor waits for the step's postconditions.
     Result<void> operator()(const Wait&) { return {}; }
@@ -131,7 +130,9 @@ class Performer {
         return close_connections(client_, close.node, &redis::ConnectedClient::is_application);
     }
 
-    Result<void> operator()(const NotifySentinels& notification) { return notify_sentinels(client_, notification); }
+    Result<void> operator()(const NotifySentinels& notification) {
+        return notify_sentinels(client_, notification, reverify_);
+    }
 
     Result<void> operator()(const TakeBack& back) { return take_back(client_, back); }
 
@@ -317,7 +318,9 @@ class Performer {
         TRY_ASSIGN(const auto replies, send_change(ask));
         // REMOVE may fail: the Sentinel then did not monitor that name.
         for (size_t i = monitor.forget.size(); i < replies.size(); i++)
-            if (replies[i].is_error() && !is_applied_but_not_saved(replies[i]))
+            if (is_applied_but_not_saved(replies[i]))
+                readings_.unsaved_sentinels.insert(monitor.node);
+            else if (replies[i].is_error())
                 return fail(at_node(monitor.node, redis::reply_error(replies[i], "SENTINEL " + ask.requests[i][1])));
         return {};
     }
@@ -362,6 +365,7 @@ class Performer {
 
     InstanceClient& client_;
     Readings& readings_;
+    const Reverify& reverify_;
 };
 
 }  // namespace
@@ -385,8 +389,8 @@ bool is_node_unreachable(const Error& error) {
     return !error.in_tunnel && !may_have_arrived(error);
 }
 
-Result<void> perform(InstanceClient& client, const Action& action, Readings& readings) {
-    Result<void> performed = std::visit(Performer(client, readings), action);
+Result<void> perform(InstanceClient& client, const Action& action, Readings& readings, const Reverify& reverify) {
+    Result<void> performed = std::visit(Performer(client, readings, reverify), action);
     // A request to the API server that may have been applied is as uncertain as an unanswered Redis command.
     if (!performed && performed.error().reason == reasons::unknown_outcome) performed.error().reason = uncertain;
     return performed;

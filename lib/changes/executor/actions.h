@@ -8,6 +8,7 @@
 #include "changes/plan/plan.h"
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <set>
 #include <string>
@@ -16,6 +17,7 @@
 namespace redisctl::changes {
 
 inline constexpr std::string_view uncertain = "UNCERTAIN";
+inline constexpr const char* not_saved_reason = "CONFIG_NOT_SAVED";
 
 // A timeout with the reason UNCERTAIN, and `resume` as its hint.
 Error uncertain_error(std::string message, std::string cause);
@@ -27,6 +29,7 @@ struct Readings {
     std::optional<TimePoint> last_blocked;   // the last moment at which writes were known to be blocked
     std::optional<int64_t> final_offset;     // the old master's, equal in two polls after the fence
     bool fenced_at_reading = false;
+    bool promoted = false;                    // the target was seen as the master, whatever it is now
     std::vector<DivergentWrites> saved;       // from the demoted masters of a split brain
     std::set<std::string> unsaved_sentinels;  // they made a change, but could not write their file
 };
@@ -37,7 +40,10 @@ bool may_have_arrived(const Error& error);
 // True if the node itself accepts no connection, rather than the API server or the kubelet in front of it.
 bool is_node_unreachable(const Error& error);
 
-Result<void> perform(InstanceClient& client, const Action& action, Readings& readings);
+// Verifies the plan's assumptions again in the middle of an action.
+using Reverify = std::function<Result<void>()>;
+
+Result<void> perform(InstanceClient& client, const Action& action, Readings& readings, const Reverify& reverify = {});
 
 // Runs FAILOVER TO with GETACK, and polls until it ends. Errors: server (refused or aborted; the old master is still
 // master), UNCERTAIN.
@@ -48,8 +54,9 @@ Result<void> hand_over(InstanceClient& client, const HandOver& over, Readings& r
 // undo, promotion.h cancels the failover and decides whether the target can still be promoted.
 Result<void> sentinel_failover(InstanceClient& client, const SentinelFailover& failover, Readings& readings);
 
+// `reverify` runs before the epoch is raised above a Sentinel's own.
 // Errors: forbidden, server (a Sentinel refuses the hello, with `all`), conflict (one names a third node), timeout.
-Result<void> notify_sentinels(InstanceClient& client, NotifySentinels notification);
+Result<void> notify_sentinels(InstanceClient& client, NotifySentinels notification, const Reverify& reverify = {});
 
 // Errors: conflict (the replica was promoted nevertheless), UNCERTAIN.
 Result<void> take_back(InstanceClient& client, const TakeBack& back);

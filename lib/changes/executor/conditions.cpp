@@ -1,5 +1,6 @@
 #include "changes/executor/conditions.h"
 
+#include "base/reasons.h"
 #include "base/text.h"
 #include "changes/executor/passwords.h"
 #include "changes/executor/sentinel_conditions.h"
@@ -303,11 +304,23 @@ bool is_address_of(const Plan& plan, const std::string& node, const std::string&
     return found != plan.addresses.end() && std::ranges::count(found->second, fmt::format("{}:{}", host, port)) > 0;
 }
 
-std::map<std::string, Result<NodeView>> look_at(InstanceClient& client, std::span<const std::string> nodes,
-                                                Deadline deadline) {
+NodeViews look_at(InstanceClient& client, std::span<const std::string> nodes, Deadline deadline) {
     const std::vector<Answer> answers = client.ask_all(nodes, redis::node_view_requests(), deadline);
     std::map<std::string, Result<NodeView>> views;
     for (size_t i = 0; i < nodes.size(); i++) views.emplace(nodes[i], answers[i].and_then(redis::parse_node_view));
+    return views;
+}
+
+NodeViews look_at_data(InstanceClient& client, const std::vector<std::string>& nodes, Millis timeout) {
+    std::vector<Words> requests = redis::node_view_requests();
+    std::ranges::replace(requests, Words{"INFO", "persistence"}, Words{"INFO"});
+    std::vector<Answer> answers = client.ask_all(nodes, requests, Deadline::after(timeout));
+    NodeViews views;
+    for (size_t i = 0; i < nodes.size(); i++) {
+        if (!answers[i] && answers[i].error().reason == reasons::closed)
+            answers[i] = client.ask_one({nodes[i], requests}, timeout);
+        views.emplace(nodes[i], answers[i].and_then(redis::parse_node_view));
+    }
     return views;
 }
 

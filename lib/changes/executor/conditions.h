@@ -25,9 +25,14 @@ struct Holds {
     static Holds yes_if(bool holds, std::string found) { return holds ? yes() : no(std::move(found)); }
 };
 
-// Reads the nodes' state in one round trip. A node that does not answer has an error.
-std::map<std::string, Result<redis::NodeView>> look_at(InstanceClient& client, std::span<const std::string> nodes,
-                                                       Deadline deadline);
+// By node. A node that does not answer has an error.
+using NodeViews = std::map<std::string, Result<redis::NodeView>>;
+
+// Reads the nodes' state in one round trip.
+NodeViews look_at(InstanceClient& client, std::span<const std::string> nodes, Deadline deadline);
+
+// Also reads their key counts, and asks again on a connection that was closed.
+NodeViews look_at_data(InstanceClient& client, const std::vector<std::string>& nodes, Millis timeout);
 
 // One result for each condition, in order.
 std::vector<Holds> examine(InstanceClient& client, const Plan& plan, std::span<const Condition> conditions,

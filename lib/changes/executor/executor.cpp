@@ -2,7 +2,10 @@
 
 #include "base/interrupt.h"
 #include "base/reasons.h"
+#include "changes/executor/assumptions.h"
+#include "changes/executor/checked_actions.h"
 #include "changes/executor/conditions.h"
+#include "changes/executor/data_safeguard.h"
 #include "changes/executor/promotion.h"
 #include "redis/node_view.h"
 
@@ -47,6 +50,11 @@ Error unmet_condition_error(const Step& step, const Holds& holds, std::string_vi
                  holds.truth == Truth::no ? "" : std::string(uncertain)};
 }
 
+bool needs_later_steps_undone(const Step& step) {
+    return std::ranges::any_of(step.undo,
+                               [](const Action& action) { return assumptions_of(action).later_steps_undone; });
+}
+
 class PlanExecution {
   public:
     PlanExecution(InstanceClient& client, Journal& journal, Observer& observer, const Plan& plan)
@@ -62,15 +70,20 @@ class PlanExecution {
         if (!begun.empty()) {
             begun_ = begun;
             report_.changed = true;
+            if (actions_.detect_supersession()) return superseded();
             if (Result<void> read = committed_before(); !read) return unknown(std::move(read).error());
             if (report_.committed) first = index_after_commit();
             for (size_t i = 0; i < first; i++) notify(plan_.steps[i], StepStatus::already, Micros(0), {});
         }
         for (size_t i = first; i < plan_.steps.size(); i++) {
             const Step& step = plan_.steps[i];
+            // A node that was not attached will never be in sync.
+            if (actions_.has_data_at_risk() && std::holds_alternative<Wait>(step.action)) continue;
             std::optional<Error> stop = report_.committed ? std::nullopt : asked_to_stop(step);
             Result<void> done = stop ? fail(*stop) : run(step);
             if (!done && is_worth_repeating(step, done.error())) done = run(step);
+            while (!done && wait_for_api_server(step, done.error())) done = run(step);
+            if (actions_.is_superseded()) return superseded();
             if (done) continue;
             if (!stop && interrupt::count() > 0 && stops_at_signal(step)) {
                 stop = Error{ErrorCode::interrupted, fmt::format("stopped during {}", step.id), {}, {}, {}};
@@ -85,7 +98,7 @@ class PlanExecution {
                 break;
             }
             if (!step.essential && !stop) {
-                report_.warnings.push_back(std::move(done).error());
+                add_warning(std::move(done).error());
                 continue;
             }
             if (step.commits && done.error().reason == uncertain) return unknown(std::move(done).error());
@@ -99,6 +112,8 @@ class PlanExecution {
             // One replica that fails to follow must not keep the others, or the clients, from the new master.
             report_.errors.push_back(std::move(done).error());
         }
+        if (report_.committed && actions_.detect_supersession()) return superseded();
+        report_.superseded = actions_.has_data_at_risk() && !report_.errors.empty();
         for (const std::string& sentinel : std::exchange(report_.readings.unsaved_sentinels, {}))
             report_.warnings.push_back(
                 {ErrorCode::server,
@@ -107,16 +122,18 @@ class PlanExecution {
                  "",
                  "make the file and its directory writable, then: " +
                      Hint("exec", "--node", sentinel, "--", "SENTINEL", "FLUSHCONFIG"),
-                 "CONFIG_NOT_SAVED"});
+                 not_saved_reason});
         report_.outcome = !report_.errors.empty() ? Outcome::incomplete
                           : report_.changed       ? Outcome::done
                                                   : Outcome::noop;
         return std::move(report_);
     }
 
-    Report backward(const std::set<std::string>& begun) {
+    Report backward(const std::set<std::string>& begun, Readings known) {
+        report_.readings = std::move(known);
         begun_ = begun;
         report_.changed = !begun.empty();
+        if (report_.changed && actions_.detect_supersession()) return superseded();
         if (Result<void> seen = observe_promotion(); !seen) return unknown(std::move(seen).error());
         if (Result<void> read = committed_before(); !read) return unknown(std::move(read).error());
         if (report_.committed) {
@@ -187,6 +204,7 @@ class PlanExecution {
     // After the promotion, a change that got no answer is sent once more as soon as the new master is reachable.
     bool is_worth_repeating(const Step& step, const Error& error) {
         if (!report_.committed || new_master_died_ || plan_.engine.empty() || !is_changing(step.action)) return false;
+        if (actions_.is_superseded()) return false;
         // An operator may have set the same label first; the second run then finds the step already done.
         if (error.reason == reasons::patch_test) return true;
         if (error.code != ErrorCode::timeout) return false;
@@ -197,6 +215,26 @@ class PlanExecution {
             if (is_node_unreachable(answer.error()) || !client_.pause(Millis(100))) break;
         }
         return false;
+    }
+
+    // After the promotion, clients depend on the routes. These steps are idempotent, and are repeated while the API
+    // server fails.
+    bool wait_for_api_server(const Step& step, const Error& error) {
+        const bool routes =
+            std::holds_alternative<PatchSelector>(step.action) || std::holds_alternative<PatchLabel>(step.action);
+        const bool is_transient =
+            error.code == ErrorCode::timeout || error.code == ErrorCode::unreachable || error.code == ErrorCode::server;
+        const bool can_continue = report_.committed && !new_master_died_ && !actions_.is_superseded();
+        if (!routes || !is_transient || !can_continue || plan_.to.empty()) return false;
+        if (!network_deadline_) network_deadline_ = Deadline::after(network_outage_timeout);
+        return !network_deadline_->passed() && client_.pause(recheck_interval);
+    }
+
+    // The last CONFIG REWRITE covers every node, so its warning replaces an earlier one.
+    void add_warning(Error warning) {
+        if (warning.reason == not_saved_reason)
+            std::erase_if(report_.warnings, [](const Error& one) { return one.reason == not_saved_reason; });
+        report_.warnings.push_back(std::move(warning));
     }
 
     // An abandoned command must not run after the undo. Any answer from its node proves that it cannot.
@@ -309,9 +347,7 @@ class PlanExecution {
         for (Millis interval = recheck_interval; settings_step != nullptr && !end.passed();) {
             Holds after = await(client_, plan_, step.after, Deadline::after(std::min(interval, end.left())));
             if (after.truth == Truth::yes || !client_.pause(Millis(1))) return after;
-            if (evaluate(settings_step->after).truth != Truth::no ||
-                !perform(client_, settings_step->action, report_.readings))
-                continue;
+            if (evaluate(settings_step->after).truth != Truth::no || !actions_.perform(settings_step->action)) continue;
             if (std::exchange(interval, fast_recheck_interval) == recheck_interval) end = Deadline::after(2 * timeout);
         }
         if (settings_step == nullptr && report_.committed) return wait_after_switch(step, end);
@@ -325,6 +361,7 @@ class PlanExecution {
         for (std::optional<TimePoint> silent_since;;) {
             const Holds after = await(client_, plan_, step.after, end.earlier(Deadline::after(recheck_interval)));
             if (after.truth == Truth::yes || end.passed() || !client_.pause(Millis(1))) return after;
+            if (actions_.detect_supersession()) return after;
             const Answer answer = client_.ask_one({plan_.to, {{"PING"}}}, recheck_interval);
             if (answer || !is_node_unreachable(answer.error()))
                 silent_since.reset();
@@ -345,7 +382,7 @@ class PlanExecution {
     Result<void> perform_when_loaded(const Step& step) {
         const Deadline loaded = Deadline::after(loading_timeout);
         for (;;) {
-            Result<void> performed = perform(client_, step.action, report_.readings);
+            Result<void> performed = actions_.perform(step.action);
             const bool loading = !performed && performed.error().reason == reasons::loading;
             if (!loading || !report_.committed || loaded.passed() || !client_.pause(Millis(100))) return performed;
             if (!step.after.empty() && evaluate(step.after).truth == Truth::yes) return {};
@@ -363,9 +400,16 @@ class PlanExecution {
             report_.changed = true;
         }
         const interrupt::Patience signals_to_stop(stops_at_signal(step) ? 1 : 3);
-        if (step.opens_window && !report_.readings.window_opened) report_.readings.window_opened = SteadyClock::now();
+        if (step.opens_window && !report_.readings.window_opened) {
+            actions_.detect_supersession();  // here, so that it does not count as a part of the outage
+            report_.readings.window_opened = SteadyClock::now();
+        }
         const bool had_offset = report_.readings.final_offset.has_value();
         Result<void> performed = perform_when_loaded(step);
+        if (performed && step.commits && is_changing(step.action) && !plan_.engine.empty()) {
+            report_.readings.promoted = true;
+            journal_.note({{"record", "promoted"}});
+        }
         // `resume` cannot read the offset again: after the switch the old master may have done a full resync.
         if (!had_offset && report_.readings.final_offset && report_.readings.fenced_at_reading)
             journal_.note({{"record", "reading"}, {"finalOffset", *report_.readings.final_offset}});
@@ -376,7 +420,7 @@ class PlanExecution {
         if (!performed && may_repeat(step) &&
             await(client_, plan_, step.after, Deadline::after(condition_timeout)).truth == Truth::no) {
             // If the retry fails too, the outcome of the first attempt stays unknown.
-            if (perform(client_, step.action, report_.readings)) performed = {};
+            if (actions_.perform(step.action)) performed = {};
         }
         const Holds after = wait_for(step);
         if (after.truth == Truth::yes && (performed || !step.after.empty())) return {};
@@ -433,6 +477,7 @@ class PlanExecution {
 
     // Undoes the steps that this or an earlier run began, newest first.
     Report roll_back(std::optional<Error> why) {
+        if (report_.changed && actions_.detect_supersession()) return superseded();
         if (why) report_.errors.push_back(*why);
         if (why && only_forward_is_safe()) {
             report_.errors.back().hint = "when the pod is gone: " + Hint("resume");
@@ -443,8 +488,11 @@ class PlanExecution {
         for (size_t i = plan_.steps.size(); i-- > 0;) {
             const Step& step = plan_.steps[i];
             if (!begun_.contains(step.id) || step.undo.empty() || restores_restarted_master(step)) continue;
+            if (!clean && needs_later_steps_undone(step)) continue;
             clean = undo(step) && clean;
+            if (actions_.is_superseded()) return superseded();
         }
+        report_.superseded = !clean && !undo_unanswered_ && actions_.has_data_at_risk();
         if (clean)
             if (Result<void> ended = end_abandoned_changes(); !ended) return unknown(std::move(ended).error());
         const Outcome unclean = undo_unanswered_ && !plan_.engine.empty() ? Outcome::unknown : Outcome::incomplete;
@@ -470,22 +518,26 @@ class PlanExecution {
         (void)journal_.intend(step.id, true);
         Holds holds;
         Result<void> undone;
+        bool is_withheld = false;
         // Retry, or a node that is silent for one second would stay fenced forever.
         do {
             for (const Action& action : step.undo) {
-                Readings none;
-                undone = perform(client_, action, none);
+                undone = actions_.perform_undo(action);
                 if (!undone) break;
             }
+            if (actions_.is_superseded()) return false;
             holds = all_hold(client_, plan_, step.undone, Deadline::after(condition_timeout));
             if (!undone && holds.truth == Truth::unknown && never_done(step, undone.error())) holds.truth = Truth::yes;
-            if (holds.truth == Truth::yes) break;
+            is_withheld = !undone && undone.error().reason == data_at_risk_reason;
+            if (holds.truth == Truth::yes || is_withheld) break;
         } while (!deadline.passed() && client_.pause(Millis(100)));
         std::optional<Error> error;
         if (holds.truth != Truth::yes) {
             error = undone ? unmet_condition_error(step, holds, "after undoing") : std::move(undone).error();
-            error->message = fmt::format("it is unknown whether {} was undone: {}", step.id, error->message);
-            error->hint = Hint("abort");
+            if (!is_withheld) {
+                error->message = fmt::format("it is unknown whether {} was undone: {}", step.id, error->message);
+                error->hint = Hint("abort");
+            }
             undo_unanswered_ = undo_unanswered_ || holds.truth == Truth::unknown;
             report_.errors.push_back(*error);
         }
@@ -494,7 +546,14 @@ class PlanExecution {
         return !error;
     }
 
+    Report superseded() {
+        const interrupt::Patience signals_to_stop(3);
+        actions_.end_superseded(begun_);
+        return std::move(report_);
+    }
+
     Report unknown(Error why) {
+        if (actions_.detect_supersession()) return superseded();
         report_.errors.push_back(std::move(why));
         report_.outcome = Outcome::unknown;
         return std::move(report_);
@@ -510,6 +569,7 @@ class PlanExecution {
     bool new_master_died_ = false, undo_unanswered_ = false;
     std::optional<Deadline> network_deadline_;
     Report report_;
+    CheckedActions actions_{client_, plan_, report_};
     TimePoint lap_started_ = SteadyClock::now();
 };
 
@@ -538,8 +598,8 @@ Report execute(InstanceClient& client, Journal& journal, Observer& observer, con
 }
 
 Report undo(InstanceClient& client, Journal& journal, Observer& observer, const Plan& plan,
-            const std::set<std::string>& begun) {
-    return PlanExecution(client, journal, observer, plan).backward(begun);
+            const std::set<std::string>& begun, Readings known) {
+    return PlanExecution(client, journal, observer, plan).backward(begun, std::move(known));
 }
 
 }  // namespace redisctl::changes

@@ -1,6 +1,6 @@
 // Runs a plan. For each step: check the preconditions, journal the intent, act, wait for the postconditions. A failure
 // before the point of no return undoes and verifies the steps, newest first. After that point the remaining steps
-// always run.
+// run whatever fails, unless the plan is superseded (supersession.h).
 #pragma once
 
 #include "changes/executor/actions.h"
@@ -36,6 +36,9 @@ struct Report {
     Outcome outcome = Outcome::noop;
     bool changed = false;    // a changing command was sent, even if it was undone
     bool committed = false;  // the point of no return was passed
+    // The plan no longer applies. The outcome is `incomplete`, but the operation is over, and `heal` does the rest.
+    bool superseded = false;
+    std::string successor;  // the only master after a superseded plan that has left no temporary setting
     std::vector<StepReport> steps;
     std::vector<Error> errors;    // the first one is the cause of the outcome
     std::vector<Error> warnings;  // unessential steps that failed
@@ -58,6 +61,6 @@ Report execute(InstanceClient& client, Journal& journal, Observer& observer, con
 
 // Undoes the steps that a killed run had begun. Refused when the point of no return was passed.
 Report undo(InstanceClient& client, Journal& journal, Observer& observer, const Plan& plan,
-            const std::set<std::string>& begun);
+            const std::set<std::string>& begun, Readings known = {});
 
 }  // namespace redisctl::changes

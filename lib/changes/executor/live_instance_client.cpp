@@ -42,17 +42,21 @@ Answer LiveInstanceClient::ask_through(const net::HostPort& address, const Ask& 
 std::vector<Answer> LiveInstanceClient::ask(std::span<const Ask> asks, Deadline deadline) {
     std::vector<fleet::Call> calls;
     Micros round_trip{};
+    std::vector<Answer> answers;
     for (const Ask& ask : asks) {
+        // A stored plan may name a node that no longer exists.
         const Result<const fleet::Node*> node = find(ask.node);
-        // A stored plan may name a node that no longer exists. Then all asks get that error.
-        if (!node) return std::vector<Answer>(asks.size(), fail(node.error()));
+        answers.push_back(node ? Answer() : fail(node.error()));
+        if (!node) continue;
         calls.push_back({*node, ask.requests});
         round_trip = std::max(round_trip, fleet_.round_trip(**node));
     }
     if (!deadline.is_never())
         deadline = Deadline(std::max(deadline.at(), SteadyClock::now()) + round_trips_to_reconnect * round_trip);
-    std::vector<Answer> answers;
-    for (fleet::Outcome& outcome : fleet_.exec(calls, deadline)) answers.push_back(std::move(outcome.replies));
+    std::vector<fleet::Outcome> outcomes = fleet_.exec(calls, deadline);
+    size_t next = 0;
+    for (Answer& answer : answers)
+        if (answer) answer = std::move(outcomes[next++].replies);
     return answers;
 }
 

@@ -17,8 +17,8 @@ constexpr Millis hello_retry_interval{100};
 
 class SentinelNotifier {
   public:
-    SentinelNotifier(InstanceClient& client, NotifySentinels notification)
-        : client_(client), notification_(std::move(notification)) {}
+    SentinelNotifier(InstanceClient& client, NotifySentinels notification, const Reverify& reverify)
+        : client_(client), notification_(std::move(notification)), reverify_(reverify) {}
 
     Result<void> run() {
         const Deadline stable = Deadline::after(Millis(notification_.stable_ms));
@@ -92,12 +92,16 @@ class SentinelNotifier {
                 fmt::format("it reports {} as the master (epoch {}), although it was notified that {} is the master",
                             address, epoch, notification_.node),
                 Hint("status"));
-        if (!refusing_.contains(word.sentinel)) notification_.epoch = epoch + 1;
+        if (refusing_.contains(word.sentinel)) return {};
+        // The Sentinels may have elected the old master again.
+        if (reverify_) TRY(reverify_());
+        notification_.epoch = epoch + 1;
         return {};
     }
 
     InstanceClient& client_;
     NotifySentinels notification_;
+    const Reverify& reverify_;
     std::set<std::string> agreeing_, refusing_;  // refusing: an ACL or rename-command denies the hello
     size_t silent_ = 0;
     std::vector<std::string> objections_;
@@ -105,8 +109,8 @@ class SentinelNotifier {
 
 }  // namespace
 
-Result<void> notify_sentinels(InstanceClient& client, NotifySentinels notification) {
-    return SentinelNotifier(client, std::move(notification)).run();
+Result<void> notify_sentinels(InstanceClient& client, NotifySentinels notification, const Reverify& reverify) {
+    return SentinelNotifier(client, std::move(notification), reverify).run();
 }
 
 }  // namespace redisctl::changes

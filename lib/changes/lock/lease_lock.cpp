@@ -16,6 +16,7 @@ namespace {
 
 constexpr const char* operation_annotation = "redisctl.io/operation";
 constexpr Millis lease_request_timeout{2'000};
+constexpr Millis lease_release_timeout{3'000};
 constexpr Millis lease_poll_interval{1'000};
 constexpr size_t max_object_name = 253;
 constexpr int max_conflicts = 5;
@@ -78,10 +79,6 @@ bool LeaseLock::may_have_expired(const kube::Lease& lease) {
     return age > duration_of(lease) || age < -rounding;
 }
 
-bool LeaseLock::has_note(const kube::Lease& lease) {
-    return !note_of(lease).empty();
-}
-
 Result<LockHolder> LeaseLock::peek(kube::Client& client, const std::string& ns, const std::string& instance,
                                    Deadline deadline) {
     TRY_ASSIGN(const std::optional<kube::Lease> lease, find_lease(client, ns, lease_name(instance), deadline));
@@ -110,7 +107,7 @@ Result<std::unique_ptr<LeaseLock>> LeaseLock::acquire(kube::Client& client, cons
         }
         const bool held_by_other = found && !found->holder.empty() && !takeover.has_ended(found->holder);
         if (held_by_other && asked - seen_at < duration_of(*found)) {
-            const bool is_watched = takeover.wait && (takeover.any || (may_have_expired(*found) && !has_note(*found)));
+            const bool is_watched = takeover.wait && (takeover.any || may_have_expired(*found));
             // A renewal shows that its holder runs; with `any` it may still release the Lease in time.
             const bool is_alive = versions > 1 && (!takeover.any || asked - began >= duration_of(*found));
             if (!is_watched || is_alive) return fail(lease_held_error(instance, *found));
@@ -148,6 +145,13 @@ LeaseLock::LeaseLock(kube::Client& client, kube::Lease lease, std::string instan
 LeaseLock::~LeaseLock() {
     lease_.holder.clear();
     write_now();
+    // No retry for an unfinished change, because its watchdog waits for this process to end.
+    const Deadline end = Deadline::after(lease_release_timeout);
+    while (failure_ && !lost_ && note_of(lease_).empty() && !end.passed()) {
+        renew_at_ = Deadline::never();
+        if (!client_.loop().pause(Deadline::after(lease_poll_interval))) break;
+        write_now();
+    }
     client_.loop().remove(*this);
 }
 

@@ -32,8 +32,6 @@ class LeaseLock final : public Lock, private net::Task {
     // Its renewal time is too old or in the future. Either its holder has vanished or its clock differs from ours; only
     // watching it tells which.
     static bool may_have_expired(const kube::Lease& lease);
-    // Its holder noted a plan that `resume` can finish.
-    static bool has_note(const kube::Lease& lease);
     // A Lease that does not exist is free.
     static Result<LockHolder> peek(kube::Client& client, const std::string& ns, const std::string& instance,
                                    Deadline deadline);

@@ -171,6 +171,8 @@ Result<Recorded> read_damaged_journal(const std::string& path) {
             // A reading without an offset withdraws the previous one: the old master has accepted writes since.
             recorded.final_offset.reset();
             if (record.contains("finalOffset")) recorded.final_offset = integer_at(record, "finalOffset");
+        } else if (kind == "promoted") {
+            recorded.promoted = true;
         } else if (kind == "place") {
             recorded.place = {static_cast<uint64_t>(integer_at(record, "done")),
                               static_cast<uint64_t>(integer_at(record, "of"))};

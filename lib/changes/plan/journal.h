@@ -66,6 +66,7 @@ struct Recorded {
     std::optional<int64_t> final_offset;  // of the old master, read after the fence
     std::set<std::string> holders;        // its writers: see holder_identity
     bool running = false;                 // a writer is still running
+    bool promoted = false;                // a failover has seen its target as the master
     bool ended = false;
     std::string outcome;  // of the result; empty while it has not ended
     std::string ended_at;

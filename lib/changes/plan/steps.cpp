@@ -67,6 +67,23 @@ Send send_to(const std::string& node, std::vector<Words> commands) {
     return Send{{{node, std::move(commands)}}};
 }
 
+NotifySentinels::Hello hello_for(const std::string& sentinel, const redis::SentinelMaster& master,
+                                 const std::vector<redis::Remembered>& peers) {
+    NotifySentinels::Hello hello;
+    hello.sentinel = sentinel;
+    hello.from_host = master.host;
+    hello.from_port = master.port.value_or(0);
+    if (peers.empty()) return hello;
+    const auto connected = std::ranges::find_if(peers, [](const redis::Remembered& peer) {
+        return !redis::has_flag(peer.flags, "s_down") && !redis::has_flag(peer.flags, "disconnected");
+    });
+    const redis::Remembered& sender = connected == peers.end() ? peers.front() : *connected;
+    hello.by_host = sender.host;
+    hello.by_port = sender.port.value_or(0);
+    hello.by_id = sender.id;
+    return hello;
+}
+
 Plan plan_about(const topology::Picture& picture, std::string command) {
     Plan plan;
     plan.command = std::move(command);

@@ -66,6 +66,10 @@ std::vector<Words> follow_and_unfence(const SwitchNode& master, const Words& fol
 
 Send send_to(const std::string& node, std::vector<Words> commands);
 
+// A hello for a Sentinel that reports `master`, in the name of one of its peers. The caller adds the new address.
+NotifySentinels::Hello hello_for(const std::string& sentinel, const redis::SentinelMaster& master,
+                                 const std::vector<redis::Remembered>& peers);
+
 // A plan without steps that names the instance.
 Plan plan_about(const topology::Picture& picture, std::string command);
 

@@ -1,11 +1,13 @@
 #include "changes/runner/change.h"
 
 #include "base/reasons.h"
+#include "changes/executor/live_instance_client.h"
 #include "changes/plan/same_system.h"
 #include "changes/plan/steps.h"
 #include "changes/runner/instance_lock.h"
 #include "changes/runner/new_findings.h"
 #include "changes/runner/plan_run.h"
+#include "changes/runner/recheck.h"
 #include "changes/runner/watchdog.h"
 #include "session/identity.h"
 #include "session/journal_directory.h"
@@ -124,6 +126,10 @@ Result<Ended> Change::run(Plan plan, const Proposal& proposal, const std::vector
             {context_, observer_, instance_, *held.lock, *held.journal, resumed_, how_, proposal.abandoned}, plan,
             result_);
         is_over = ended.is_over;
+        if (resumed_ && !is_over && result_.report.outcome != Outcome::refused)
+            result_.report.warnings.push_back(
+                {ErrorCode::conflict, fmt::format("operation {} is still unfinished, and blocks other changes", id_),
+                 "", "if the cause cannot be fixed: " + Hint("abort", id_, "--forget"), "UNFINISHED"});
         if (held.watchdog && ended.needs_watchdog) {
             held.watchdog->take_over();
             context_.messages().note("the watchdog is continuing this change in the background: " + Hint("history"));
@@ -180,7 +186,8 @@ Result<void> Change::acquire(const Plan& plan, const Proposal& proposal, bool ha
         TRY_ASSIGN(Watchdog watchdog, Watchdog::start(context_, id_));
         held.watchdog.emplace(std::move(watchdog));
     }
-    if (resumed_) {
+    // An operation from the Lease has no journal on this machine yet.
+    if (resumed_ && !resumed_->path.empty()) {
         TRY_ASSIGN(held.journal, Journal::reopen(environment, resumed_->path, id_));
         taken_over.insert(resumed_->holders.begin(), resumed_->holders.end());
     }
@@ -190,6 +197,11 @@ Result<void> Change::acquire(const Plan& plan, const Proposal& proposal, bool ha
         takeover.any = resumed_ || plan.mode == Mode::emergency;
         TRY_ASSIGN(held.own_lock, lock_instance(context_, instance_, plan, id_, takeover,
                                                 {proposal.lock_is_optional, proposal.writes_lock_key}));
+    }
+    if (parent_ == nullptr && proposal.rechecks_state) {
+        LiveInstanceClient client(context_.loop(), context_.fleet(), instance_, context_.client());
+        const bool loss_accepted = resumed_ || !proposal.consent.warning.empty();
+        TRY(recheck_state(client, before_, plan, loss_accepted));
     }
     held.lock = parent_ == nullptr ? held.own_lock.get() : &parent_->lock();
     if (!held.journal) TRY(open_journal(plan, proposal, has_tasks, held));
@@ -207,6 +219,8 @@ Result<void> Change::open_journal(const Plan& plan, const Proposal& proposal, bo
     if (!journal && !has_tasks) return fail(std::move(journal).error());
     if (journal) {
         held.journal = std::move(*journal);
+        for (const Step& step : plan.steps)
+            if (resumed_ && resumed_->intended.contains(step.id)) TRY(held.journal->intend(step.id));
     } else {
         journal.error().message += ": this change will not appear in the history and cannot be resumed";
         result_.report.warnings.push_back(journal.error());

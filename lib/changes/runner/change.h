@@ -1,5 +1,6 @@
-// The life cycle of every change: show the plan, refuse on a failed check, ask for consent, take the lock, write the
-// journal, run the steps, look for new findings, release. A command supplies only its checks and its steps.
+// The life cycle of every change: show the plan, refuse on a failed check, ask for consent, take the lock, observe
+// again, write the journal, run the steps, look for new findings, release. A command supplies only its checks and
+// steps.
 #pragma once
 
 #include "base/result.h"
@@ -37,6 +38,8 @@ struct Proposal {
     std::string about = {};             // for the plan's heading: "dump.rdb -> redis-0"
     nlohmann::ordered_json baseline = {};
 
+    // False for a stored plan that continues without a prompt: its own commands may still be changing the roles.
+    bool rechecks_state = true;
     // Runs unlocked, with a note, if the user may not write Leases.
     bool lock_is_optional = false;
     // False where the lock's key would be saved or counted with the user's data.

@@ -2,6 +2,7 @@
 
 #include "base/reasons.h"
 #include "changes/executor/conditions.h"
+#include "changes/executor/supersession.h"
 #include "changes/executor/switch_record.h"
 
 #include <fmt/core.h>
@@ -48,6 +49,32 @@ bool is_urgent(const Step& step) {
            });
 }
 
+constexpr const char* master_restarted = "MASTER_RESTARTED";
+
+Error master_restarted_error(const Plan& plan, const std::string& master, const redis::NodeView& view) {
+    std::string cause = "it has lost the writes that it had not saved";
+    if (view.data) {
+        int64_t before = 0, now = 0;
+        for (const auto& [database, keys] : plan.baseline.keys) before += keys;
+        for (const auto& [database, counts] : view.data->databases) now += counts.keys;
+        cause += fmt::format("; keys before the change: {}, now: {}", before, now);
+    }
+    return {ErrorCode::conflict, fmt::format("the master {} was restarted", master), cause, Hint("status"),
+            master_restarted};
+}
+
+// A Sentinel whose failover can still replace `master`; empty if there is none. The plan's own Sentinel may still be
+// reconfiguring the replicas of the old master.
+std::string sentinel_in_failover(InstanceClient& client, const Plan& plan, const std::string& master) {
+    if (plan.sentinels.empty()) return {};
+    for (const auto& [name, state] : observe_roles(client, plan, final_probe_timeout).sentinels) {
+        const bool is_about_master = is_address_of(plan, master, state.host, state.port.value_or(0));
+        const bool may_be_own = sentinel_failover_of(plan) != nullptr && !is_about_master;
+        if (!may_be_own && redis::has_flag(state.flags, "failover_in_progress")) return name;
+    }
+    return {};
+}
+
 struct Observation {
     Truth truth = Truth::yes;
     Error error;
@@ -58,7 +85,7 @@ Observation observe_once(InstanceClient& client, const Plan& plan, const std::st
     std::vector<std::string> nodes{plan.to}, masters;
     if (!plan.from.empty()) nodes.push_back(plan.from);
     nodes.insert(nodes.end(), plan.others.begin(), plan.others.end());
-    const auto views = look_at(client, nodes, Deadline::after(final_probe_timeout));
+    const auto views = look_at_data(client, nodes, final_probe_timeout);
     for (const auto& [node, view] : views)
         // A failed master that is still loading accepts no writes, and the result warns of its return.
         if (view && view->role == redis::Role::master && !(emergency && node == plan.from && view->loading == true))
@@ -82,6 +109,13 @@ Observation observe_once(InstanceClient& client, const Plan& plan, const std::st
                      "{} should be the master, but it was restarted, or its role was changed outside this operation",
                      expected),
                  Hint(masters.empty() ? "heal" : "status"), "NO_MASTER"}};
+    if (is_new_process(plan, expected, *views.at(expected)))
+        return {Truth::no, master_restarted_error(plan, expected, *views.at(expected))};
+    if (const std::string sentinel = sentinel_in_failover(client, plan, expected); !sentinel.empty())
+        return {Truth::no,
+                {ErrorCode::conflict, fmt::format("Sentinel {} is running a failover", sentinel),
+                 fmt::format("{} is the master, but may be replaced at any moment", expected), Hint("status"),
+                 "FAILOVER_IN_PROGRESS"}};
     const Holds routes = all_hold(client, plan, routes_to(plan, expected), Deadline::after(final_probe_timeout));
     if (routes.truth == Truth::yes) return {};
     if (routes.truth == Truth::no)
@@ -110,6 +144,7 @@ FinalState observe_final_state(InstanceClient& client, const Plan& plan, Report&
 
     state.confirmed = seen.truth == Truth::yes;
     state.two_masters = seen.error.reason == reasons::two_masters;
+    state.restarted = seen.error.reason == master_restarted;
     state.urgent = std::ranges::any_of(report.steps, [&](const StepReport& done) {
         const auto step = std::ranges::find(plan.steps, done.id, &Step::id);
         return done.status == StepStatus::failed && step != plan.steps.end() && step->essential && is_urgent(*step);

@@ -79,10 +79,7 @@ Plan plan_for_promoted(InstanceClient& client, Plan plan, const std::set<std::st
 }
 
 Report execute_with_choice(InstanceClient& client, Journal& journal, Observer& observer, Plan& plan,
-                           const std::set<std::string>& begun, std::optional<int64_t> final_offset) {
-    Readings known;
-    known.final_offset = final_offset;
-    known.fenced_at_reading = final_offset.has_value();
+                           const std::set<std::string>& begun, const Readings& known) {
     Report first = execute(client, journal, observer, plan, begun, known);
     if (first.outcome != Outcome::unknown || plan.instead.empty()) return first;
     const std::string planned = plan.to;

@@ -22,6 +22,6 @@ Plan plan_for_promoted(InstanceClient& client, Plan plan, const std::set<std::st
 
 // Runs execute(). If the Sentinel promoted another replica, replaces `plan` with that alternative and finishes it.
 Report execute_with_choice(InstanceClient& client, Journal& journal, Observer& observer, Plan& plan,
-                           const std::set<std::string>& begun, std::optional<int64_t> final_offset);
+                           const std::set<std::string>& begun, const Readings& known);
 
 }  // namespace redisctl::changes

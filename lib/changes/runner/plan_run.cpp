@@ -6,6 +6,7 @@
 #include "changes/executor/clients.h"
 #include "changes/executor/divergent_writes.h"
 #include "changes/executor/live_instance_client.h"
+#include "changes/executor/supersession.h"
 #include "changes/runner/final_state.h"
 #include "changes/runner/other_choice.h"
 #include "changes/runner/proof.h"
@@ -81,12 +82,13 @@ void count_discarded_writes(const Plan& plan, OperationResult& result) {
     }
 }
 
-// No other node knows the old master any more, so on plain hosts the hint must name it.
-Hint heal_with_all_nodes(const Plan& plan) {
-    if (!plan.ns.empty()) return Hint("heal");
-    Hint hint("heal", "--host", plan.from, "--host", plan.to);
-    for (const std::string& node : plan.others) hint = hint.with("--host", node);
-    return hint;
+Readings readings_of(const std::optional<Recorded>& resumed) {
+    Readings known;
+    if (!resumed) return known;
+    known.final_offset = resumed->final_offset;
+    known.fenced_at_reading = known.final_offset.has_value();
+    known.promoted = resumed->promoted;
+    return known;
 }
 
 void measure(InstanceClient& client, const Plan& plan, const FinalState& state, OperationResult& result) {
@@ -95,7 +97,9 @@ void measure(InstanceClient& client, const Plan& plan, const FinalState& state, 
     const bool emergency = plan.mode == Mode::emergency;
     const bool planned_switch = !plan.engine.empty() && !emergency;
     if (planned_switch && !report.committed && report.outcome != Outcome::refused && !state.confirmed) {
-        result.lost_reason = fmt::format("could not confirm that {} remained the only master", plan.from);
+        result.lost_reason = state.restarted
+                                 ? fmt::format("{} was restarted", plan.from)
+                                 : fmt::format("could not confirm that {} remained the only master", plan.from);
         return;
     }
     // The dead master's pod is gone, so its last offset cannot be read.
@@ -188,11 +192,18 @@ StepsEnded run_plan_steps(const PlanRun& run, Plan& plan, OperationResult& resul
     }
     const std::set<std::string> begun = run.resumed ? run.resumed->intended : std::set<std::string>{};
     Report& report = result.report;
-    report = run.how == Continue::backward
-                 ? undo(client, run.journal, reporter, plan, begun)
-                 : execute_with_choice(client, run.journal, reporter, plan, begun,
-                                       run.resumed ? run.resumed->final_offset : std::nullopt);
+    const Readings known = readings_of(run.resumed);
+    report = run.how == Continue::backward ? undo(client, run.journal, reporter, plan, begun, known)
+                                           : execute_with_choice(client, run.journal, reporter, plan, begun, known);
     result.to = plan.to;
+    if (report.superseded) {
+        result.lost_reason = "the instance was changed outside this operation";
+        for (const DivergentWrites& one : report.readings.saved)
+            if (one.writes != 0) result.lost_reason += "; " + describe_saved_writes(one);
+        // Otherwise heal needs the record.
+        if (!report.successor.empty()) remove_switch_record(client, report.successor, connection);
+        return {true, false};
+    }
     // If every step is undone, nothing is left to do, whatever else has happened to the instance.
     const bool undone = report.outcome == Outcome::rolled_back;
     const FinalState state = is_switch ? observe_final_state(client, plan, report) : FinalState();

@@ -146,9 +146,6 @@ Result<Recorded> recorded_on_lease(Context& context, const fleet::Instance& inst
                     Hint(recorded.plan.command) + " …");
     for (const Step& step : recorded.plan.steps)
         if (is_changing(step.action)) recorded.intended.insert(step.id);
-    if (context.globals().change.dry_run) return recorded;
-    TRY_ASSIGN(const Journal journal, Journal::create(context.environment(), recorded.operation, recorded.plan));
-    recorded.path = journal.path();
     return recorded;
 }
 
@@ -297,7 +294,9 @@ Result<Ended> end_operation(Context& context, const std::string& wanted, Continu
     change.resume(*recorded, how);
     change.examined(one.facts.instance, one.facts.picture);
     LiveInstanceClient client(context.loop(), context.fleet(), one.facts.instance, context.client());
-    const Plan plan = plan_for_promoted(client, recorded->plan, recorded->intended);
+    // After the target's promotion, another master is the result of a later election, not of this failover.
+    const Plan plan =
+        recorded->promoted ? recorded->plan : plan_for_promoted(client, recorded->plan, recorded->intended);
     // Fence early only if no prompt follows. If the pause expires during a prompt, heal must resolve the two masters.
     if (has_consent && !change.is_dry_run() && changes_allowed(context.environment()))
         fence_paused_master(client, one, *recorded);
@@ -314,7 +313,7 @@ Result<Ended> end_operation(Context& context, const std::string& wanted, Continu
     change.resume(std::move(*recorded), how);
     // A prompt must not block the watchdog. run() locks the journal again after it.
     journal_lock->reset();
-    return change.run(plan, {});
+    return change.run(plan, {.rechecks_state = !has_consent});
 }
 
 }  // namespace redisctl::changes

@@ -11,6 +11,8 @@ from .switching import POD_NAME, Switched, state_folder
 PODS = ["my-redis-0", "my-redis-1", "my-redis-2"]
 SERVICES = ["my-redis", "my-redis-master"]
 
+DEFAULT_PAUSE_MS = 3_000  # --handover-timeout
+
 
 def leading_to(pod: str) -> dict:
     """The selectors of the Services that follow the master. The chart's own lead to my-redis-0."""
@@ -58,7 +60,11 @@ class Switching(AskingCluster):
             names = [step["step"] for step in result["steps"]]
             opens = next(names.index(name) for name in ("hold", "fence", "hand-over") if name in names)
             waited_for = result["steps"][opens:names.index("write") + 1]
-            self.assertLessEqual(result["writeOutageMs"], math.ceil(sum(step["tookMs"] or 0 for step in waited_for)) + 50, change)
+            longest = math.ceil(sum(step["tookMs"] or 0 for step in waited_for)) + 50
+            # If the Sentinels answer late, the result is an upper bound: the whole pause.
+            if result["writeOutageIsBound"]:
+                longest = max(longest, DEFAULT_PAUSE_MS)
+            self.assertLessEqual(result["writeOutageMs"], longest, change)
             self.assertFalse({"probe", "verify", "annotate"} & {step["step"].split("-")[0] for step in waited_for}, change)
 
     def check_no_home(self, redis: Switched, system: str) -> None:

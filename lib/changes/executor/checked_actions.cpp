@@ -1,0 +1,87 @@
+#include "changes/executor/checked_actions.h"
+
+#include "changes/executor/assumptions.h"
+#include "changes/executor/data_safeguard.h"
+
+#include <utility>
+
+namespace redisctl::changes {
+
+namespace {
+
+// Short, because one hung node must not delay the others.
+constexpr Millis roles_timeout{250}, slow_roles_timeout{2'000};
+// A node that has just timed out would time out again.
+constexpr Millis reuse_after_timeout{1'000};
+// Covers the default outage limit. The steps in the outage check the old and the new master themselves.
+constexpr Millis reuse_during_outage{4'000};
+
+}  // namespace
+
+bool CheckedActions::can_reuse_observation() const {
+    if (roles_.empty()) return false;
+    const auto age = SteadyClock::now() - observed_at_;
+    const std::optional<TimePoint>& blocked_since = report_.readings.window_opened;
+    if (blocked_since && !is_promoted() && SteadyClock::now() - *blocked_since < reuse_during_outage) return true;
+    return roles_.has_timeout && age < reuse_after_timeout;
+}
+
+void CheckedActions::observe(Millis timeout) {
+    // The answers of one round are not simultaneous, so a contradiction must be seen twice.
+    for (int round = 0; round < 2; round++) {
+        ObservedRoles roles = observe_roles(client_, plan_, timeout);
+        observed_at_ = SteadyClock::now();
+        const bool has_fewer_answers =
+            roles.nodes.size() < roles_.nodes.size() || roles.sentinels.size() < roles_.sentinels.size();
+        if (round > 0 && has_fewer_answers) return;
+        roles_ = std::move(roles);
+        found_ = find_supersession(plan_, roles_, is_promoted());
+        if (!found_) return;
+    }
+}
+
+bool CheckedActions::detect_supersession() {
+    if (can_be_superseded(plan_) && !is_superseded() && !can_reuse_observation()) observe(roles_timeout);
+    return is_superseded();
+}
+
+Result<void> CheckedActions::verify(bool needs_answer, bool is_undo) {
+    if (!can_be_superseded(plan_)) return {};
+    detect_supersession();
+    if (needs_answer && roles_.empty()) observe(slow_roles_timeout);
+    if (found_ && !(is_undo && found_->can_undo)) return fail(superseded_error(plan_, *found_, roles_));
+    if (!needs_answer || !roles_.empty()) return {};
+    return fail(ErrorCode::timeout, "no node responds", "a role is changed only while the current roles are known",
+                Hint("status"));
+}
+
+Result<void> CheckedActions::perform_checked(const Action& action, Readings& readings, bool is_undo) {
+    const RoleAssumption assumed = assumptions_of(action).roles;
+    if (assumed != RoleAssumption::none) TRY(verify(assumed == RoleAssumption::confirmed, is_undo));
+    SafeAction safe = safeguard_data(client_, plan_, action, is_undo);
+    const auto reverify = [&] {
+        roles_ = {};
+        return verify(true, is_undo);
+    };
+    Result<void> performed = changes::perform(client_, safe.action, readings, reverify);
+    if (!safe.withheld) return performed;
+    has_data_at_risk_ |= safe.withheld->reason == data_at_risk_reason;
+    return fail(std::move(*safe.withheld));
+}
+
+Result<void> CheckedActions::perform_undo(const Action& action) {
+    Readings unused;
+    return perform_checked(action, unused, true);
+}
+
+void CheckedActions::end_superseded(const std::set<std::string>& begun) {
+    // The other errors are consequences, and their hints would continue the plan.
+    report_.errors = {superseded_error(plan_, *found_, roles_)};
+    report_.outcome = report_.changed ? Outcome::incomplete : Outcome::refused;
+    report_.superseded = report_.changed;
+    const bool is_restored = restore_temporary_settings(client_, plan_, begun, *found_, roles_);
+    const std::vector<std::string> masters = roles_.masters();
+    if (is_restored && masters.size() == 1 && masters.front() != plan_.to) report_.successor = masters.front();
+}
+
+}  // namespace redisctl::changes

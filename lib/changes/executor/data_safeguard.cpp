@@ -1,0 +1,133 @@
+#include "changes/executor/data_safeguard.h"
+
+#include "base/text.h"
+#include "changes/executor/actions.h"
+#include "changes/executor/conditions.h"
+#include "changes/executor/supersession.h"
+#include "fleet/fleet.h"
+#include "redis/history.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+namespace redisctl::changes {
+
+namespace {
+
+constexpr Millis comparison_timeout{1'000};
+
+bool may_have_keys(const redis::NodeView& view) {
+    return view.loading == true || !view.data || !view.data->databases.empty();
+}
+
+bool would_lose_data(const redis::NodeView& node, const redis::NodeView& source) {
+    return may_have_keys(node) && redis::compare(node, source).only_first != 0;
+}
+
+// The node of the plan that these commands attach to. Empty if they only detach, or restore a foreign master.
+std::string replication_source(const Plan& plan, const std::vector<Words>& commands) {
+    for (const Words& words : commands) {
+        if (words.size() != 3 || words[0] != "REPLICAOF") continue;
+        const int64_t port = parse_int(words[2]).value_or(0);
+        if (is_address_of(plan, plan.to, words[1], port)) return plan.to;
+        for (const auto& [node, addresses] : plan.addresses)
+            if (is_address_of(plan, node, words[1], port)) return node;
+    }
+    return {};
+}
+
+bool is_saved_by(const Plan& plan, const std::string& node) {
+    return std::ranges::any_of(plan.steps, [&](const Step& step) {
+        const auto* save = std::get_if<SaveDivergentWrites>(&step.action);
+        return save != nullptr && save->node == node;
+    });
+}
+
+// The plan has fenced or saved this master, or it is the target of a migration, which the user agreed to overwrite.
+bool is_planned_demotion(const Plan& plan, const std::string& node, const redis::NodeView& view) {
+    if (is_new_process(plan, node, view)) return false;
+    const bool is_fenced = node == plan.from && view.replid == plan.baseline.replid;
+    const bool is_migration_target = node == plan.replica && !plan.new_nodes.empty();
+    return is_fenced || is_migration_target || is_saved_by(plan, node);
+}
+
+Error data_at_risk_error(const Plan& plan, std::string message, std::string cause) {
+    const Hint hint = plan.to.empty() ? Hint("status") : heal_with_all_nodes(plan);
+    return {ErrorCode::conflict, std::move(message), std::move(cause), hint, data_at_risk_reason};
+}
+
+Result<void> check_attachment(const Plan& plan, const std::string& node, const std::string& source,
+                              const NodeViews& views, bool is_undo) {
+    const Result<redis::NodeView>& own = views.at(node);
+    const Result<redis::NodeView>& other = views.at(source);
+    if (!own) {
+        Error error = own.error();
+        error.message = fmt::format("{}: {}", node, error.message);
+        return fail(may_have_arrived(error) ? uncertain_error(error.message, error.cause) : error);
+    }
+    const std::string message = fmt::format("{} was not attached to {}", node, source);
+    const bool has_own_writes = own->role == redis::Role::master && !is_planned_demotion(plan, node, *own);
+    if (!other) {
+        // An undo restores the previous link. A failover has seen its new master, which may only be cut off from
+        // redisctl. If its process has ended, however, it can come back empty.
+        const bool may_be_running = !plan.engine.empty() && !fleet::is_refused(other.error());
+        if (!has_own_writes && (is_undo || may_be_running)) return {};
+        return fail(uncertain_error(message, "their data cannot be compared: " + other.error().message));
+    }
+    if (!would_lose_data(*own, *other)) return {};
+    if (has_own_writes)
+        return fail(data_at_risk_error(plan, message, fmt::format("{} is a master, and its data is not saved", node)));
+    if (is_new_process(plan, source, *other))
+        return fail(data_at_risk_error(plan, message,
+                                       fmt::format("{} was restarted, and may lack data that {} has", source, node)));
+    const bool may_be_last_copy = own->role == redis::Role::replica && own->link_up != true && plan.unshared.empty();
+    if (may_be_last_copy && !may_have_keys(*other))
+        return fail(data_at_risk_error(plan, message, fmt::format("{} is empty, and {} has data", source, node)));
+    return {};
+}
+
+SafeAction safeguard_attachments(InstanceClient& client, const Plan& plan, Send send, bool is_undo) {
+    std::set<std::string> nodes;
+    for (const Send::To& to : send.to)
+        if (const std::string source = replication_source(plan, to.commands); !source.empty())
+            nodes.insert({to.node, source});
+    if (nodes.empty()) return {std::move(send), std::nullopt};
+
+    const NodeViews views = look_at_data(client, {nodes.begin(), nodes.end()}, comparison_timeout);
+    std::optional<Error> withheld;
+    std::erase_if(send.to, [&](const Send::To& to) {
+        const std::string source = replication_source(plan, to.commands);
+        if (source.empty()) return false;
+        const Result<void> safe = check_attachment(plan, to.node, source, views, is_undo);
+        if (!safe && (!withheld || safe.error().reason == data_at_risk_reason)) withheld = safe.error();
+        return !safe;
+    });
+    return {std::move(send), std::move(withheld)};
+}
+
+// The user has agreed to lose the last writes of a master that is down, not of one that accepts writes again.
+SafeAction safeguard_deletion(InstanceClient& client, const Plan& plan, const DeletePod& deletion) {
+    const NodeViews views = look_at_data(client, {plan.from, plan.to}, comparison_timeout);
+    const Result<redis::NodeView>& old = views.at(plan.from);
+    const Result<redis::NodeView>& target = views.at(plan.to);
+    const std::string message = fmt::format("pod {} was not deleted", deletion.pod);
+    if (target && is_new_process(plan, plan.to, *target))
+        return {Wait{}, data_at_risk_error(plan, message, fmt::format("{} was restarted", plan.to))};
+    const bool is_back = old && old->role == redis::Role::master && old->loading != true;
+    if (!is_back || (target && !would_lose_data(*old, *target))) return {deletion, std::nullopt};
+    const std::string cause = fmt::format("it responds again, and may have writes that {} lacks", plan.to);
+    return {Wait{}, data_at_risk_error(plan, message, cause)};
+}
+
+}  // namespace
+
+SafeAction safeguard_data(InstanceClient& client, const Plan& plan, const Action& action, bool is_undo) {
+    if (const auto* send = std::get_if<Send>(&action)) return safeguard_attachments(client, plan, *send, is_undo);
+    if (const auto* deletion = std::get_if<DeletePod>(&action)) return safeguard_deletion(client, plan, *deletion);
+    return {action, std::nullopt};
+}
+
+}  // namespace redisctl::changes

@@ -1,0 +1,191 @@
+"""The instance changes after the plan was made: at the prompt, between two steps, or before `resume`."""
+import contextlib
+import os
+import signal
+
+import dying
+from changing import FAILOVER_SENT, Changing, await_master, is_master
+from instance import sees_replicas
+from keyboard import Keyboard
+from program import REDISCTL
+from servers import eventually
+from walking import answer_to_prompt
+from watched import Watched
+
+
+def restart_empty(node):
+    node.stop()
+    (node.folder / "dump.rdb").unlink(missing_ok=True)
+    assert node.start()
+
+
+def roles(nodes):
+    return [(info["role"], info.get("master_port")) for info in (node.info() for node in nodes)]
+
+
+def error_codes(change):
+    return [error["code"] for error in change.result["errors"]]
+
+
+class AtThePrompt(Changing):
+    @contextlib.contextmanager
+    def refused_after(self, nodes, *words):
+        with Keyboard([REDISCTL, *words, *self.hosts(nodes), "--json"], self.environment()) as terminal:
+            answer = answer_to_prompt(terminal)
+            yield
+            before = roles(nodes)
+            terminal.type(answer)
+            self.assertEqual(terminal.end(), 6, terminal.shown)
+        self.assertIn("STATE_CHANGED", terminal.shown)
+        self.assertEqual((roles(nodes), self.journals()), (before, {}))
+
+    def test_the_failed_master_returns(self):
+        nodes = self.written()
+        nodes[0].command("SAVE")
+        self.kill(nodes)
+        with self.refused_after(nodes, "failover", "--accept-data-loss"):
+            nodes[0].start()
+
+    def test_the_master_restarts_empty(self):
+        nodes = self.written()
+        nodes[2].command("REPLICAOF", "127.0.0.1", 1)
+        with self.refused_after(nodes, "heal", "--apply"):
+            restart_empty(nodes[0])
+        self.assertEqual(nodes[2].command("GET", "one"), b"1")
+
+    def test_another_replica_is_promoted(self):
+        nodes = self.written()
+        with self.refused_after(nodes, "flush", "--all"):
+            nodes[2].command("REPLICAOF", "NO", "ONE")
+        self.assertEqual(nodes[0].command("GET", "one"), b"1")
+
+    def test_a_second_master_accepts_its_first_write(self):
+        nodes = self.written()
+        nodes[2].command("REPLICAOF", "NO", "ONE")
+        with self.refused_after(nodes, "heal", "--apply", "--keep", nodes[0].address):
+            nodes[2].command("SET", "order", "1")
+
+
+class Stopping(Changing):
+    def failover(self, nodes, env, *arguments):
+        return self.start("failover", "--promote", nodes[1].address, "--yes", *arguments, nodes=nodes, env=env)
+
+    def assert_superseded(self, running, code="SUPERSEDED"):
+        change = self.finished(running, 9, "incomplete")
+        self.assertEqual((error_codes(change), change.result["lostBytes"]), ([code], None), change)
+        self.assertIn("redisctl heal", change.result["errors"][0]["hint"])
+        self.assert_journals_closed()
+
+
+class BetweenSteps(Stopping):
+    def test_a_promotion_before_the_hand_over_rolls_it_back(self):
+        nodes = self.written()
+        running = self.failover(nodes, dying.at_intent("hand-over")).until_stopped()
+        nodes[2].command("REPLICAOF", "NO", "ONE")
+        change = self.finished(running.go_on(), 9, "incomplete")
+        self.assertEqual((error_codes(change), list(map(is_master, nodes))), (["TWO_MASTERS", "SUPERSEDED"], [True, False, True]), change)
+        self.assert_journals_closed()
+
+    def test_a_promoted_replica_is_not_demoted(self):
+        nodes = self.written()
+        running = self.failover(nodes, dying.at_intent("repoint")).until_stopped()
+        nodes[2].command("REPLICAOF", "NO", "ONE")
+        nodes[2].command("SET", "order", "1")
+        self.assert_superseded(running.go_on())
+        healed = self.change("heal", "--apply", "--keep", nodes[1].address, "--confirm", nodes[0].address, nodes=nodes)
+        self.assertEqual([one["commands"] for one in healed.result["unshared"]], [{"SET": 1}], healed)
+        self.assert_one_master(nodes, nodes[1])
+
+    def test_a_replica_that_restarted_as_a_master_keeps_its_writes(self):
+        nodes = self.written()
+        running = self.failover(nodes, dying.at_intent("repoint")).until_stopped()
+        nodes[2].master = None
+        restart_empty(nodes[2])
+        nodes[2].command("SET", "order", "1")
+        self.assert_superseded(running.go_on(), "DATA_AT_RISK")
+        self.assertEqual((is_master(nodes[2]), nodes[2].command("GET", "order")), (True, b"1"))
+
+    def test_no_node_is_attached_to_a_new_master_that_restarted_empty(self):
+        nodes = self.written()
+        running = self.failover(nodes, dying.at_intent("demote"), "--engine", "fenced").until_stopped()
+        nodes[1].master = None
+        restart_empty(nodes[1])
+        self.assert_superseded(running.go_on())
+        self.assertEqual((nodes[1].info()["connected_slaves"], nodes[0].command("GET", "one")), ("0", b"1"))
+        self.assertEqual(self.settings(nodes[0]), self.before[nodes[0]])
+
+    def test_heal_keeps_the_last_copy(self):
+        nodes = self.written()
+        nodes[2].command("REPLICAOF", "127.0.0.1", 1)
+        running = self.start("heal", "--apply", "--yes", nodes=nodes, env=dying.at_intent("repoint")).until_stopped()
+        restart_empty(nodes[0])
+        change = self.read(running.go_on().finish())
+        self.assertEqual((error_codes(change), roles(nodes)[2], nodes[2].command("GET", "one")), (["DATA_AT_RISK"], ("slave", "1"), b"1"), change)
+        self.assert_journals_closed()
+
+    def test_a_rollback_to_a_restarted_master_reports_an_unknown_loss(self):
+        nodes = self.written()
+        running = self.failover(nodes, dying.at_intent("probe")).until_stopped()
+        restart_empty(nodes[0])
+        change = self.finished(running.go_on(), 9, "incomplete")
+        self.assertEqual((error_codes(change)[-1], change.result["lostBytes"]), ("MASTER_RESTARTED", None), change)
+        self.assert_journals_closed()
+
+    def test_the_promotion_is_saved_before_the_replicas_are_moved(self):
+        nodes = self.written()
+        running = self.failover(nodes, dying.at_intent("repoint")).until_stopped()
+        self.assertEqual(["replicaof" in (node.folder / "server.conf").read_text() for node in nodes[:2]], [True, False])
+        self.finished(running.go_on())
+
+    def test_abort_does_not_promote_the_old_master_beside_a_third_node(self):
+        nodes = self.written()
+        self.failover(nodes, dying.at_send(FAILOVER_SENT, "die", die_whole=1)).finish()
+        await_master(nodes[1])
+        nodes[2].command("REPLICAOF", "NO", "ONE")
+        nodes[1].command("REPLICAOF", nodes[2].host, nodes[2].port)
+        self.assert_superseded(self.start("abort", "--yes"))
+        self.assertEqual(list(map(is_master, nodes)), [False, False, True])
+
+    def test_an_operation_that_cannot_be_finished_names_its_way_out(self):
+        nodes = self.written()
+        self.failover(nodes, dying.at_intent("repoint", "die", die_whole=1)).finish()
+        nodes[1].stop()
+        without_watchdog = {"REDISCTL_GUARDIAN": "1"}
+        change = self.change("resume", "--yes", code=9, outcome="unknown", env=without_watchdog)
+        self.assertIn(f"redisctl abort {change.operation} --forget", change.result["warnings"][-1]["hint"])
+        self.change("abort", change.operation, "--forget")
+        self.assert_journals_closed()
+
+
+class AfterAnElection(Watched, Stopping):
+    def elect(self, nodes, winner):
+        """The new master hangs until the Sentinels have replaced it."""
+        for sentinel in self.sentinels:
+            eventually("it knows the replicas", lambda sentinel=sentinel: sees_replicas(sentinel, 2))
+        nodes[1].freeze()
+        eventually("they have elected it", lambda: {self.said(sentinel)["port"] for sentinel in self.sentinels} == {str(winner.port)}, 60)
+        winner.command("SET", "order", "1")
+
+    def preferring(self, index):
+        nodes = self.written()
+        nodes[index].command("CONFIG", "SET", "replica-priority", 50)
+        return nodes
+
+    def assert_election_stands(self, winner):
+        self.assert_sentinels_name(winner)
+        self.assertEqual((is_master(winner), winner.command("GET", "order")), (True, b"1"))
+
+    def test_resume_does_not_demote_the_elected_replica(self):
+        nodes = self.preferring(2)
+        self.failover(nodes, dying.at_intent("write", "die", die_whole=1)).finish()
+        self.elect(nodes, nodes[2])
+        os.kill(nodes[1].process.pid, signal.SIGCONT)
+        self.assert_superseded(self.start("resume", "--yes"))
+        self.assert_election_stands(nodes[2])
+
+    def test_no_hello_overrules_the_election_of_the_old_master(self):
+        nodes = self.preferring(0)
+        running = self.failover(nodes, dying.at_intent("sentinels-agree")).until_stopped()
+        self.elect(nodes, nodes[0])
+        self.assert_superseded(running.go_on())
+        self.assert_election_stands(nodes[0])
