@@ -21,6 +21,7 @@ redisctl_test_program(parse_hints support/parse_hints.cpp)
 # It is linked again after every change, and contains the whole program.
 target_link_options(parse_hints PRIVATE LINKER:--strip-debug)
 add_subdirectory(unit)
+add_subdirectory(simulation)
 add_subdirectory(fuzz)
 add_subdirectory(kube)
 add_subdirectory(failover)
