@@ -86,10 +86,11 @@ class Drill {
         changes::Plan plan = change_.empty_plan();
         TRY_ASSIGN(const GuardFacts facts, gather_guard_facts(context_, subject_, options_, times_));
         TRY_ASSIGN(plan.checks, guards(facts, options_.overrides));
-        const changes::Proposal proposal{
+        changes::Proposal proposal{
             .what = "the drill",
             .consent = {fmt::format("Clients of {} will temporarily lose their master. ", picture().name)},
             .about = fmt::format("{} {}", fault_name(options_.fault), master().name)};
+        proposal.restarts_nodes = true;
         TRY_ASSIGN(const changes::Ended ended, change_.run(std::move(plan), proposal, tasks()));
         if (!ended) return std::nullopt;
         if (!has_fault_) return fail(ended->report.errors.front());

@@ -5,6 +5,7 @@
 #include "failover/candidates.h"
 #include "failover/election.h"
 #include "failover/engine_choice.h"
+#include "failover/newer_replicas.h"
 #include "failover/planner.h"
 #include "failover/switch_input.h"
 
@@ -105,6 +106,7 @@ void add_alternatives(const Facts& facts, const SwitchRequest& request, Plan& pl
 Plan plan_switch(const Facts& facts, const SwitchRequest& request, const std::string& target) {
     const auto planner = mode_of(facts) == Mode::planned ? plan_for_live_master : plan_for_failed_master;
     Plan plan = planner(facts, request, target);
+    if (plan.mode == Mode::emergency) save_newer_replicas(facts, request.file_prefix, plan);
     add_alternatives(facts, request, plan);
     return plan;
 }

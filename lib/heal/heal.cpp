@@ -2,8 +2,8 @@
 
 #include "base/reasons.h"
 #include "changes/executor/live_instance_client.h"
-#include "changes/executor/supersession.h"
 #include "changes/plan/same_system.h"
+#include "changes/runner/continuation.h"
 #include "failover/access_needed.h"
 #include "heal/diagnosis.h"
 #include "observe/measurements.h"
@@ -24,19 +24,6 @@ namespace redisctl::heal {
 namespace {
 
 constexpr size_t journals_searched_by_heal = 20;
-
-// heal closes such an operation, instead of asking the user to resume it.
-bool cannot_be_resumed(const Recorded& recorded, const Facts& facts) {
-    ObservedRoles roles;
-    for (const topology::NodePicture& node : facts.picture.nodes)
-        if (node.view) roles.nodes.emplace(node.name, *node.view);
-    for (const topology::SentinelPicture& sentinel : facts.picture.sentinels)
-        if (sentinel.master) roles.sentinels.emplace(sentinel.name, *sentinel.master);
-    const Plan& plan = recorded.plan;
-    if (plan.from != plan.to && roles.is_master(plan.from) && roles.is_master(plan.to)) return true;
-    const std::optional<Supersession> found = find_supersession(plan, roles, recorded.promoted);
-    return found && !found->can_undo;
-}
 
 class Heal {
   public:
@@ -117,7 +104,7 @@ class Heal {
         journals.insert(journals.begin(), open.begin(), open.end());
         for (Recorded& recorded : journals) {
             if (!concerns(recorded, system)) continue;
-            if (!recorded.ended && cannot_be_resumed(recorded, facts)) {
+            if (!recorded.ended && cannot_be_resumed(recorded, facts.picture)) {
                 superseded_.push_back(recorded);
                 recorded.ended = true;
             }

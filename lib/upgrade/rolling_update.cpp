@@ -1,6 +1,7 @@
 #include "upgrade/rolling_update.h"
 
 #include "base/interrupt.h"
+#include "changes/runner/node_removal.h"
 #include "guard/attach.h"
 #include "guard/guard.h"
 #include "kube/changes.h"
@@ -197,6 +198,7 @@ class Roll {
         const interrupt::Patience patience(2);
         const std::string uid = pod_of(instance(), node)->meta.uid, pod = pod_of(instance(), node)->meta.name;
         TRY(run.lock().check());
+        TRY(changes::check_node_removal(context_, instance(), picture(), node));
         const auto deleted =
             kube::delete_pod(client(), instance().ns, pod, uid, Deadline::after(roll_request), kube::Grace::own);
         if (!deleted && deleted.error().code != ErrorCode::not_found) return fail(deleted.error());

@@ -1,6 +1,7 @@
 #include "upgrade/scale.h"
 
 #include "base/text.h"
+#include "changes/runner/node_removal.h"
 #include "failover/access_needed.h"
 #include "failover/pre_checks.h"
 #include "kube/changes.h"
@@ -123,8 +124,19 @@ class Scale {
         return fail(switch_failed(master, report));
     }
 
+    // The Sentinels may have promoted one of them since the plan was made.
+    Result<void> check_leaving_nodes() {
+        TRY_ASSIGN(const Look seen, look_at_one(context_));
+        const fleet::Instance& instance = seen.found.inventory.instances.front();
+        for (const fleet::Node& node : instance.nodes)
+            if (leaves(node.name))
+                TRY(changes::check_node_removal(context_, instance, seen.pictures.front(), node.name));
+        return {};
+    }
+
     Result<void> patch(changes::TaskRun& run, const std::string& ns) {
         if (target_.count == options_.count) return {};
+        if (options_.count < target_.count) TRY(check_leaving_nodes());
         const auto patched = kube::guarded_patch(*context_.client(), target_.resource, ns, target_.object,
                                                  {{"test", target_.path, std::to_string(target_.count)},
                                                   {"replace", target_.path, std::to_string(options_.count)}},

@@ -80,6 +80,7 @@ class ImageChange {
         changes::Proposal proposal{.what = restarts() ? "the restart" : "the upgrade",
                                    .about = printable(job_.sets.front().image),
                                    .baseline = {{"image", job_.sets.front().image}}};
+        proposal.restarts_nodes = true;
         proposal.describe = [&](changes::OperationResult& operation) {
             const WaysOn ways = ways_on(facts.picture);
             if (restarts()) name_those_left(operation.report.errors, ways.on);

@@ -1,5 +1,8 @@
-# A program of its own, because it replaces the steady clock.
-redisctl_test_program(simulation client.cpp main.cpp model.cpp)
+# A program of its own, because it replaces the steady clock. Unlike the other tests it is optimized, and so cannot use their precompiled headers.
+add_executable(simulation client.cpp commands.cpp main.cpp model.cpp observation.cpp session.cpp user.cpp)
+target_link_libraries(simulation PRIVATE redisctl_code redisctl_settings)
 target_include_directories(simulation PRIVATE ../unit)
+target_compile_options(simulation PRIVATE $<$<CONFIG:Release>:-O2>)
+set_target_properties(simulation PROPERTIES UNITY_BUILD "${CMAKE_UNITY_BUILD_OF_PROGRAM}" UNITY_BUILD_BATCH_SIZE 0)
 add_test(NAME simulation COMMAND simulation)
 set_tests_properties(simulation PROPERTIES LABELS unit)

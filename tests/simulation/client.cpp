@@ -1,7 +1,9 @@
 #include "client.h"
 
 #include "base/reasons.h"
+#include "kube/objects.h"
 
+#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
@@ -19,56 +21,78 @@ tl::unexpected<Error> no_answer(const char* reason = reasons::no_answer) {
     return fail(Error{ErrorCode::timeout, "no answer", "", "", reason});
 }
 
-std::vector<Fault> make_faults() {
-    using Client = SimulatedClient;
-    std::vector<Fault> faults{
-        {"request lost", [](Client& client) { client.cut_until = SteadyClock::now() + Millis(2); }},
-        {"answer lost", [](Client& client) { client.loses_answer = true; }},
-        {"network cut", [](Client& client) { client.cut_until = SteadyClock::now() + long_absence; }},
-        {"API server down", [](Client& client) { client.api_down_until = SteadyClock::now() + Millis(12'000); }},
-        {"suspended", [](Client& client) { client.model.advance(long_absence); }},
-        {"killed, resumed", [](Client&) { throw Killed(Millis(50), false); }},
-        {"killed, aborted", [](Client&) { throw Killed(Millis(50), true); }},
-        {"killed, resumed late", [](Client&) { throw Killed(long_absence, false); }},
-        {"killed, aborted late", [](Client&) { throw Killed(long_absence, true); }},
-        {"b promoted", [](Client& client) { client.model.promote_by_hand("b"); }},
-    };
-    for (const char* node : {"m", "a", "b"}) {
-        const std::string name = node;
-        faults.push_back({name + " hangs", [node](Client& client) { client.model.hang(node, Millis(9'000)); }});
-        faults.push_back(
-            {name + " restarts", [node](Client& client) { client.model.restart(node, true, Millis(2'000)); }});
-        faults.push_back(
-            {name + " restarts empty", [node](Client& client) { client.model.restart(node, false, Millis(500)); }});
-    }
-    return faults;
+Fault kill_fault(std::string name, Killed::Next next, Millis delay) {
+    return {std::move(name), [=](SimulatedClient&) { throw Killed(next, delay); }, true};
+}
+
+size_t sentinel_number(const std::string& name) {
+    return static_cast<size_t>(name.at(name.find(':') - 1) - '0');
+}
+
+bool is_read(const changes::Words& words) {
+    const std::string& verb = words.front();
+    return verb == "INFO" || verb == "ROLE" || verb == "PING" || verb == "REPLCONF" || verb == "SENTINEL" ||
+           verb == "PUBLISH" || (verb == "CONFIG" && words.at(1) == "GET");
 }
 
 }  // namespace
 
-const std::vector<Fault>& all_faults() {
-    static const std::vector<Fault> faults = make_faults();
+std::vector<Fault> faults_on(Platform platform) {
+    using Client = SimulatedClient;
+    const auto after = [](Millis duration) { return SteadyClock::now() + duration; };
+    std::vector<Fault> faults{
+        {"request lost", [=](Client& client) { client.cut_until = after(Millis(2)); }},
+        {"answer lost", [](Client& client) { client.loses_answer = true; }},
+        {"network cut", [=](Client& client) { client.cut_until = after(long_absence); }},
+        {"suspended", [](Client& client) { client.model.advance(long_absence); }},
+        {"2 is promoted", [](Client& client) { client.model.promote_by_hand(2); }},
+        kill_fault("killed", Killed::Next::watchdog, Millis(50)),
+        kill_fault("killed with the watchdog", Killed::Next::status, Millis(2'000)),
+        kill_fault("killed, user is late", Killed::Next::status, long_absence),
+        kill_fault("killed, aborted", Killed::Next::abort, Millis(2'000)),
+        kill_fault("killed, aborted late", Killed::Next::abort, long_absence),
+    };
+    if (platform == Platform::kubernetes)
+        faults.push_back({"API server down", [=](Client& client) { client.api_down_until = after(Millis(12'000)); }});
+    for (size_t i = 0; i < node_count; i++) {
+        const auto add = [&](const char* what, std::function<void(Client&)> begin) {
+            faults.push_back({fmt::format("{} {}", i, what), std::move(begin)});
+        };
+        add("hangs", [i](Client& client) { client.model.hang(i, Millis(9'000)); });
+        add("restarts", [i](Client& client) { client.model.restart(i, true, Millis(2'000)); });
+        add("restarts empty", [i](Client& client) { client.model.restart(i, false, Millis(500)); });
+        if (i > 0) add("lags", [=](Client& client) { client.model.nodes.at(i).stalled_until = after(Millis(5'000)); });
+    }
     return faults;
+}
+
+std::string uid_of(const Model& model, size_t node) {
+    return fmt::format("uid-{}-{}", node, model.nodes.at(node).pod_generation);
 }
 
 void SimulatedClient::begin_request() {
     loses_answer = false;
     model.begin_request();
-    if (counts_requests)
-        if (const auto fault = schedule_.find(requests++); fault != schedule_.end()) fault->second->begin(*this);
+    if (const auto fault = schedule_.find(requests++); fault != schedule_.end()) fault->second->begin(*this);
     model.advance(Millis(1));
 }
 
 changes::Answer SimulatedClient::answer(const changes::Ask& ask) {
     if (SteadyClock::now() < cut_until) return no_answer();
-    if (const auto node = model.nodes.find(ask.node); node != model.nodes.end()) {
-        if (node->second.is_down()) return fail(ErrorCode::unreachable, "no connection", std::strerror(ECONNREFUSED));
-        if (!node->second.responds()) return no_answer();
-    }
+    const std::optional<size_t> node = node_at(ask.node);
+    if (node && model.nodes.at(*node).is_down())
+        return fail(ErrorCode::unreachable, "no connection", std::strerror(ECONNREFUSED));
+    if (node && !model.nodes.at(*node).responds()) return no_answer();
     std::vector<redis::Value> replies;
-    // REPLCONF GETACK has no reply.
-    for (const changes::Words& words : ask.requests)
-        if (words.front() != "REPLCONF") replies.push_back(model.command(ask.node, words));
+    replies.reserve(ask.requests.size());
+    for (const changes::Words& words : ask.requests) {
+        if (!is_read(words)) waited_ = Millis(0);
+        if (words.front() == "REPLCONF") continue;  // GETACK has no reply
+        if (node)
+            replies.push_back(model.node_command(*node, words));
+        else
+            replies.push_back(model.sentinel_command(sentinel_number(ask.node), words));
+    }
     if (loses_answer) return no_answer();
     return replies;
 }
@@ -77,7 +101,9 @@ std::vector<changes::Answer> SimulatedClient::ask(std::span<const changes::Ask> 
     if (asks.empty()) return {};
     begin_request();
     std::vector<changes::Answer> answers;
+    answers.reserve(asks.size());
     for (const changes::Ask& one : asks) answers.push_back(answer(one));
+    loses_answer = false;
     const auto has_timed_out = [](const changes::Answer& one) {
         return !one && one.error().code == ErrorCode::timeout;
     };
@@ -85,9 +111,20 @@ std::vector<changes::Answer> SimulatedClient::ask(std::span<const changes::Ask> 
     return answers;
 }
 
+// A sleep may always last longer than requested. Using that, a long wait needs few polls.
 Result<void> SimulatedClient::pause(Millis duration) {
+    duration = std::max(duration, std::min(waited_ / 2, Millis(2'000)));
+    waited_ += duration;
     model.advance(duration);
     return {};
+}
+
+Result<std::string> SimulatedClient::save_all(const std::string& node, const std::string& directory) {
+    TRY(ask_one({node, {{"PING"}}}, Millis(1'000)));
+    const Node& source = model.nodes.at(node_at(node).value());
+    if (!source.is_master() && !source.link_up) return fail(ErrorCode::server, "NOMASTERLINK");
+    model.mark_expendable(source.writes);
+    return directory + "/saved.rdb";
 }
 
 Result<void> SimulatedClient::begin_api_request() {
@@ -97,37 +134,74 @@ Result<void> SimulatedClient::begin_api_request() {
     return no_answer();
 }
 
-Result<kube::Service> SimulatedClient::service(const std::string&) {
-    TRY(begin_api_request());
-    kube::Service found;
-    found.selector = {{"pod", model.selected_pod}};
-    return found;
-}
-
-Result<void> SimulatedClient::patch(changes::ObjectKind, const std::string&, const std::vector<kube::PatchOp>& ops) {
-    TRY(begin_api_request());
-    if (nlohmann::json::parse(ops.front().value).at("pod") != model.selected_pod)
-        return fail(Error{ErrorCode::conflict, "the selector has changed", "", "", reasons::patch_test});
-    model.selected_pod = nlohmann::json::parse(ops.back().value).at("pod");
+Result<void> SimulatedClient::end_api_change() const {
     if (loses_answer) return no_answer(reasons::unknown_outcome);
     return {};
 }
 
-Result<std::vector<kube::EndpointSlice>> SimulatedClient::endpoints(const std::string&) {
+Result<kube::Service> SimulatedClient::service(const std::string& name) {
     TRY(begin_api_request());
+    const Service& stored = model.services.at(name);
+    kube::Service found;
+    found.selector = {{"app.kubernetes.io/name", "redis"}, {"app.kubernetes.io/instance", "redis"}};
+    found.selector[std::string(kube::pod_name_label)] = stored.pod;
+    found.meta.annotations.insert(stored.annotations.begin(), stored.annotations.end());
+    return found;
+}
+
+Result<kube::Pod> SimulatedClient::pod(const std::string& name) {
+    TRY(begin_api_request());
+    kube::Pod found;
+    found.meta.uid = uid_of(model, node_at(name).value());
+    return found;
+}
+
+Result<void> SimulatedClient::patch(changes::ObjectKind, const std::string& name,
+                                    const std::vector<kube::PatchOp>& ops) {
+    TRY(begin_api_request());
+    const auto pod_in = [](const kube::PatchOp& op) {
+        return nlohmann::json::parse(op.value).at(std::string(kube::pod_name_label)).get<std::string>();
+    };
+    std::string& selected = model.services.at(name).pod;
+    if (pod_in(ops.front()) != selected)
+        return fail(Error{ErrorCode::conflict, "the selector has changed", "", "", reasons::patch_test});
+    selected = pod_in(ops.back());
+    return end_api_change();
+}
+
+Result<void> SimulatedClient::annotate(const std::string& name, const std::map<std::string, std::string>& values) {
+    TRY(begin_api_request());
+    std::map<std::string, std::string>& annotations = model.services.at(name).annotations;
+    for (const auto& [key, value] : values) annotations[key] = value;
+    std::erase_if(annotations, [](const auto& entry) { return entry.second.empty(); });
+    return end_api_change();
+}
+
+Result<void> SimulatedClient::delete_pod(const std::string& name, const std::string& uid) {
+    TRY(begin_api_request());
+    const size_t node = node_at(name).value();
+    if (uid != uid_of(model, node)) return fail(ErrorCode::conflict, "the pod has another UID");
+    model.delete_pod(node);
+    return end_api_change();
+}
+
+Result<std::vector<kube::EndpointSlice>> SimulatedClient::endpoints(const std::string& name) {
+    TRY(begin_api_request());
+    const std::string& selected = model.services.at(name).pod;
+    const size_t node = node_at(selected).value();
     std::vector<kube::EndpointSlice> slices(1);
-    kube::Endpoint& endpoint = slices.front().endpoints.emplace_back();
-    endpoint.pod = model.selected_pod;
-    endpoint.ready = true;
+    slices.front().endpoints.push_back({host_of(node), selected, !model.nodes.at(node).is_down()});
     return slices;
 }
 
 Result<void> SimulatedClient::await_endpoints(const std::string& name, const EndpointsPredicate& predicate,
                                               Deadline deadline) {
-    TRY_ASSIGN(const auto slices, endpoints(name));
-    if (predicate(slices)) return {};
-    model.advance(deadline.left());
-    return no_answer();
+    for (;;) {
+        TRY_ASSIGN(const auto slices, endpoints(name));
+        if (predicate(slices)) return {};
+        if (deadline.passed()) return no_answer();
+        model.advance(Millis(1'000));
+    }
 }
 
 }  // namespace redisctl::simulation

@@ -1,9 +1,10 @@
-// Connects the executor to the model, and injects faults at chosen requests.
+// Connects redisctl to the model, and injects faults at chosen requests.
 #pragma once
 
 #include "model.h"
 #include "stub_instance_client.h"
 
+#include <cstdint>
 #include <exception>
 #include <functional>
 #include <map>
@@ -13,11 +14,12 @@
 
 namespace redisctl::simulation {
 
-// Ends a run at once, as SIGKILL does. The next run begins after `delay`.
+// Ends a command at once, as SIGKILL does.
 struct Killed : std::exception {
-    Killed(Millis after, bool by_abort) : delay(after), aborts(by_abort) {}
+    enum class Next : uint8_t { watchdog, status, abort };
+    Killed(Next what, Millis after) : next(what), delay(after) {}
+    Next next;
     Millis delay;
-    bool aborts;
 };
 
 class SimulatedClient;
@@ -25,9 +27,10 @@ class SimulatedClient;
 struct Fault {
     std::string name;
     std::function<void(SimulatedClient&)> begin;
+    bool kills = false;
 };
 
-const std::vector<Fault>& all_faults();
+std::vector<Fault> faults_on(Platform platform);
 
 using Schedule = std::map<size_t, const Fault*>;  // by the number of the request
 
@@ -37,25 +40,34 @@ class SimulatedClient final : public changes::StubInstanceClient {
 
     std::vector<changes::Answer> ask(std::span<const changes::Ask> asks, Deadline deadline) override;
     Result<void> pause(Millis duration) override;
+    Result<std::string> save_all(const std::string& node, const std::string& directory) override;
     Result<kube::Service> service(const std::string& name) override;
+    Result<kube::Pod> pod(const std::string& name) override;
     Result<void> patch(changes::ObjectKind kind, const std::string& name,
                        const std::vector<kube::PatchOp>& ops) override;
+    Result<void> annotate(const std::string& name, const std::map<std::string, std::string>& values) override;
+    Result<void> delete_pod(const std::string& name, const std::string& uid) override;
     Result<std::vector<kube::EndpointSlice>> endpoints(const std::string& name) override;
     Result<void> await_endpoints(const std::string& name, const EndpointsPredicate& predicate,
                                  Deadline deadline) override;
 
+    // Outside the schedule, and in no time.
+    changes::Answer answer(const changes::Ask& ask);
+
     Model& model;
     size_t requests = 0;
-    bool counts_requests = true;  // false: no fault begins
-    bool loses_answer = false;    // of the current request
+    bool loses_answer = false;  // of the current request
     TimePoint cut_until{}, api_down_until{};
 
   private:
     void begin_request();
     Result<void> begin_api_request();
-    changes::Answer answer(const changes::Ask& ask);
+    Result<void> end_api_change() const;
 
     const Schedule schedule_;
+    Millis waited_{0};  // since the last change
 };
+
+std::string uid_of(const Model& model, size_t node);
 
 }  // namespace redisctl::simulation

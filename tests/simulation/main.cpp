@@ -1,196 +1,225 @@
-// Runs the real failover plans and the real executor on the model, with faults at their requests.
+// Runs failover, heal, resume, abort and the watchdog on the model, with faults at their requests.
 //
-// usage: simulation             a seeded sample
-//        simulation SEED PAIRS  every fault at every request, and so many pairs of faults for each scenario
-#include "changes/executor/executor.h"
-#include "changes/runner/final_state.h"
-#include "client.h"
-#include "failover/planner.h"
+// usage: simulation                            a seeded sample
+//        simulation SEED PAIRS                 every fault at every request, and so many pairs for each scenario
+//        simulation SCENARIO REQUEST FAULT …   one schedule as it is printed for a violation, with each command
+#include "base/text.h"
+#include "observation.h"
+#include "session.h"
+#include "user.h"
 
 #include <fmt/core.h>
+#include <sys/wait.h>
 
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
 #include <random>
+#include <stdexcept>
+#include <thread>
+
+#include <unistd.h>
 
 namespace redisctl::simulation {
 
 namespace {
 
-using namespace changes;
-
 struct Scenario {
-    const char* name;
-    Plan (*planner)(const failover::SwitchInput&, const failover::SwitchOptions&);
-    const char* sentinels_prefer;  // nullptr: there are no Sentinels
+    std::string name;
+    Platform platform;
+    std::function<void(Model&)> prepare;
+    std::function<Result<Proposed>(Session&)> propose;
 };
 
-class Unattended final : public Observer {
-  public:
-    void on(const Step&, const StepReport&) override {}
-    bool may_continue(const Step&) override { return true; }
-};
-
-SwitchNode participant(const Model& model, const std::string& name) {
-    SwitchNode node;
-    node.name = node.pod = node.host = node.listed_host = name;
-    node.port = node.listed_port = redis_port;
-    node.addresses = {fmt::format("{}:{}", name, redis_port)};
-    node.run_id = model.nodes.at(name).run_id;
-    node.version = "7.2.5";
-    node.min_replicas = "0";
-    node.can_pause = node.has_config_file = true;
-    return node;
+Scenario planned(std::string name, Platform platform, const char* engine, size_t preferred = 2) {
+    failover::SwitchOptions options;
+    options.promote = name_of(platform, 1);
+    options.engine = engine;
+    const auto prepare = [=](Model& model) {
+        if (model.sentinels) model.sentinels->preferred = preferred;
+    };
+    return {std::move(name), platform, prepare, [=](Session& session) { return session.plan_failover(options); }};
 }
 
-failover::SwitchInput switch_input(const Model& model) {
-    failover::SwitchInput input;
-    input.old = participant(model, "m");
-    input.target = participant(model, "a");
-    input.others = {participant(model, "b")};
-    input.services = {{"master", {{"pod", "m"}}, {{"pod", "a"}}}};
-    input.baseline.replid = model.nodes.at("a").replid;
-    for (const auto& [name, node] : model.nodes)
-        if (node.responds()) input.baseline.run_ids[name] = node.run_id;
-    if (!model.sentinels) return input;
-    failover::SentinelWatch& watch = input.watch.emplace();
-    watch.master = "mymaster";
-    watch.sentinels = {"s1", "s2", "s3"};
-    for (const std::string& name : watch.sentinels)
-        watch.words.push_back({name, "peer", 26379, "id", "m", redis_port, "a", redis_port});
-    return input;
+// The target lacks the last writes, which the other replica has.
+Scenario emergency(std::string name, Platform platform, bool deletes_pod) {
+    failover::SwitchOptions options;
+    options.promote = name_of(platform, 1);
+    options.accept_data_loss = true;
+    options.delete_old_pod = deletes_pod;
+    const auto prepare = [](Model& model) {
+        if (model.sentinels) model.sentinels->down_after = Millis(30'000);
+        model.nodes[1].stalled_until = SteadyClock::now() + Millis(1'200);
+        model.advance(Millis(1'000));
+        model.restart(0, true, std::chrono::hours(1));
+        model.advance(Millis(4'000));
+    };
+    return {std::move(name), platform, prepare, [=](Session& session) { return session.plan_failover(options); }};
 }
 
-// One failover, followed by `resume` or `abort` until its operation is over.
-class Trial {
+Scenario heal(std::string name, Platform platform, bool has_two_masters) {
+    const auto prepare = [=](Model& model) {
+        if (has_two_masters)
+            model.promote_by_hand(2);
+        else
+            model.nodes[2].master = redis::parking_host;
+        model.advance(Millis(1'000));
+    };
+    return {std::move(name), platform, prepare,
+            [=](Session& session) { return session.plan_heal(name_of(platform, 0)); }};
+}
+
+std::vector<Scenario> all_scenarios() {
+    using enum Platform;
+    return {planned("hosts", hosts, ""),
+            planned("hosts-fenced", hosts, "fenced"),
+            planned("sentinels", hosts_with_sentinels, ""),
+            planned("sentinels-prefer-old", hosts_with_sentinels, "", 0),
+            planned("sentinel-engine", hosts_with_sentinels, "sentinel"),
+            planned("kubernetes", kubernetes, ""),
+            emergency("emergency-hosts", hosts, false),
+            emergency("emergency-sentinels", hosts_with_sentinels, false),
+            emergency("emergency-delete-pod", kubernetes, true),
+            heal("heal-two-masters", kubernetes, true),
+            heal("heal-sentinels", hosts_with_sentinels, true),
+            heal("heal-detached", hosts, false)};
+}
+
+// A scenario up to its prompt, from where each schedule starts.
+class Trials {
   public:
-    Trial(const Scenario& scenario, const Schedule& schedule, const Environment& environment)
-        : model_(scenario.sentinels_prefer ? std::optional(Sentinels{scenario.sentinels_prefer}) : std::nullopt),
-          client_(model_, schedule),
-          journal_(Journal::create(environment, new_operation(), {}).value()) {
-        if (scenario.planner == failover::plan_emergency) model_.restart("m", true, std::chrono::hours(1));
-        plan_ = scenario.planner(switch_input(model_), {});
+    Trials(const Scenario& scenario, const Environment& environment)
+        : environment_(environment), start_(scenario.platform) {
+        scenario.prepare(start_);
+        SimulatedClient client(start_, {});
+        Session session(client, environment_);
+        Result<Proposed> proposed = scenario.propose(session);
+        if (!proposed) throw std::runtime_error(scenario.name + " is refused: " + proposed.error().message);
+        proposed_ = std::move(*proposed);
+        started_ = SteadyClock::now();
     }
 
-    // Returns the violations.
-    std::set<std::string> run() {
-        bool is_over = false, aborts = false;
-        for (int runs = 0; runs < 5 && !is_over; runs++) {
-            try {
-                is_over = run_once(std::exchange(aborts, false));
-                if (!is_over) model_.advance(Millis(20'000));
-            } catch (const Killed& killed) {
-                model_.advance(killed.delay);
-                aborts = killed.aborts;
-            }
-        }
-        if (!is_over) model_.violations.insert("resume does not end the operation: " + last_error_);
-        std::filesystem::remove(journal_.path());
-        return model_.violations;
+    // The requests of a run without faults, which must succeed.
+    size_t count_requests() const {
+        set_virtual_time(started_);
+        Model model = start_;
+        SimulatedClient client(model, {});
+        Session session(client, environment_);
+        const std::string hints = session.run(proposed_);
+        if (session.last_outcome() != changes::Outcome::done || !model.violations.empty())
+            throw std::runtime_error("a scenario fails without a fault: " + hints);
+        return client.requests;
     }
 
-    size_t requests() const { return client_.requests; }
-    Outcome outcome() const { return outcome_; }
+    std::set<std::string> violations_of(const Schedule& schedule, bool is_traced = false) const {
+        set_virtual_time(started_);
+        Model model = start_;
+        SimulatedClient client(model, schedule);
+        Session session(client, environment_);
+        run_and_follow_hints(session, client, proposed_, is_traced);
+        return model.violations;
+    }
 
   private:
-    bool run_once(bool aborts) {
-        // resume and abort refuse in this state, and heal closes the operation.
-        const std::vector<std::string> masters = model_.masters();
-        if (std::ranges::count(masters, "m") > 0 && std::ranges::count(masters, "a") > 0) return true;
-
-        const Recorded recorded = read_journal(journal_.path()).value();
-        Readings known;
-        known.promoted = recorded.promoted;
-        Unattended observer;
-        Report report = (aborts ? undo : execute)(client_, journal_, observer, plan_, recorded.intended, known);
-        if (report.superseded) return true;
-        const bool is_undone = report.outcome == Outcome::rolled_back;
-        client_.counts_requests = false;
-        observe_final_state(client_, plan_, report);
-        client_.counts_requests = true;
-
-        outcome_ = report.outcome;
-        if (outcome_ == Outcome::done) verify_end_state(plan_.to);
-        if (outcome_ == Outcome::rolled_back && plan_.mode == Mode::planned) verify_end_state(plan_.from);
-        if (!report.errors.empty()) last_error_ = report.errors.front().message;
-        return is_undone || outcome_ == Outcome::done || (outcome_ == Outcome::refused && !aborts) || report.superseded;
-    }
-
-    void verify_end_state(const std::string& master) {
-        const auto require = [&](bool holds, const char* what) {
-            if (!holds) model_.violations.insert(fmt::format("{}, but {}", outcome_name(outcome_), what));
-        };
-        require(model_.has_just_changed() || model_.masters() == std::vector{master}, "another node is a master");
-        require(!model_.nodes.at(master).was_restarted, "the master was restarted");
-        require(!model_.sentinels || model_.sentinels->master == master, "the Sentinels report another node");
-        require(model_.selected_pod == master, "the Service selects another pod");
-        require(model_.nodes.at("m").min_replicas == "0", "the fence is left");
-    }
-
-    Model model_;
-    SimulatedClient client_;
-    Journal journal_;
-    Plan plan_;
-    Outcome outcome_ = Outcome::unknown;
-    std::string last_error_;
+    const Environment& environment_;
+    Model start_;
+    Proposed proposed_;
+    TimePoint started_;
 };
 
 struct Extent {
     unsigned long seed = 1;
-    size_t pairs = 60;
-    size_t one_in = 6;  // of the single faults
+    size_t pairs = 100;
+    size_t one_in = 8;  // of the single faults
 };
 
-std::vector<Schedule> schedules_for(size_t requests, const Extent& extent) {
+// A third of the pairs begin with a kill, so that the second fault hits resume, abort or the watchdog.
+std::vector<Schedule> schedules_for(size_t requests, const std::vector<Fault>& faults, const Extent& extent) {
     std::mt19937 random(extent.seed);
-    const std::vector<Fault>& faults = all_faults();
     std::vector<Schedule> schedules;
     for (size_t request = 0; request < requests; request++)
         for (const Fault& fault : faults)
             if (random() % extent.one_in == 0) schedules.push_back({{request, &fault}});
+    const auto any_fault = [&] { return &faults[random() % faults.size()]; };
     for (size_t pair = 0; pair < extent.pairs; pair++) {
-        const size_t first = random() % requests;
-        const size_t second = first + 1 + random() % 20;
-        schedules.push_back({{first, &faults[random() % faults.size()]}, {second, &faults[random() % faults.size()]}});
+        const Fault* first = any_fault();
+        while (pair % 3 == 0 && !first->kills) first = any_fault();
+        const size_t request = random() % requests;
+        const size_t later = request + 1 + random() % 30;
+        schedules.push_back({{request, first}, {later, any_fault()}});
     }
     return schedules;
 }
 
-// Prints each kind of violation once, with the first schedule that shows it.
+// Prints each kind of violation once, with the arguments that repeat it.
 bool passes(const Scenario& scenario, const Extent& extent, const Environment& environment) {
-    Trial undisturbed(scenario, {}, environment);
-    if (!undisturbed.run().empty() || undisturbed.outcome() != Outcome::done) {
-        fmt::print("{}: fails without a fault\n", scenario.name);
-        return false;
-    }
-    const std::vector<Schedule> schedules = schedules_for(undisturbed.requests(), extent);
+    const Trials trials(scenario, environment);
+    const std::vector<Fault> faults = faults_on(scenario.platform);
+    const std::vector<Schedule> schedules = schedules_for(trials.count_requests(), faults, extent);
     std::set<std::string> seen;
     size_t failed = 0;
     for (const Schedule& schedule : schedules) {
-        const std::set<std::string> violations = Trial(scenario, schedule, environment).run();
+        const std::set<std::string> violations = trials.violations_of(schedule);
         failed += violations.empty() ? 0 : 1;
         for (const std::string& violation : violations) {
             if (!seen.insert(violation).second) continue;
-            for (const auto& [request, fault] : schedule) fmt::print("  [{} at request {}]", fault->name, request);
-            fmt::print(" {}\n", violation);
+            fmt::print("  {}: simulation {}", violation, scenario.name);
+            for (const auto& [request, fault] : schedule) fmt::print(" {} '{}'", request, fault->name);
+            fmt::print("\n");
         }
     }
     fmt::print("{}: {} schedules, {} with a violation\n", scenario.name, schedules.size(), failed);
     return failed == 0;
 }
 
-bool all_pass(const Extent& extent) {
-    // In memory, because each intent is synced.
-    const std::string directory = "/dev/shm/redisctl-simulation-" + new_operation();
-    const Environment environment = [&directory](const char*) { return std::optional(directory); };
+// Each scenario runs in a process of its own, because the clock is global.
+bool all_pass(const Extent& extent, const Environment& environment) {
     bool passed = true;
-    for (const Scenario& scenario :
-         {Scenario{"failover-command", failover::plan_failover_command, nullptr},
-          Scenario{"sentinel-ahead, b preferred", failover::plan_failover_command, "b"},
-          Scenario{"sentinel-ahead, m preferred", failover::plan_failover_command, "m"},
-          Scenario{"fenced", failover::plan_fenced, nullptr}, Scenario{"emergency", failover::plan_emergency, nullptr}})
-        passed = passes(scenario, extent, environment) && passed;
+    unsigned running = 0;
+    const auto await_one = [&] {
+        int status = 0;
+        passed = ::wait(&status) > 0 && status == 0 && passed;
+        running--;
+    };
+    for (const Scenario& scenario : all_scenarios()) {
+        if (running >= std::max(1U, std::thread::hardware_concurrency())) await_one();
+        running++;
+        if (::fork() != 0) continue;
+        const bool has_passed = [&]() noexcept { return passes(scenario, extent, environment); }();
+        (void)std::fflush(stdout);
+        ::_exit(has_passed ? 0 : 1);
+    }
+    while (running > 0) await_one();
+    return passed;
+}
+
+template <class Named>
+const Named& named(const std::vector<Named>& all, const std::string& name) {
+    const auto found = std::ranges::find(all, name, &Named::name);
+    if (found == all.end()) throw std::invalid_argument("there is no scenario or fault " + name);
+    return *found;
+}
+
+bool trace(const std::vector<std::string>& arguments, const Environment& environment) {
+    const std::vector<Scenario> scenarios = all_scenarios();
+    const Scenario& scenario = named(scenarios, arguments.front());
+    const std::vector<Fault> faults = faults_on(scenario.platform);
+    Schedule schedule;
+    for (size_t i = 1; i + 1 < arguments.size(); i += 2)
+        schedule[std::stoul(arguments[i])] = &named(faults, arguments[i + 1]);
+    const std::set<std::string> violations = Trials(scenario, environment).violations_of(schedule, true);
+    for (const std::string& violation : violations) fmt::print("violation: {}\n", violation);
+    return violations.empty();
+}
+
+bool run(const std::vector<std::string>& arguments) {
+    // In memory, because each intent is synced.
+    const std::string directory = "/dev/shm/redisctl-simulation-" + changes::new_operation();
+    const Environment environment = [&directory](const char*) { return std::optional(directory); };
+    Extent extent;
+    const bool has_seed = !arguments.empty() && parse_int(arguments.front());
+    if (has_seed) extent = {std::stoul(arguments.at(0)), std::stoul(arguments.at(1)), 1};
+    const bool passed = arguments.empty() || has_seed ? all_pass(extent, environment) : trace(arguments, environment);
     std::filesystem::remove_all(directory);
     return passed;
 }
@@ -200,10 +229,8 @@ bool all_pass(const Extent& extent) {
 }  // namespace redisctl::simulation
 
 int main(int argc, char** argv) try {
-    redisctl::simulation::Extent extent;
-    if (argc == 3) extent = {std::stoul(argv[1]), std::stoul(argv[2]), 1};
-    return redisctl::simulation::all_pass(extent) ? 0 : 1;
+    return redisctl::simulation::run({argv + 1, argv + argc}) ? 0 : 1;
 } catch (const std::exception& error) {
-    std::fputs(error.what(), stderr);
+    (void)std::fputs(error.what(), stderr);
     return 2;
 }

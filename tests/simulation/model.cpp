@@ -1,12 +1,7 @@
 #include "model.h"
 
-#include "base/text.h"
-#include "redis/node_view.h"
-
-#include <fmt/core.h>
-
 #include <algorithm>
-#include <stdexcept>
+#include <tuple>
 #include <utility>
 
 namespace {
@@ -22,109 +17,109 @@ namespace redisctl::simulation {
 
 namespace {
 
-using redis::Value;
-
-constexpr Millis longest_tick{500}, down_after{5'000};
+constexpr Millis longest_tick{500}, full_resync_time{2'000}, replication_timeout{60'000};
 // redis src/sentinel.c: sentinelCheckSubjectivelyDown, and sentinelRefreshInstanceInfo.
-constexpr Millis replica_role_tolerated{25'000}, second_master_tolerated{8'000};
-
-Value text(std::string content) {
-    return {Value::Type::string, std::move(content), 0, {}};
-}
-
-Value array(std::initializer_list<std::string> words) {
-    Value value{Value::Type::array, {}, 0, {}};
-    for (const std::string& word : words) value.elements.push_back(text(word));
-    return value;
-}
-
-bool accepts_writes(const Node& node) {
-    const bool is_blocked = node.min_replicas != "0" || virtual_now < node.paused_until || !node.failover_to.empty();
-    return node.responds() && node.master.empty() && !is_blocked;
-}
-
-std::string info(const Node& node, const std::string& section) {
-    if (section == "server") return fmt::format("redis_version:7.2.5\nrun_id:{}\n", node.run_id);
-    if (section == "persistence") return "loading:0\n";
-    std::string lines = fmt::format(
-        "role:{}\nmaster_replid:{}\nmaster_repl_offset:{}\nrepl_backlog_active:1\nmaster_failover_state:{}\n",
-        node.master.empty() ? "master" : "slave", node.replid, node.writes.size(),
-        node.failover_to.empty() ? "no-failover" : "waiting-for-sync");
-    if (!node.replid2.empty())
-        lines += fmt::format("master_replid2:{}\nsecond_repl_offset:{}\n", node.replid2, node.shared_with_replid2 + 1);
-    if (node.min_replicas != "0") lines += "min_slaves_good_slaves:2\n";
-    const int64_t master_port = node.master == redis::parking_host ? redis::parking_port : redis_port;
-    if (!node.master.empty())
-        lines += fmt::format(
-            "master_host:{}\nmaster_port:{}\nmaster_link_status:{}\nmaster_sync_in_progress:0\nslave_repl_offset:{}\n",
-            node.master, master_port, node.link_up ? "up" : "down", node.writes.size());
-    if (section == "replication") return lines;
-    if (!node.writes.empty()) lines += fmt::format("db0:keys={},expires=0\n", node.writes.size());
-    return lines + "keyspace_hits:0\nloading:0\n";
-}
+constexpr Millis two_info_periods{20'000}, second_master_tolerated{8'000}, failover_timeout{30'000};
+constexpr Millis sentinel_tick{100};
 
 }  // namespace
 
-Model::Model(std::optional<Sentinels> group) : sentinels(std::move(group)) {
-    for (const std::string name : {"m", "a", "b"}) {
-        Node& node = nodes[name];
-        node.run_id = new_id();
-        node.replid = new_id();
-        node.master = node.master_in_file = name == "m" ? "" : "m";
+void set_virtual_time(TimePoint now) {
+    virtual_now = now;
+}
+
+std::string host_of(size_t node) {
+    return "10.0.1." + std::to_string(node);
+}
+
+std::optional<size_t> node_at(const std::string& host) {
+    for (const std::string_view prefix : {"10.0.1.", "redis-"})
+        if (host.starts_with(prefix)) return static_cast<size_t>(host.at(prefix.size()) - '0');
+    return std::nullopt;
+}
+
+Model::Model(Platform where) : platform(where) {
+    for (size_t i = 0; i < node_count; i++) {
+        nodes[i].run_id = new_id();
+        nodes[i].replid = new_id();
+        nodes[i].master = nodes[i].master_in_file = i == 0 ? "" : host_of(0);
     }
-    advance(Millis(2'000));
+    if (platform == Platform::hosts_with_sentinels) sentinels.emplace();
+    if (platform == Platform::kubernetes) services = {{"redis", {"redis-0", {}}}, {"redis-master", {"redis-0", {}}}};
+    advance(2 * full_resync_time);
 }
 
 void Model::advance(Millis duration) {
     for (; duration > Millis(0); duration -= longest_tick) {
-        const std::vector<std::string> before = masters();
         virtual_now += std::min(duration, longest_tick);
+        for (const Node& node : nodes) {
+            const TimePoint returned = std::max(node.down_until, node.hung_until);
+            if (returned <= virtual_now && returned > virtual_now - std::min(duration, longest_tick)) note_change();
+        }
         if (sentinels) run_sentinels();
-        if (masters() != before) changed_at_request_ = requests_;
-        for (auto& [name, node] : nodes) continue_failover(node);
-        for (auto& [name, node] : nodes)
-            if (accepts_writes(node)) node.writes.push_back(++last_id_);
+        for (Node& node : nodes) continue_failover(node);
+        for (size_t i = 0; i < node_count; i++) {
+            if (!accepts_writes(i)) continue;
+            nodes[i].writes.push_back(++last_id_);
+            acknowledged[i].push_back(last_id_);
+        }
         // Twice, for a replica of a replica.
         for (int round = 0; round < 2; round++)
-            for (auto& [name, node] : nodes) replicate(node);
+            for (Node& node : nodes) replicate(node);
     }
 }
 
 void Model::promote(Node& node) {
-    if (node.master.empty()) return;
+    if (node.is_master()) return;
     node.master.clear();
     node.link_up = false;
+    node.full_resync_at.reset();
     node.replid2 = std::exchange(node.replid, new_id());
     node.shared_with_replid2 = node.writes.size();
     node.master_since = virtual_now;
 }
 
 void Model::replicate(Node& node) {
-    if (node.master.empty() || !node.responds()) return;
-    const auto found = nodes.find(node.master);
-    if (found == nodes.end() || found->second.is_down()) {
+    if (node.is_master() || !node.responds()) return;
+    const std::optional<size_t> index = node_at(node.master);
+    const Node* source = index ? &nodes.at(*index) : nullptr;
+    const bool is_silent =
+        source != nullptr && !source->is_down() && (!source->responds() || virtual_now < node.stalled_until);
+    if (is_silent && virtual_now - node.last_heard_master < replication_timeout) return;
+    if (source == nullptr || source->is_down() || is_silent || !(source->is_master() || source->link_up)) {
         node.link_up = false;
+        node.full_resync_at.reset();
         return;
     }
-    const Node& source = found->second;
-    if (!source.responds()) return;
-    node.link_up = source.master.empty() || source.link_up;
-    if (!node.link_up) return;
-    if (node.replid != source.replid) {
-        const bool is_partial = node.replid == source.replid2 && node.writes.size() <= source.shared_with_replid2;
-        node.replid2 = is_partial ? node.replid : "";
+    const bool continues_history = node.replid == source->replid && node.writes.size() <= source->writes.size();
+    const bool continues_old_history =
+        node.replid == source->replid2 && node.writes.size() <= source->shared_with_replid2;
+    if (continues_old_history) {
+        node.replid2 = node.replid;
         node.shared_with_replid2 = node.writes.size();
-        node.replid = source.replid;
+    } else if (!continues_history) {
+        node.link_up = false;
+        if (!node.full_resync_at) node.full_resync_at = virtual_now + full_resync_time;
+        if (virtual_now < *node.full_resync_at) return;
+        node.replid2.clear();
+        node.writes.clear();
+        note_change();
     }
-    node.writes = source.writes;
+    node.replid = source->replid;
+    node.link_up = true;
+    node.full_resync_at.reset();
+    node.last_heard_master = virtual_now;
+    node.switch_record = source->switch_record;
+    node.writes.insert(node.writes.end(), source->writes.begin() + std::ssize(node.writes), source->writes.end());
 }
 
 void Model::continue_failover(Node& node) {
     if (node.failover_to.empty() || !node.responds()) return;
-    Node& target = nodes.at(node.failover_to);
+    Node& target = nodes.at(node_at(node.failover_to).value());
+    const bool has_caught_up = target.replid == node.replid && target.writes.size() == node.writes.size();
     if (virtual_now > node.failover_until) {
         node.failover_to.clear();
-    } else if (target.responds() && target.link_up && target.replid == node.replid && target.writes == node.writes) {
+    } else if (target.responds() && target.link_up && has_caught_up) {
         node.master = std::exchange(node.failover_to, "");
         promote(target);
     }
@@ -133,124 +128,96 @@ void Model::continue_failover(Node& node) {
 void Model::run_sentinels() {
     const Node& monitored = nodes.at(sentinels->master);
     if (monitored.responds()) sentinels->last_reply = virtual_now;
-    if (monitored.master.empty()) sentinels->last_seen_as_master = virtual_now;
-    if (virtual_now - sentinels->last_reply > down_after ||
-        virtual_now - sentinels->last_seen_as_master > replica_role_tolerated)
-        return elect();
-    if (!monitored.responds() || !monitored.master.empty()) return;
-    for (auto& [name, node] : nodes) {
-        const TimePoint seen_since = std::max({node.master_since, node.hung_until, node.down_until});
-        if (name != sentinels->master && node.master.empty() && virtual_now > seen_since + second_master_tolerated)
-            node.master = node.master_in_file = sentinels->master;
+    if (monitored.is_master()) sentinels->last_seen_as_master = virtual_now;
+    if (sentinels->forced_failover_at && virtual_now >= *sentinels->forced_failover_at) {
+        sentinels->forced_failover_at.reset();
+        elect();
+        return;
+    }
+    const bool is_down = virtual_now - sentinels->last_reply > sentinels->down_after ||
+                         virtual_now - sentinels->last_seen_as_master > sentinels->down_after + two_info_periods;
+    if (is_down && elect()) sentinels->has_elected = true;
+    if (is_down || !monitored.responds() || !monitored.is_master()) return;
+    for (size_t i = 0; i < node_count; i++) {
+        Node& node = nodes[i];
+        if (i == sentinels->master || !node.responds() || node_at(node.master) == sentinels->master) continue;
+        const TimePoint wrong_since =
+            std::max({node.master_since, node.hung_until, node.down_until, sentinels->last_switch});
+        if (virtual_now < wrong_since + (node.is_master() ? second_master_tolerated : failover_timeout)) continue;
+        node.master = node.master_in_file = host_of(sentinels->master);
+        node.link_up = false;
+        note_change();
     }
 }
 
-void Model::elect() {
-    std::string winner;
-    for (const auto& [name, node] : nodes)
-        if (name != sentinels->master && node.responds() && winner != sentinels->preferred) winner = name;
-    if (winner.empty()) return;
-    promote(nodes.at(winner));
-    for (auto& [name, node] : nodes)
-        if (name != sentinels->master && node.responds())
-            node.master = node.master_in_file = name == winner ? "" : winner;
-    *sentinels = {sentinels->preferred, winner, sentinels->epoch + 1, true, virtual_now, virtual_now};
-    changed_at_request_ = requests_;
-}
-
-void Model::receive_hello(const std::string& hello) {
-    const auto fields = split(hello, ',');
-    const std::string named(fields.at(5));
-    const int64_t epoch = parse_int(fields.at(7)).value_or(0);
-    if (epoch <= sentinels->epoch) return;
-    if (sentinels->has_elected && named != sentinels->master && !has_just_changed())
-        violations.insert("a hello overruled the election of " + sentinels->master);
-    *sentinels = {sentinels->preferred, named, epoch, false, virtual_now, virtual_now};
-}
-
-void Model::replicaof(const std::string& name, const std::string& host) {
-    Node& node = nodes.at(name);
-    if (host == "NO") {
-        for (const std::string& master : masters()) {
-            const Node& other = nodes.at(master);
-            // A documented limit: for the first seconds of a fence, only the old and the new master are checked.
-            const bool is_in_fence =
-                nodes.at("m").min_replicas != "0" && virtual_now - other.master_since < Millis(4'000);
-            if (!node.master.empty() && !other.was_restarted && !is_in_fence && !has_just_changed())
-                violations.insert(fmt::format("{} was promoted beside the master {}", name, master));
-        }
-        return promote(node);
+bool Model::elect() {
+    const auto rank = [&](size_t i) {
+        const int priority = std::stoi(nodes[i].settings.at("replica-priority"));
+        return std::tuple(-priority, nodes[i].writes.size(), i == sentinels->preferred);
+    };
+    std::optional<size_t> winner;
+    for (size_t i = 0; i < node_count; i++) {
+        const bool is_eligible = i != sentinels->master && nodes[i].responds() && std::get<0>(rank(i)) != 0;
+        if (is_eligible && (!winner || rank(i) > rank(*winner))) winner = i;
     }
-    if (node.master == host) return;
-    const auto source = nodes.find(host);
-    // The writes of a linked replica remain on its master.
-    if (source != nodes.end() && !node.link_up && !has_just_changed() &&
-        !std::ranges::includes(source->second.writes, node.writes))
-        violations.insert(fmt::format("{} was attached to {}, which lacks some of its writes", name, host));
-    node.master = host;
-    node.link_up = false;
-}
-
-Value Model::command(const std::string& name, const changes::Words& words) {
-    const std::string& verb = words.front();
-    const std::string argument = words.size() > 1 ? words[1] : "";
-    if (verb == "SENTINEL")
-        return array({"name", "mymaster", "ip", sentinels->master, "port", std::to_string(redis_port), "flags",
-                      "master", "config-epoch", std::to_string(sentinels->epoch)});
-    if (verb == "PUBLISH") receive_hello(words.at(2));
-    if (verb == "PUBLISH" || verb == "WAIT" || verb == "EXISTS") return {Value::Type::integer, {}, 1, {}};
-
-    Node& node = nodes.at(name);
-    if (verb == "INFO") return text(info(node, argument));
-    if (verb == "ROLE") return array({node.master.empty() ? "master" : "slave"});
-    if (verb == "CONFIG" && argument == "GET") return array({words.at(2), node.min_replicas});
-    if ((verb == "SET" || verb == "FAILOVER") && !node.master.empty())
-        return {Value::Type::error, "READONLY this node is a replica", 0, {}};
-
-    if (verb == "REPLICAOF") {
-        replicaof(name, argument);
-    } else if (verb == "FAILOVER") {
-        node.failover_to = argument == "TO" ? words.at(2) : "";
-        node.failover_until = virtual_now + Millis(parse_int(words.back()).value_or(0));
-    } else if (verb == "CONFIG" && argument == "SET") {
-        node.min_replicas = words.at(3);
-    } else if (verb == "CONFIG" && argument == "REWRITE") {
-        node.master_in_file = node.master;
-    } else if (argument == "PAUSE" || argument == "UNPAUSE") {
-        node.paused_until = virtual_now + Millis(argument == "PAUSE" ? std::stoll(words.at(2)) : 0);
-    } else if (verb != "CLIENT" && verb != "SET" && verb != "PING" && verb != "MULTI" && verb != "EXEC") {
-        throw std::logic_error("the model lacks the command " + verb);
+    if (!winner) return false;
+    promote(nodes.at(*winner));
+    for (size_t i = 0; i < node_count; i++) {
+        if (i == sentinels->master || !nodes[i].responds()) continue;
+        nodes[i].master = nodes[i].master_in_file = i == winner ? "" : host_of(*winner);
+        nodes[i].link_up = false;
     }
-    return text("");
+    sentinels->master = *winner;
+    sentinels->epoch++;
+    sentinels->has_elected = false;
+    sentinels->last_reply = sentinels->last_seen_as_master = sentinels->last_switch = virtual_now;
+    note_change();
+    return true;
 }
 
-void Model::hang(const std::string& name, Millis duration) {
-    nodes.at(name).hung_until = virtual_now + duration;
-    changed_at_request_ = requests_;
+void Model::force_sentinel_failover() {
+    if (sentinels && !sentinels->forced_failover_at) sentinels->forced_failover_at = virtual_now + sentinel_tick;
 }
 
-void Model::restart(const std::string& name, bool keeps_data, Millis downtime) {
-    Node& node = nodes.at(name);
+void Model::hang(size_t node, Millis duration) {
+    nodes.at(node).hung_until = virtual_now + duration;
+    note_change();
+}
+
+void Model::restart(size_t index, bool keeps_data, Millis downtime) {
+    Node& node = nodes.at(index);
     const Node before = std::exchange(node, {});
     node.run_id = new_id();
     node.replid = new_id();
+    node.pod_generation = before.pod_generation;
     node.master = node.master_in_file = before.master_in_file;
-    node.was_restarted = true;
-    node.down_until = virtual_now + downtime;
+    node.started = node.master_since = node.down_until = virtual_now + downtime;
     if (keeps_data) node.writes = before.writes;
-    changed_at_request_ = requests_;
+    note_change();
 }
 
-void Model::promote_by_hand(const std::string& name) {
-    if (nodes.at(name).responds()) promote(nodes.at(name));
-    changed_at_request_ = requests_;
+void Model::promote_by_hand(size_t node) {
+    if (nodes.at(node).responds()) promote(nodes.at(node));
+    note_change();
 }
 
-std::vector<std::string> Model::masters() const {
-    std::vector<std::string> names;
-    for (const auto& [name, node] : nodes)
-        if (node.master.empty() && node.responds()) names.push_back(name);
-    return names;
+std::vector<size_t> Model::masters() const {
+    std::vector<size_t> found;
+    for (size_t i = 0; i < node_count; i++)
+        if (nodes[i].is_master() && nodes[i].responds()) found.push_back(i);
+    return found;
+}
+
+size_t Model::linked_replicas(size_t master) const {
+    const auto is_linked = [&](const Node& node) { return node.link_up && node_at(node.master) == master; };
+    return static_cast<size_t>(std::ranges::count_if(nodes, is_linked));
+}
+
+bool Model::accepts_writes(size_t index) const {
+    const Node& node = nodes.at(index);
+    if (!node.is_master() || !node.responds() || virtual_now < node.paused_until) return false;
+    const std::string& minimum = node.settings.at("min-replicas-to-write");
+    return node.failover_to.empty() && (minimum == "0" || linked_replicas(index) >= std::stoul(minimum));
 }
 
 }  // namespace redisctl::simulation

@@ -77,16 +77,15 @@ Result<void> check_attachment(const Plan& plan, const std::string& node, const s
         if (!has_own_writes && (is_undo || may_be_running)) return {};
         return fail(uncertain_error(message, "their data cannot be compared: " + other.error().message));
     }
-    if (!would_lose_data(*own, *other)) return {};
-    if (has_own_writes)
-        return fail(data_at_risk_error(plan, message, fmt::format("{} is a master, and its data is not saved", node)));
-    if (is_new_process(plan, source, *other))
-        return fail(data_at_risk_error(plan, message,
-                                       fmt::format("{} was restarted, and may lack data that {} has", source, node)));
-    const bool may_be_last_copy = own->role == redis::Role::replica && own->link_up != true && plan.unshared.empty();
-    if (may_be_last_copy && !may_have_keys(*other))
-        return fail(data_at_risk_error(plan, message, fmt::format("{} is empty, and {} has data", source, node)));
-    return {};
+    const bool is_saved = is_saved_by(plan, node);
+    const bool is_master = own->role == redis::Role::master;
+    const DataExpectation expected{.source_restarted = is_new_process(plan, source, *other),
+                                   .demotion_is_planned = !has_own_writes,
+                                   .loss_is_accounted = is_master || is_saved || !plan.unshared.empty(),
+                                   .source_may_be_behind = plan.mode == Mode::emergency};
+    const std::string cause = data_at_risk(node, *own, source, *other, expected);
+    if (cause.empty()) return {};
+    return fail(data_at_risk_error(plan, message, cause));
 }
 
 SafeAction safeguard_attachments(InstanceClient& client, const Plan& plan, Send send, bool is_undo) {
@@ -123,6 +122,23 @@ SafeAction safeguard_deletion(InstanceClient& client, const Plan& plan, const De
 }
 
 }  // namespace
+
+std::string data_at_risk(const std::string& node, const redis::NodeView& own, const std::string& source,
+                         const redis::NodeView& other, const DataExpectation& expected) {
+    if (!would_lose_data(own, other)) return {};
+    if (own.role == redis::Role::master && !expected.demotion_is_planned)
+        return fmt::format("{} is a master, and its data is not saved", node);
+    if (expected.source_restarted) return fmt::format("{} was restarted, and may lack data that {} has", source, node);
+    if (expected.loss_is_accounted) return {};
+    // A linked replica's data remains on its master.
+    if (own.link_up != true && !may_have_keys(other)) return fmt::format("{} is empty, and {} has data", source, node);
+    // The offsets are not read at the same moment, so a replica of the source can appear to be ahead of it.
+    const bool follows_source = own.link_up == true && own.replid == other.replid;
+    const int64_t ahead = redis::compare(own, other).only_first.value_or(0);
+    if (expected.source_may_be_behind && !follows_source && ahead > 0)
+        return fmt::format("{} has {} bytes that {} lacks", node, ahead, source);
+    return {};
+}
 
 SafeAction safeguard_data(InstanceClient& client, const Plan& plan, const Action& action, bool is_undo) {
     if (const auto* send = std::get_if<Send>(&action)) return safeguard_attachments(client, plan, *send, is_undo);

@@ -4,12 +4,28 @@
 
 #include "changes/executor/instance_client.h"
 #include "changes/plan/plan.h"
+#include "redis/node_view.h"
 
 #include <optional>
+#include <string>
 
 namespace redisctl::changes {
 
 inline constexpr const char* data_at_risk_reason = "DATA_AT_RISK";
+
+// What the caller knows about a node whose data is about to be replaced by that of its source.
+struct DataExpectation {
+    bool source_restarted = false;  // since the plan was made
+    bool demotion_is_planned = false;
+    bool loss_is_accounted = false;  // the plan has saved or fenced the divergent writes
+    // The source may lack writes that a replica has. False where a replica is ahead only by what the Sentinels have
+    // published on a fenced master.
+    bool source_may_be_behind = false;
+};
+
+// The one rule for every command. Pure. Empty if no data is at risk; otherwise the cause.
+std::string data_at_risk(const std::string& node, const redis::NodeView& own, const std::string& source,
+                         const redis::NodeView& other, const DataExpectation& expected);
 
 struct SafeAction {
     Action action;  // the part that may be performed

@@ -222,11 +222,14 @@ bool restore_temporary_settings(InstanceClient& client, const Plan& plan, const 
     // The undo of heal would put back the leftovers that it has removed.
     if (plan.engine.empty()) return false;
     const std::string& elected = supersession.elected;
-    const bool is_contested = elected.empty() ? roles.masters().size() > 1 : elected != plan.from;
-    const bool keeps_fence = roles.is_master(plan.from) && is_contested;
+    const auto keeps_fence = [&](const std::string& node) {
+        const bool is_contested = elected.empty() ? roles.masters().size() > 1 : elected != node;
+        return roles.is_master(node) && is_contested;
+    };
     Send restore = restoring_commands(plan, begun);
     const size_t skipped = std::erase_if(restore.to, [&](const Send::To& to) {
-        return !roles.nodes.contains(to.node) || (keeps_fence && to.node == plan.from);
+        const bool is_fence = to.commands.front().size() == 4 && to.commands.front()[2] == "min-replicas-to-write";
+        return !roles.nodes.contains(to.node) || (is_fence && keeps_fence(to.node));
     });
     Readings unused;
     return perform(client, restore, unused) && skipped == 0;

@@ -1,9 +1,11 @@
 #include "changes/runner/change.h"
 
+#include "backup/backup_save.h"
 #include "base/reasons.h"
 #include "changes/executor/live_instance_client.h"
 #include "changes/plan/same_system.h"
 #include "changes/plan/steps.h"
+#include "changes/runner/final_state.h"
 #include "changes/runner/instance_lock.h"
 #include "changes/runner/new_findings.h"
 #include "changes/runner/plan_run.h"
@@ -120,10 +122,16 @@ Result<Ended> Change::run(Plan plan, const Proposal& proposal, const std::vector
     }
     if (!ready) return refuse(ready.error());
 
+    LiveInstanceClient client(context_.loop(), context_.fleet(), instance_, context_.client());
     bool is_over = true;
     if (tasks.empty()) {
+        client.save_by([this](const fleet::Node& node, const std::string& directory) {
+            return save_all_of(context_, instance_, node, directory);
+        });
+        client.hold(held.lock);
+        const std::string connection = context_.connection_name();
         const StepsEnded ended = run_plan_steps(
-            {context_, observer_, instance_, *held.lock, *held.journal, resumed_, how_, proposal.abandoned}, plan,
+            {client, observer_, instance_, connection, *held.journal, resumed_, how_, proposal.abandoned}, plan,
             result_);
         is_over = ended.is_over;
         if (resumed_ && !is_over && result_.report.outcome != Outcome::refused)
@@ -143,6 +151,8 @@ Result<Ended> Change::run(Plan plan, const Proposal& proposal, const std::vector
     }
     check_findings(plan, proposal);
     if (proposal.describe) proposal.describe(result_);
+    if (plan.engine.empty() && parent_ == nullptr)
+        observe_master_afterwards(client, before_, proposal.restarts_nodes, result_);
 
     // Clear the plan on the lock before the journal ends. After a kill in between, resume finds the work done; in the
     // other order nobody could take the lock again.
@@ -189,7 +199,12 @@ Result<void> Change::acquire(const Plan& plan, const Proposal& proposal, bool ha
     // An operation from the Lease has no journal on this machine yet.
     if (resumed_ && !resumed_->path.empty()) {
         TRY_ASSIGN(held.journal, Journal::reopen(environment, resumed_->path, id_));
-        taken_over.insert(resumed_->holders.begin(), resumed_->holders.end());
+        // The watchdog may have advanced the operation during the prompt.
+        TRY_ASSIGN(const Recorded latest, read_journal(resumed_->path));
+        if (latest.intended != resumed_->intended) resumed_->final_offset.reset();
+        resumed_->intended = latest.intended;
+        resumed_->promoted = latest.promoted;
+        taken_over.insert(latest.holders.begin(), latest.holders.end());
     }
     if (parent_ == nullptr) {
         Takeover takeover =

@@ -51,6 +51,8 @@ struct Proposal {
 
     // Critical findings that are the intended result; any other new one makes the outcome incomplete.
     std::vector<std::string_view> expected_findings = {};
+    // The change restarts servers on purpose, so a new run ID of the master is no error.
+    bool restarts_nodes = false;
     // The change can lock new connections out while the open ones still work, so the final check connects again.
     bool reconnects = false;
 

@@ -4,6 +4,7 @@
 #include "changes/executor/conditions.h"
 #include "changes/executor/supersession.h"
 #include "changes/executor/switch_record.h"
+#include "redis/history.h"
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>
@@ -50,17 +51,38 @@ bool is_urgent(const Step& step) {
 }
 
 constexpr const char* master_restarted = "MASTER_RESTARTED";
+constexpr const char* data_replaced = "DATA_REPLACED";
 
-Error master_restarted_error(const Plan& plan, const std::string& master, const redis::NodeView& view) {
+std::optional<int64_t> key_count_of(const redis::NodeView& view) {
+    if (!view.data) return std::nullopt;
+    int64_t keys = 0;
+    for (const auto& [database, counts] : view.data->databases) keys += counts.keys;
+    return keys;
+}
+
+int64_t key_count_of(const Baseline& baseline) {
+    int64_t keys = 0;
+    for (const auto& [database, count] : baseline.keys) keys += count;
+    return keys;
+}
+
+Error master_restarted_error(const std::string& master, std::optional<int64_t> keys_before,
+                             const redis::NodeView& view) {
     std::string cause = "it has lost the writes that it had not saved";
-    if (view.data) {
-        int64_t before = 0, now = 0;
-        for (const auto& [database, keys] : plan.baseline.keys) before += keys;
-        for (const auto& [database, counts] : view.data->databases) now += counts.keys;
-        cause += fmt::format("; keys before the change: {}, now: {}", before, now);
-    }
+    if (const std::optional<int64_t> keys = key_count_of(view); keys && keys_before)
+        cause += fmt::format("; keys before the change: {}, now: {}", *keys_before, *keys);
     return {ErrorCode::conflict, fmt::format("the master {} was restarted", master), cause, Hint("status"),
             master_restarted};
+}
+
+// A replica keeps its run ID when a full resync replaces its data. Neither sign is enough alone: applications delete
+// keys, and two promotions push the original replication ID out of INFO.
+std::optional<Error> replaced_data_error(const Plan& plan, const std::string& master, const redis::NodeView& view) {
+    const int64_t before = key_count_of(plan.baseline);
+    const int64_t now = key_count_of(view).value_or(before);
+    if (redis::extent(view, plan.baseline.replid) || 2 * now >= before) return std::nullopt;
+    return Error{ErrorCode::conflict, fmt::format("the data of the master {} was replaced by a full resync", master),
+                 fmt::format("keys before the change: {}, now: {}", before, now), Hint("status"), data_replaced};
 }
 
 // A Sentinel whose failover can still replace `master`; empty if there is none. The plan's own Sentinel may still be
@@ -109,8 +131,11 @@ Observation observe_once(InstanceClient& client, const Plan& plan, const std::st
                      "{} should be the master, but it was restarted, or its role was changed outside this operation",
                      expected),
                  Hint(masters.empty() ? "heal" : "status"), "NO_MASTER"}};
-    if (is_new_process(plan, expected, *views.at(expected)))
-        return {Truth::no, master_restarted_error(plan, expected, *views.at(expected))};
+    const redis::NodeView& master = *views.at(expected);
+    if (is_new_process(plan, expected, master))
+        return {Truth::no, master_restarted_error(expected, key_count_of(plan.baseline), master)};
+    if (std::optional<Error> replaced = replaced_data_error(plan, expected, master))
+        return {Truth::no, std::move(*replaced)};
     if (const std::string sentinel = sentinel_in_failover(client, plan, expected); !sentinel.empty())
         return {Truth::no,
                 {ErrorCode::conflict, fmt::format("Sentinel {} is running a failover", sentinel),
@@ -157,6 +182,23 @@ FinalState observe_final_state(InstanceClient& client, const Plan& plan, Report&
         return state;
     report.outcome = seen.truth == Truth::no ? Outcome::incomplete : Outcome::unknown;
     return state;
+}
+
+void observe_master_afterwards(InstanceClient& client, const topology::Picture& before, bool restarts_nodes,
+                               OperationResult& result) {
+    Report& report = result.report;
+    const topology::NodePicture* master = before.node(before.master);
+    if (!report.changed || report.superseded || master == nullptr || !master->view) return;
+    if (restarts_nodes && report.outcome == Outcome::done) return;
+    const Result<redis::NodeView> now = look_at_data(client, {master->name}, final_probe_timeout).at(master->name);
+    if (!now || now->role != redis::Role::master || now->run_id == master->view->run_id) return;
+    if (result.lost_bytes == 0) {
+        result.lost_bytes.reset();
+        result.lost_reason = fmt::format("{} was restarted", master->name);
+    }
+    if (restarts_nodes) return;
+    report.errors.push_back(master_restarted_error(master->name, key_count_of(*master->view), *now));
+    if (report.outcome != Outcome::unknown) report.outcome = Outcome::incomplete;
 }
 
 }  // namespace redisctl::changes

@@ -4,6 +4,8 @@
 #include "changes/executor/executor.h"
 #include "changes/executor/instance_client.h"
 #include "changes/plan/plan.h"
+#include "changes/runner/documents.h"
+#include "topology/picture.h"
 
 namespace redisctl::changes {
 
@@ -17,5 +19,10 @@ struct FinalState {
 // For plans that move the master. Turns "done" and "rolled back" into "incomplete" if the observation contradicts them,
 // and into "unknown" if the nodes that could confirm them do not answer.
 FinalState observe_final_state(InstanceClient& client, const Plan& plan, Report& report);
+
+// For all other changes. Withdraws "done", "rolled back" and a loss of 0 bytes if the master was restarted meanwhile.
+// `restarts_nodes`: the change does that on purpose, and vouches for the data only if it has succeeded.
+void observe_master_afterwards(InstanceClient& client, const topology::Picture& before, bool restarts_nodes,
+                               OperationResult& result);
 
 }  // namespace redisctl::changes

@@ -1,11 +1,9 @@
 #include "changes/runner/plan_run.h"
 
-#include "backup/backup_save.h"
 #include "base/interrupt.h"
 #include "base/reasons.h"
 #include "changes/executor/clients.h"
 #include "changes/executor/divergent_writes.h"
-#include "changes/executor/live_instance_client.h"
 #include "changes/executor/supersession.h"
 #include "changes/runner/final_state.h"
 #include "changes/runner/other_choice.h"
@@ -124,7 +122,8 @@ void measure(InstanceClient& client, const Plan& plan, const FinalState& state, 
                                                        : "the last offset of the old master is unknown, because it did "
                                                          "not reconnect to the new master with a partial resync";
     for (const DivergentWrites& one : report.readings.saved)
-        if (one.writes != 0) result.lost_reason = describe_saved_writes(one);
+        if (one.writes != 0)
+            result.lost_reason = (emergency ? result.lost_reason + "; " : "") + describe_saved_writes(one);
     if (planned_switch && !state.confirmed && report.outcome != Outcome::refused && result.lost_bytes == 0) {
         result.lost_bytes.reset();
         result.lost_reason = state.two_masters
@@ -169,13 +168,8 @@ std::vector<std::string> names_in(const fleet::Instance& instance) {
 }  // namespace
 
 StepsEnded run_plan_steps(const PlanRun& run, Plan& plan, OperationResult& result) {
-    Context& context = run.context;
-    LiveInstanceClient client(context.loop(), context.fleet(), run.instance, context.client());
-    client.save_by([&](const fleet::Node& node, const std::string& directory) {
-        return save_all_of(context, run.instance, node, directory);
-    });
-    client.hold(&run.lock);
-    const std::string connection = context.connection_name();
+    InstanceClient& client = run.client;
+    const std::string& connection = run.connection;
     // A command that an earlier run has sent must not arrive in the middle of this one.
     if (run.resumed || run.abandoned)
         close_connections_named(client, names_in(run.instance), run.abandoned ? run.abandoned->connection : connection);

@@ -1,17 +1,19 @@
 // Runs the stored steps of a plan under a lock and a journal, and measures what they cost.
 #pragma once
 
+#include "changes/executor/instance_client.h"
 #include "changes/runner/change.h"
 
 #include <optional>
+#include <string>
 
 namespace redisctl::changes {
 
 struct PlanRun {
-    Context& context;
+    InstanceClient& client;
     ChangeObserver& observer;
     const fleet::Instance& instance;
-    Lock& lock;
+    const std::string& connection;  // the name of this run's connections
     Journal& journal;
     const std::optional<Recorded>& resumed;
     Continue how;

@@ -2,14 +2,12 @@
 
 #include "base/reasons.h"
 #include "base/text.h"
-#include "changes/executor/conditions.h"
 #include "changes/executor/live_instance_client.h"
 #include "changes/lock/lease_lock.h"
-#include "changes/plan/engines.h"
 #include "changes/plan/journal_lock.h"
 #include "changes/plan/same_system.h"
+#include "changes/runner/continuation.h"
 #include "changes/runner/instance_lock.h"
-#include "changes/runner/other_choice.h"
 #include "changes/runner/read_only.h"
 #include "net/endpoint.h"
 #include "observe/observe.h"
@@ -166,40 +164,6 @@ void target_instance_of(Context& context, const Plan& plan) {
     context.aim_at_hosts(hosts, sentinels, plan.instance);
 }
 
-bool answers_as_master(const topology::Picture& picture, const std::string& name) {
-    const auto node = std::ranges::find(picture.nodes, name, &topology::NodePicture::name);
-    return node != picture.nodes.end() && node->view && node->view->role == redis::Role::master;
-}
-
-// Fence the old master before anything else: the killed run's pause expires by itself, and taking the lock is a write.
-// Both resume and abort restore the setting later.
-void fence_paused_master(InstanceClient& client, const observe::OneInstance& one, const Recorded& recorded) {
-    const SentinelFailover* held = held_by(recorded.plan);
-    if (!held || !recorded.intended.contains("hold") || !answers_as_master(one.facts.picture, held->from)) return;
-    (void)client.ask_one({held->from, held->refuse}, Millis(2'000));
-}
-
-// True if the old master, which was only paused, has replicated nothing but PINGs since its last offset was read.
-bool nothing_written_since(InstanceClient& client, const Recorded& recorded) {
-    constexpr int64_t ping = 14, most = 3 * ping;  // "*1\r\n$4\r\nPING\r\n", one every ten seconds
-    const auto views = look_at(client, {&recorded.plan.from, 1}, Deadline::after(Millis(2'000)));
-    const auto& old = views.at(recorded.plan.from);
-    if (!old || !old->master_offset || !recorded.final_offset) return false;
-    const int64_t written = *old->master_offset - *recorded.final_offset;
-    return written >= 0 && written <= most && written % ping == 0;
-}
-
-// Two masters are expected between a Sentinel's promotion and the demotion of the old master. True if the old one is
-// still fenced by this operation.
-bool fenced_by_us(InstanceClient& client, const Recorded& recorded) {
-    const Plan& plan = recorded.plan;
-    const auto run_id = plan.baseline.run_ids.find(plan.from);
-    if (plan.engine != engines::sentinel || run_id == plan.baseline.run_ids.end()) return false;
-    if (held_by(plan) && !nothing_written_since(client, recorded)) return false;
-    const std::vector<Condition> fenced{SameProcess{plan.from, run_id->second}, WritesRefused{plan.from}};
-    return all_hold(client, plan, fenced, Deadline::after(Millis(2'000))).truth == Truth::yes;
-}
-
 // Lists the unfinished operations outside the target.
 std::string unfinished_elsewhere(const Context& context) {
     std::vector<Recorded> all = read_open_journals(context.environment());
@@ -294,26 +258,13 @@ Result<Ended> end_operation(Context& context, const std::string& wanted, Continu
     change.resume(*recorded, how);
     change.examined(one.facts.instance, one.facts.picture);
     LiveInstanceClient client(context.loop(), context.fleet(), one.facts.instance, context.client());
-    // After the target's promotion, another master is the result of a later election, not of this failover.
-    const Plan plan =
-        recorded->promoted ? recorded->plan : plan_for_promoted(client, recorded->plan, recorded->intended);
-    // Fence early only if no prompt follows. If the pause expires during a prompt, heal must resolve the two masters.
-    if (has_consent && !change.is_dry_run() && changes_allowed(context.environment()))
-        fence_paused_master(client, one, *recorded);
-    const bool two_masters = plan.from != plan.to && answers_as_master(one.facts.picture, plan.from) &&
-                             answers_as_master(one.facts.picture, plan.to);
-    if (two_masters && !fenced_by_us(client, *recorded))
-        return change.refuse(Error{ErrorCode::refused, fmt::format("{} and {} are both masters", plan.from, plan.to),
-                                   "one of them was restarted, or promoted outside this operation; redisctl heal "
-                                   "decides which one stays the master",
-                                   Hint("heal"), reasons::two_masters});
-    // The pause may have expired after the old master's offset was read. With two masters, fenced_by_us() has ruled
-    // that out.
-    if (held_by(plan) && !two_masters) recorded->final_offset.reset();
+    const bool starts_at_once = has_consent && !change.is_dry_run() && changes_allowed(context.environment());
+    const Result<Plan> plan = plan_to_continue(client, one.facts.picture, *recorded, starts_at_once);
+    if (!plan) return change.refuse(plan.error());
     change.resume(std::move(*recorded), how);
     // A prompt must not block the watchdog. run() locks the journal again after it.
     journal_lock->reset();
-    return change.run(plan, {.rechecks_state = !has_consent});
+    return change.run(*plan, {.rechecks_state = !has_consent});
 }
 
 }  // namespace redisctl::changes

@@ -53,18 +53,9 @@ bool parent_died() {
     return n == 0;
 }
 
-// The command that ends a killed run. Before the point of no return it is abort, which allows writes again at once.
-// Empty if writes are not blocked, so that the operation can wait for the user.
 std::string recovery_command(const std::string& journal) {
     const auto recorded = read_journal(journal);
-    if (!recorded || recorded->ended) return {};
-    std::string command;
-    for (const Step& step : recorded->plan.steps) {
-        if (!recorded->intended.contains(step.id)) continue;
-        if (step.commits) return "resume";
-        if (step.opens_window) command = "abort";
-    }
-    return command;
+    return recorded ? Watchdog::command_for(*recorded) : std::string();
 }
 
 void put_on_stdin(const Secret& password) {
@@ -105,6 +96,17 @@ void put_on_stdin(const Secret& password) {
 }
 
 }  // namespace
+
+std::string Watchdog::command_for(const Recorded& recorded) {
+    if (recorded.ended) return {};
+    std::string command;
+    for (const Step& step : recorded.plan.steps) {
+        if (!recorded.intended.contains(step.id)) continue;
+        if (step.commits) return "resume";
+        if (step.opens_window) command = "abort";
+    }
+    return command;
+}
 
 bool Watchdog::is_this_process(const Environment& environment) {
     return environment(watchdog_variable).has_value();

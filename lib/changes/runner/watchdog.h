@@ -5,6 +5,7 @@
 
 #include "base/fd.h"
 #include "base/result.h"
+#include "changes/plan/journal.h"
 #include "session/context.h"
 
 #include <sys/types.h>
@@ -19,6 +20,9 @@ class Watchdog {
     // would stay locked when this process dies. The watchdog keeps only the shared flags and a password from stdin,
     // which it passes on in a memory file. Errors: io.
     static Result<Watchdog> start(const Context& context, const std::string& operation);
+    // The command that ends a killed run. Before the point of no return it is abort, which allows writes again at once.
+    // Empty if writes are not blocked, so that the operation can wait for the user.
+    static std::string command_for(const Recorded& recorded);
     // True if a watchdog started this process, which then starts no watchdog of its own.
     static bool is_this_process(const Environment& environment);
 

@@ -1,0 +1,55 @@
+#include "changes/runner/node_removal.h"
+
+#include "changes/executor/conditions.h"
+#include "changes/executor/data_safeguard.h"
+#include "changes/executor/live_instance_client.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace redisctl::changes {
+
+namespace {
+
+constexpr Millis removal_check_timeout{3'000};
+
+// Labels and Sentinels may still be catching up with a switch, so only the nodes' own roles count.
+const topology::NodePicture* master_by_role(const topology::Picture& picture) {
+    if (std::ranges::count_if(picture.nodes, &topology::NodePicture::is_master) != 1) return nullptr;
+    return &*std::ranges::find_if(picture.nodes, &topology::NodePicture::is_master);
+}
+
+// Empty if the node may be removed.
+std::string removal_risk(InstanceClient& client, const topology::Picture& picture, const std::string& node) {
+    const topology::NodePicture* master = master_by_role(picture);
+    if (master == nullptr) return "there is no single master that responds";
+    if (master->name == node) return fmt::format("{} is the master", node);
+    const NodeViews views = look_at_data(client, {node, master->name}, removal_check_timeout);
+    const Result<redis::NodeView>& own = views.at(node);
+    const Result<redis::NodeView>& source = views.at(master->name);
+    if (!source) return fmt::format("the master {} does not respond: {}", master->name, source.error().message);
+    if (source->role != redis::Role::master) return fmt::format("{} is no longer the master", master->name);
+    const bool restarted = source->run_id != master->view->run_id;
+    // Deleting its pod is the usual repair for a replica that does not respond.
+    if (!own) return restarted ? fmt::format("the master {} was restarted", master->name) : "";
+    // A replica that already follows the master is overwritten by its next resync, with or without the deletion.
+    const topology::NodePicture* seen = picture.node(node);
+    const bool follows_master = seen != nullptr && seen->master_node == master->name;
+    return data_at_risk(node, *own, master->name, *source,
+                        {.source_restarted = restarted, .source_may_be_behind = !follows_master});
+}
+
+}  // namespace
+
+Result<void> check_node_removal(Context& context, const fleet::Instance& instance, const topology::Picture& picture,
+                                const std::string& node) {
+    LiveInstanceClient client(context.loop(), context.fleet(), instance, context.client());
+    std::string cause = removal_risk(client, picture, node);
+    if (cause.empty()) return {};
+    return fail(Error{ErrorCode::conflict, fmt::format("the pod of {} was not deleted", node), std::move(cause),
+                      Hint("heal"), data_at_risk_reason});
+}
+
+}  // namespace redisctl::changes

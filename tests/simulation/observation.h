@@ -1,0 +1,15 @@
+// Stands in for observe(): the facts of the model, read through the real parsers and joined by the real rules.
+#pragma once
+
+#include "client.h"
+#include "health/facts.h"
+
+#include <string>
+
+namespace redisctl::simulation {
+
+std::string name_of(Platform platform, size_t node);
+
+failover::Facts observe_model(SimulatedClient& client);
+
+}  // namespace redisctl::simulation

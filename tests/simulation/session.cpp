@@ -1,0 +1,235 @@
+#include "session.h"
+
+#include "changes/runner/continuation.h"
+#include "changes/runner/plan_run.h"
+#include "changes/runner/recheck.h"
+#include "changes/runner/watchdog.h"
+#include "failover/decision.h"
+#include "heal/diagnosis.h"
+#include "heal/heal_planner.h"
+#include "observation.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <functional>
+#include <utility>
+
+namespace redisctl::simulation {
+
+namespace {
+
+using namespace changes;
+
+class AfterEachStep final : public ChangeObserver {
+  public:
+    explicit AfterEachStep(std::function<void()> action) : action_(std::move(action)) {}
+    void step(const std::string&, int, const StepReport& report, const std::string&) override {
+        if (report.status != StepStatus::started) action_();
+    }
+
+  private:
+    std::function<void()> action_;
+};
+
+tl::unexpected<Error> refusal(std::string message, std::string hint) {
+    return fail(ErrorCode::refused, std::move(message), "", std::move(hint));
+}
+
+Result<void> passes(const std::vector<Check>& checks) {
+    const auto failed = std::ranges::find_if(checks, refuses);
+    if (failed == checks.end()) return {};
+    return refusal(failed->name + ": " + failed->value, failed->hint);
+}
+
+size_t vouched_master(const Plan& plan) {
+    return node_at(plan.from.empty() ? plan.to : plan.from).value();
+}
+
+}  // namespace
+
+Result<Proposed> Session::plan_failover(failover::SwitchOptions options) {
+    const TimePoint began = SteadyClock::now();
+    failover::SwitchRequest request{std::move(options), "failover", "simulated"};
+    failover::SwitchProgress progress;
+    for (;; client_.model.advance(Millis(1'000))) {
+        failover::Facts facts = observe_model(client_);
+        failover::find_lost_master(facts);
+        const bool closes_open = open_ && made_master(read_operation(), facts.master);
+        if (open_ && !closes_open) return refusal("an operation is unfinished", Hint("resume"));
+        progress.elapsed = std::chrono::floor<Millis>(SteadyClock::now() - began);
+        if (progress.first_master.empty()) progress.first_master = facts.master;
+        TRY_ASSIGN(failover::Decision next, failover::decide(facts, request, progress));
+        if (const auto* refuse = std::get_if<failover::decision::Refuse>(&next)) return fail(refuse->why);
+        if (auto* execute = std::get_if<failover::decision::Execute>(&next)) {
+            TRY(passes(execute->plan.checks));
+            const bool is_emergency = execute->plan.mode == Mode::emergency;
+            return Proposed{std::move(facts), std::move(execute->plan), is_emergency, closes_open};
+        }
+        if (const auto* retry = std::get_if<failover::decision::Retry>(&next))
+            progress.first_retry.try_emplace(retry->reason, progress.elapsed);
+        else if (std::holds_alternative<failover::decision::AwaitSentinels>(next))
+            request.options.waited = true;
+        else
+            return refusal("nothing to do", "");
+    }
+}
+
+Result<Proposed> Session::plan_heal(const std::string& keep) {
+    failover::Facts facts = observe_model(client_);
+    heal::HealInput input;
+    input.keep = keep;
+    const std::vector<std::string> masters = heal::masters_of(facts);
+    for (const std::string& one : masters)
+        for (const std::string& other : masters) {
+            if (one == other) continue;
+            TRY_ASSIGN(input.divergent_writes.emplace_back(), read_divergent_writes(client_, one, other, {}));
+        }
+    if (open_) {
+        Recorded& recorded = input.journals.emplace_back(read_operation());
+        recorded.ended = cannot_be_resumed(recorded, facts.picture);
+    }
+    input.record = read_switch_record(client_, masters.empty() ? facts.names() : masters);
+    const heal::Diagnosis diagnosis = heal::diagnose(facts, input);
+    TRY(passes(diagnosis.checks));
+    if (diagnosis.survivor.empty()) return refusal("nothing to do", "");
+    facts.master = diagnosis.survivor;
+    Plan plan = heal::plan_heal(facts, diagnosis,
+                                {.operation = "simulated", .directory = "/saved", .give_up = {}, .limits = {}});
+    return Proposed{std::move(facts), std::move(plan), diagnosis.loses(), true, input.record};
+}
+
+std::string Session::run(const Proposed& proposed) {
+    const Plan& plan = proposed.plan;
+    last_outcome_ = Outcome::refused;
+    const Result<void> unchanged = recheck_state(client_, proposed.facts.picture, plan, proposed.can_lose_writes);
+    if (!unchanged) return unchanged.error().hint;
+    if (proposed.closes_open_operation) close_operation();
+
+    Model& model = client_.model;
+    const size_t master = vouched_master(plan);
+    if (plan.mode == Mode::emergency) {
+        // The user agrees to lose the writes that only the failed master has.
+        Writes unreplicated = model.nodes.at(master).writes;
+        for (size_t i = 0; i < node_count; i++)
+            if (i != master)
+                std::erase_if(unreplicated,
+                              [&](int write) { return std::ranges::binary_search(model.nodes[i].writes, write); });
+        model.mark_expendable(unreplicated);
+    }
+    // The journal holds only the progress, because storing the plan would take most of the time.
+    open_ = {plan, Journal::create(environment_, new_operation(), {}).value(), model.nodes.at(master).writes,
+             model.acknowledged.at(master).size()};
+    return run_steps(proposed.facts.instance, plan, std::nullopt, Continue::fresh, proposed.abandoned);
+}
+
+std::string Session::continue_operation(Continue how) {
+    if (!open_) return {};
+    const failover::Facts facts = observe_model(client_);
+    Recorded recorded = read_operation();
+    Result<Plan> plan = plan_to_continue(client_, facts.picture, recorded, true);
+    if (!plan) return plan.error().hint;
+    std::string hints = run_steps(facts.instance, std::move(*plan), recorded, how, std::nullopt);
+    if (open_ && last_outcome_ != Outcome::refused) hints += "\n" + Hint("abort", "--forget");
+    return hints;
+}
+
+void Session::run_watchdog() {
+    if (!open_ || open_->plan.mode != Mode::planned || open_->plan.from.empty()) return;
+    for (Millis backoff(1'000); open_ && backoff <= Millis(32'000); backoff *= 2) {
+        const std::string command = Watchdog::command_for(read_operation());
+        if (command.empty()) return;
+        continue_operation(command == "resume" ? Continue::forward : Continue::backward);
+        if (open_) client_.model.advance(backoff);
+    }
+}
+
+void Session::close_operation() {
+    std::error_code ignored;
+    if (open_) std::filesystem::remove(open_->journal.path(), ignored);
+    open_.reset();
+}
+
+std::string Session::status() {
+    const failover::Facts facts = observe_model(client_);
+    if (open_) {
+        const bool new_master_died =
+            facts.view_of(facts.master) == nullptr && made_master(read_operation(), facts.master);
+        return new_master_died ? Hint("failover", "--accept-data-loss") : Hint("resume");
+    }
+    std::string hints;
+    const std::optional<SwitchRecord> record = read_switch_record(client_, heal::masters_of(facts));
+    for (size_t i = 0; i < node_count; i++) {
+        const failover::NodeFacts& node = facts.nodes[i];
+        if (!node.view) continue;
+        const fleet::Node& member = facts.instance.nodes[i];
+        const bool has_leftover = !find_leftovers(member, node.view->run_id, node.settings->values, record).empty();
+        const bool was_promoted = record && record->to.is(member, node.view->run_id) && facts.picture.master.empty();
+        if (has_leftover || was_promoted) hints = Hint("heal");
+    }
+    for (const Finding& finding : facts.picture.findings) hints += "\n" + finding.hint;
+    return hints;
+}
+
+Recorded Session::read_operation() const {
+    Recorded recorded = read_journal(open_->journal.path()).value();
+    recorded.plan = open_->plan;
+    return recorded;
+}
+
+std::string Session::run_steps(const fleet::Instance& instance, Plan plan, const std::optional<Recorded>& resumed,
+                               Continue how, const std::optional<SwitchRecord>& abandoned) {
+    // A result is true if it was so after the last step: the final observation cannot see what happens after it.
+    bool was_done = false, was_rolled_back = false;
+    AfterEachStep observer([&] {
+        was_done = false_claim(plan, Outcome::done, plan.mode == Mode::planned).empty();
+        was_rolled_back = false_claim(plan, Outcome::rolled_back, true).empty();
+    });
+    OperationResult result;
+    const std::string connection = "redisctl:simulated";
+    wants_watchdog_ = false;
+    const StepsEnded ended = run_plan_steps(
+        {client_, observer, instance, connection, open_->journal, resumed, how, abandoned}, plan, result);
+    last_outcome_ = result.report.outcome;
+    wants_watchdog_ = ended.needs_watchdog;
+
+    // The runner's check for new findings follows these steps, and reports a second master after a heal.
+    const bool was_true = last_outcome_ == Outcome::done ? was_done : was_rolled_back;
+    const std::string claim = was_true ? "" : false_claim(plan, last_outcome_, result.lost_bytes == 0);
+    if (!claim.empty()) client_.model.violations.insert(fmt::format("{}, but {}", outcome_name(last_outcome_), claim));
+    if (ended.is_over) close_operation();
+    std::string hints;
+    for (const Error& error : result.report.errors) hints += error.hint + "\n";
+    return hints;
+}
+
+// Empty if the outcome is true of the model.
+std::string Session::false_claim(const Plan& plan, Outcome outcome, bool claims_no_loss) const {
+    const bool is_done = outcome == Outcome::done;
+    const bool is_switch = !plan.engine.empty();
+    const bool restores_master = outcome == Outcome::rolled_back && is_switch && plan.mode == Mode::planned;
+    if (!is_done && !restores_master) return {};
+    const Model& model = client_.model;
+    const std::string& name = is_done ? plan.to : plan.from;
+    const size_t index = node_at(name).value();
+    const Node& master = model.nodes.at(index);
+    if (!master.is_master()) return "the master is a replica";
+    if (master.run_id != plan.baseline.run_ids.at(name)) return "the master was restarted";
+    if (master.settings.at("min-replicas-to-write") == "1000") return "the master is fenced";
+    if (claims_no_loss) {
+        const Writes& acknowledged = model.acknowledged.at(vouched_master(plan));
+        const auto since_start = std::span(acknowledged).subspan(open_->acknowledged_before);
+        if (!std::ranges::includes(master.writes, open_->writes_before) ||
+            !std::ranges::includes(master.writes, since_start))
+            return "acknowledged writes are missing";
+    }
+    if (!is_switch) return {};
+    if (model.masters().size() > (master.responds() ? 1 : 0)) return "another node is a master";
+    if (model.sentinels && model.sentinels->master != index) return "the Sentinels report another node";
+    for (const auto& [service, stored] : model.services)
+        if (stored.pod != name) return "a Service selects another pod";
+    return {};
+}
+
+}  // namespace redisctl::simulation
