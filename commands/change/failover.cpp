@@ -46,6 +46,7 @@ Option promote_option(SwitchFlags& flags) {
 // The flags of commands that may promote a replica while the master is down.
 std::vector<Option> emergency_options(SwitchFlags& flags) {
     return {{"--accept-data-loss", "", "Promote even if the master is down", &flags.options.accept_data_loss},
+            {"--failed", "NODE", "Do nothing unless NODE is the master and is still down", &flags.options.failed},
             {"--delete-old-pod", "", "Delete the old master's pod (with --accept-data-loss)",
              &flags.options.delete_old_pod}};
 }

@@ -9,6 +9,7 @@
 #include "report/instance_fields.h"
 #include "session/left_changes.h"
 #include "session/look.h"
+#include "session/lost_data.h"
 #include "session/operators.h"
 
 #include <fmt/core.h>
@@ -31,6 +32,7 @@ Result<Look> observe_status(Context& context) {
     TRY_ASSIGN(Look seen, look(context, LookFor::routes));
     TRY(look_for_operator(context, seen.pictures));
     TRY(diagnose_trouble(context, seen));
+    add_lost_data_findings(context, seen);
     add_left_changes(context, seen);
     migrate::explain_migrations(context, seen);
     return seen;

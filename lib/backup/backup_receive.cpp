@@ -84,6 +84,12 @@ Result<redis::RdbFacts> receive_rdb(Context& context, const BackupSource& source
         progress.show(manifest.bytes, reader.keys());
     }
     TRY_ASSIGN(redis::RdbFacts facts, reader.finish());
+    TRY(finish_rdb(facts, begin, file, manifest));
+    return facts;
+}
+
+Result<void> finish_rdb(const redis::RdbFacts& facts, TimePoint begin, storage::FileWriter& file,
+                        backup::Manifest& manifest) {
     TRY_ASSIGN(const storage::Digest stored, file.finish());
     manifest.bytes = stored.bytes;
     manifest.rdb_version = facts.version;
@@ -94,7 +100,7 @@ Result<redis::RdbFacts> receive_rdb(Context& context, const BackupSource& source
     manifest.checksum = redis::checksum_name(facts.checksum);
     manifest.sha256 = stored.sha256;
     manifest.took_ms = std::chrono::duration_cast<Millis>(SteadyClock::now() - begin).count();
-    return facts;
+    return {};
 }
 
 std::string what_became_of(Context& context, const Error& error, const BackupSource& source) {

@@ -27,6 +27,10 @@ void measure_data(Context& context, const BackupSource& source, backup::Manifest
 Result<redis::RdbFacts> receive_rdb(Context& context, const BackupSource& source, fleet::Snapshot& snapshot,
                                     fleet::SnapshotOf what, storage::FileWriter& file, backup::Manifest& manifest);
 
+// Finishes the file, and records what it contains. `begin`: when the transfer started. Errors: io.
+Result<void> finish_rdb(const redis::RdbFacts& facts, TimePoint begin, storage::FileWriter& file,
+                        backup::Manifest& manifest);
+
 // A line that broke says nothing about why: the node itself may. Empty where it was not the line, and after Ctrl-C.
 std::string what_became_of(Context& context, const Error& error, const BackupSource& source);
 // The error of an RDB that did not come, with that.

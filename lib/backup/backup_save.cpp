@@ -3,6 +3,7 @@
 #include "backup/backup_receive.h"
 #include "backup/catalog.h"
 #include "backup/identity.h"
+#include "backup/key_dump.h"
 #include "base/interrupt.h"
 
 #include <utility>
@@ -48,6 +49,7 @@ Result<void> add_rdb(Context& context, const fleet::Instance& instance, const Ba
     TRY_ASSIGN(storage::FileWriter * file, into.create_rdb(backup::file_stem(manifest) + ".rdb"));
     measure_data(context, source, manifest);
     if (into.is_dry_run()) return {};
+    if (needs_key_dump(source)) return dump_keys_as_rdb(context, source, waiting, *file, manifest);
     fleet::Snapshot snapshot = context.fleet().snapshot(*source.node, waiting);
     auto received = receive_rdb(context, source, snapshot, fleet::SnapshotOf::rdb, *file, manifest);
     return received ? Result<void>{} : fail(explained(context, std::move(received).error(), source));

@@ -2,10 +2,12 @@
 
 #include "session/freshest_replica.h"
 #include "topology/data_difference.h"
+#include "topology/surviving_data.h"
 
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 namespace redisctl {
@@ -20,6 +22,19 @@ std::string why_this(const NodePicture& node, size_t replicas, size_t passed_ove
     const std::string lag = node.lag_bytes ? fmt::format("{} bytes behind", *node.lag_bytes) : "lag unknown";
     return replicas == 1 ? fmt::format("the only usable replica, {}", lag)
                          : fmt::format("the most up-to-date of {} replicas, {}", replicas, lag);
+}
+
+// The disconnected replica with the most keys; nullptr if none has any.
+const NodePicture* fullest_disconnected_replica(const fleet::Instance& instance, const topology::Picture& picture,
+                                                const NodeNames& wanted) {
+    const auto rank = [](const NodePicture& node) { return std::pair(topology::key_count(*node.view), node.offset); };
+    const NodePicture* fullest = nullptr;
+    for (const NodePicture& node : picture.nodes) {
+        if (!node.is_replica() || node.view->link_up == true || node.view->loading == true) continue;
+        if (!wanted.has(node.name) || instance.stranger_over(node.name) != nullptr) continue;
+        if (topology::key_count(*node.view) > 0 && (fullest == nullptr || rank(node) > rank(*fullest))) fullest = &node;
+    }
+    return fullest;
 }
 
 }  // namespace
@@ -62,6 +77,13 @@ Result<BackupSource> choose_source(const fleet::Instance& instance, const topolo
         chosen = masters.front();
         why = from == BackupFrom::master ? "as requested" : why_this(*chosen, 0, passed_over);
     }
+    const bool is_emptied = !named && topology::find_emptied_master(picture).master != nullptr;
+    const bool lacks_master = chosen == nullptr && masters.empty();
+    if (from != BackupFrom::master && (is_emptied || lacks_master))
+        if (const NodePicture* survivor = fullest_disconnected_replica(instance, picture, wanted)) {
+            chosen = survivor;
+            why = is_emptied ? "the master came back empty" : "no master responds, and it has the most keys";
+        }
     const char* role = from == BackupFrom::best ? "node" : from == BackupFrom::replica ? "replica" : "master";
     if (!chosen)
         return fail(

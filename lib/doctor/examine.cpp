@@ -7,6 +7,7 @@
 #include "health/unfinished_upgrades.h"
 #include "kube/reads.h"
 #include "session/left_changes.h"
+#include "session/lost_data.h"
 #include "session/operators.h"
 #include "topology/data_difference.h"
 #include "topology/findings.h"
@@ -118,6 +119,7 @@ Result<observe::Observation> examine(Context& context) {
         critical_first(picture.findings);
         topology::judge(picture);
     }
+    add_lost_data_findings(context, seen);
     add_left_changes(context, seen);
     return observed;
 }

@@ -26,12 +26,10 @@ struct CheckUse {
 CheckUse use_of(const Check& check) {
     constexpr Severity transient = Severity::info;
     static const std::map<std::string_view, CheckUse> uses{
-        {"background-save", {{}, transient}},
         {"data", {{"REPLICA_DATA_DIFFERS"}}},
         {"drift", {{"HOME_DRIFT"}}},
         {"failover-state", {{"FAILOVER_IN_PROGRESS"}, transient}},
         {"features", {{"CANDIDATE_DIFFERS"}}},
-        {"last-save", {{"SAVE_FAILED", "AOF_WRITE_FAILED"}}},
         {"lock", {{}, transient}},
         {"maxclients", {{"MAXCLIENTS_NEARLY_REACHED"}}},
         {"maxmemory", {{"CANDIDATE_DIFFERS", "MEMORY_NEARLY_FULL", "EVICTS_KEYS"}}},
@@ -40,7 +38,6 @@ CheckUse use_of(const Check& check) {
         {"offset-gap", {{"REPLICA_LAGS"}, transient}},
         {"other-nodes", {{"NODE_"}}},
         {"other-redisctl", {{}, transient}},
-        {"persistence", {{"SETTINGS_DIFFER"}}},
         {"replication-errors", {{"REPLICA_DATA_DIFFERS"}}},
         {"reverse-login", {{"MASTER_CANNOT_LOG_IN", "LINK_MISCONFIGURED"}}},
         {"rollback-login", {{"REPLICA_CANNOT_LOG_IN", "LINK_MISCONFIGURED"}}},
@@ -66,7 +63,7 @@ CheckUse use_of(const Check& check) {
 bool is_left_to_failover(const Check& check) {
     // The Role for reading does not include the Lease.
     if (check.name == "lock") return check.verdict == Verdict::unknown;
-    return check.name == "latency" || check.name == "credentials";
+    return check.name == "credentials";
 }
 
 // A monitoring user may lack permissions or passwords that the operator's user has.

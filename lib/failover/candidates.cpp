@@ -12,7 +12,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <map>
 #include <string_view>
 #include <utility>
 
@@ -23,18 +22,22 @@ namespace {
 using redis::NodeView;
 using redis::Role;
 
-// One that never had a whole copy has a history of its own making, and stands where every history begins. So does one
-// whose master has written nothing since the copy, but that one has a link, or keys of what it had lost.
-bool has_followed(const NodeFacts& node) {
-    const NodeView& view = *node.view;
-    const bool lost_a_link = view.link_down_seconds && redis::count_keys(node.info) > 0;
-    return view.applied_offset.value_or(0) > 1 || view.link_up == true || lost_a_link;
-}
-
 constexpr int64_t default_priority = 100;
 
 bool listed(const std::vector<std::string>& names, std::string_view name) {
     return std::find(names.begin(), names.end(), name) != names.end();
+}
+
+// INFO reports the start of the server as its last save until it has saved.
+std::string describe_candidate(const NodeFacts& node) {
+    const int64_t uptime = node.view->uptime_seconds.value_or(0);
+    const int64_t now = redis::count_of(node.info, "server_time_usec").value_or(0) / 1'000'000;
+    const int64_t age = now - redis::count_of(node.info, "rdb_last_save_time").value_or(0);
+    const bool has_saved = now > 0 && age < uptime - 1;
+    const std::string save =
+        has_saved ? fmt::format("last save {} s ago", age) : fmt::format("last save before its start {} s ago", uptime);
+    const bool has_aof = redis::flag_of(node.info, "aof_enabled") == true;
+    return fmt::format("{}, {}, {}", topology::describe_data(*node.view), save, has_aof ? "AOF on" : "AOF off");
 }
 
 class Scores {
@@ -73,6 +76,7 @@ class Scores {
         if (x.eligible != y.eligible) return x.eligible;
         if (x.points != y.points) return x.points > y.points;
         if (x.eligible && mode_ == Mode::emergency) {
+            if (is_chained(a) != is_chained(b)) return is_chained(b);
             if (read_of(a) != read_of(b)) return read_of(a) > read_of(b);
             if (reachable(a) != reachable(b)) return reachable(a);
             if (!facts_.sentinels.empty()) return before_for_sentinels(view(a), view(b));
@@ -93,6 +97,10 @@ class Scores {
     }
 
     const NodeView& view(size_t i) const { return *facts_.nodes[i].view; }
+    bool is_chained(size_t i) const {
+        const std::string& followed = facts_.picture.nodes[i].master_node;
+        return !followed.empty() && followed != facts_.master;
+    }
     int64_t read_of(size_t i) const { return view(i).read_offset.value_or(-1); }
 
     // Services lead to no pod that is not Ready, and soon to none of a machine that is not.
@@ -127,30 +135,46 @@ class Scores {
             return list;
         }
         if (view.loading == true) list.emplace_back("it is loading its dataset");
-        if (view.sync_in_progress == true) list.emplace_back("a full resync is running: it has only part of the data");
+        // A replica keeps its old data until it loads the new.
+        const bool has_old_data = topology::key_count(view) > 0 || accepts_no_data_;
+        if (view.sync_in_progress == true && (mode_ == Mode::planned || !has_old_data))
+            list.emplace_back("a full resync is running: it has only part of the data");
         if (view.priority == 0 &&
             !(mode_ == Mode::emergency && listed(options_.overrides, check_names::target_priority)))
             list.emplace_back("it has replica-priority 0, so it must not become the master");
-        if (const std::string& followed = facts_.picture.nodes[i].master_node;
-            !followed.empty() && followed != facts_.master)
-            list.push_back(fmt::format("it replicates from {}, not from the master", followed));
+        if (mode_ == Mode::planned && is_chained(i))
+            list.push_back(
+                fmt::format("it replicates from {}, not from the master", facts_.picture.nodes[i].master_node));
         if (const fleet::Stranger* stranger = facts_.instance.stranger_over(place.name))
             list.push_back(
                 fmt::format("it holds data from {}, which belongs to another instance", stranger->node.name));
-        // First, as it is the cause where a replica has not copied its master's data yet.
-        if (mode_ == Mode::planned && view.link_up != true) list.emplace_back("its link to the master is down");
-        if (!on_history(view))
-            list.push_back(history_.replid.empty() ? history_.why_not
-                                                   : "its replication history differs from the master's");
         if (mode_ == Mode::planned)
             add_planned_hindrances(i, list);
-        else if (!has_followed(facts_.nodes[i]))
-            list.emplace_back("it has no data from the master");
+        else if (std::string why = why_not_its_data(i); !why.empty())
+            list.push_back(std::move(why));
         return list;
+    }
+
+    // In an emergency, the user may choose any replica that has data.
+    std::string why_not_its_data(size_t i) const {
+        const NodeView& replica = view(i);
+        if (accepts_no_data_) return {};
+        if (!topology::has_replication_history(replica) && topology::key_count(replica) == 0)
+            return "it has no data from the master";
+        if (is_master_emptied(facts_) && replica.replid == facts_.view_of(facts_.master)->replid)
+            return "it has already copied the empty master";
+        if (on_history(replica) || facts_.instance.nodes[i].name == options_.promote) return {};
+        if (history_.replid.empty()) return describe_candidate(facts_.nodes[i]);
+        return fmt::format("another replica has newer data ({})", describe_candidate(facts_.nodes[i]));
     }
 
     void add_planned_hindrances(size_t i, std::vector<std::string>& list) const {
         const NodeView& view = *facts_.nodes[i].view;
+        // First, as it is the cause where a replica has not copied its master's data yet.
+        if (view.link_up != true) list.emplace_back("its link to the master is down");
+        if (!on_history(view))
+            list.push_back(history_.replid.empty() ? history_.why_not
+                                                   : "its replication history differs from the master's");
         const auto* line = line_of(facts_, facts_.instance.nodes[i].name);
         if (line == nullptr)
             list.emplace_back("it cannot be identified in the master's replica list");
@@ -215,6 +239,11 @@ class Scores {
 
     void count_emergency(size_t i, Score& score) const {
         const NodeView& view = *facts_.nodes[i].view;
+        if (!on_history(view) || !topology::has_replication_history(view)) {
+            score.points = -furthest_ - 1;
+            score.reasons.push_back(describe_candidate(facts_.nodes[i]));
+            return;
+        }
         const int64_t behind = furthest_ - *view.applied_offset;
         score.points = -behind;
         score.reasons.push_back(behind == 0 ? fmt::format("it has the most data (offset {})", *view.applied_offset)
@@ -237,7 +266,8 @@ class Scores {
     const Facts& facts_;
     const SwitchOptions& options_;
     Mode mode_;
-    History history_;
+    topology::SurvivingHistory history_;
+    bool accepts_no_data_ = listed(options_.overrides, check_names::data) && has_no_data(facts_);
     int64_t furthest_ = -1;
 };
 
@@ -256,17 +286,24 @@ Result<void> know(const Facts& facts, const std::string& name, std::string_view 
                 fmt::format("its nodes are {}", fmt::join(names, ", ")), hint);
 }
 
-// In an emergency replica-priority 0 can be overridden: is there one that nothing else hinders?
-std::string way_past_priority(const Facts& facts, const SwitchOptions& options, const std::vector<Score>& scores,
-                              Mode mode) {
+// What to do about an emergency in which no replica is eligible.
+std::string way_to_a_candidate(const Facts& facts, const SwitchOptions& options, const std::vector<Score>& scores,
+                               Mode mode) {
+    if (mode != Mode::emergency) return {};
     const bool only_priority = std::ranges::any_of(scores, [&](const Score& score) {
         const NodeView* view = facts.view_of(score.node);
         return !score.eligible && score.reasons.size() == 1 && view != nullptr && view->priority == 0;
     });
-    if (mode != Mode::emergency || !only_priority) return {};
-    Hint failover("failover", "--accept-data-loss");
-    if (!options.promote.empty()) failover = failover.with("--promote", options.promote);
-    return failover.with("--override", "target-priority");
+    const auto is_loading = [](const NodeFacts& node) { return node.view && node.view->loading == true; };
+    const auto is_replica = [](const NodeFacts& node) { return node.view && node.view->role == Role::replica; };
+    const std::string likeliest = history_of(facts).likeliest;
+    if (!likeliest.empty() && options.promote.empty()) return Hint::again("--promote", likeliest);
+    if (only_priority) return Hint::again("--override", check_names::target_priority);
+    if (std::ranges::any_of(facts.nodes, is_loading))
+        return "wait until the data is loaded, and run the command again: " + Hint("info", "persistence");
+    if (!has_no_data(facts) || std::ranges::none_of(facts.nodes, is_replica)) return {};
+    return fmt::format("start {} again if its disk has the data; to continue without any data: {}", facts.master,
+                       Hint::again("--override", check_names::data));
 }
 
 Result<std::string> pick(const Facts& facts, const SwitchOptions& options, const std::vector<Score>& scores,
@@ -280,46 +317,54 @@ Result<std::string> pick(const Facts& facts, const SwitchOptions& options, const
             return fail(ErrorCode::refused, fmt::format("{} cannot become the master", score.node),
                         fmt::format("{}", fmt::join(score.reasons, "; ")),
                         scores.front().eligible ? Hint::again("--promote", scores.front().node).text()
-                                                : way_past_priority(facts, options, scores, mode));
+                                                : way_to_a_candidate(facts, options, scores, mode));
         }
         return options.promote;
     }
     if (!scores.empty() && scores.front().eligible) return scores.front().node;
     std::vector<std::string> reasons;
     for (const Score& score : scores) reasons.push_back(fmt::format("{}: {}", score.node, score.why));
+    if (const topology::SurvivingHistory history = history_of(facts); !history.likeliest.empty())
+        reasons.insert(reasons.begin(), history.why_not + ", so choose one with --promote");
     return fail(ErrorCode::refused, fmt::format("no node of {} can become the master", facts.instance.full_name()),
-                join_or(reasons, "it has no replica", "; "), way_past_priority(facts, options, scores, mode));
+                join_or(reasons, "it has no replica", "; "), way_to_a_candidate(facts, options, scores, mode));
+}
+
+// The check that speaks against a candidate most; nullptr if none does. Other durability or eviction settings refuse no
+// failover, but a replica without them is preferred.
+const Check* objection_among(const std::vector<Check>& checks, const SwitchOptions& options) {
+    const auto changes_behavior = [&](const Check& check) {
+        const bool is_setting = check.name == check_names::persistence || check.name == check_names::maxmemory_policy;
+        return is_setting && !check.is_ok() && !listed(options.overrides, check.name);
+    };
+    auto found = std::ranges::find_if(checks, refuses);
+    if (found == checks.end()) found = std::ranges::find_if(checks, changes_behavior);
+    return found == checks.end() ? nullptr : &*found;
 }
 
 }  // namespace
 
-History history_of(const Facts& facts) {
-    if (const NodeView* master = facts.view_of(facts.master);
-        master != nullptr && master->role == Role::master && master->loading != true)
-        return master->replid.empty() ? History{{}, "the master did not report its replication history"}
-                                      : History{master->replid, {}};
-    // Whoever followed it has its history's name; one that was cut off while it changed still has the name before.
-    std::map<std::string, const NodeView*> found;
+topology::SurvivingHistory history_of(const Facts& facts) {
+    const NodeView* master = facts.view_of(facts.master);
+    if (mode_of(facts) == Mode::planned)
+        return {master->replid, master->replid.empty() ? "the master did not report its replication history" : ""};
+    const bool is_emptied = is_master_emptied(facts);
+    std::vector<topology::NamedReplica> replicas;
     for (size_t i = 0; i < facts.nodes.size(); i++) {
         const Result<NodeView>& view = facts.nodes[i].view;
-        if (!view || view->role != Role::replica || view->replid.empty()) continue;
+        const std::string& name = facts.instance.nodes[i].name;
+        if (!view || view->role != Role::replica || facts.instance.stranger_over(name)) continue;
         // Restarted and its role lost: what it has is of its last RDB, whose history may be an older one.
-        if (facts.instance.nodes[i].name == facts.master) continue;
-        if (facts.instance.stranger_over(facts.instance.nodes[i].name)) continue;
-        if (view->sync_in_progress == true || !has_followed(facts.nodes[i])) continue;
-        const std::string& followed = facts.picture.nodes[i].master_node;
-        if (followed.empty() || followed == facts.master) found.emplace(view->replid, &*view);
+        if (name == facts.master || (is_emptied && view->replid == master->replid)) continue;
+        replicas.push_back({name, &*view});
     }
-    if (found.empty()) return {{}, "no replica has the master's replication history"};
-    std::vector<std::string> newest;
-    for (const auto& [replid, view] : found) {
-        const bool older = std::ranges::any_of(
-            found, [&, &id = replid](const auto& other) { return other.first != id && other.second->replid2 == id; });
-        if (!older) newest.push_back(replid);
-    }
-    if (newest.size() == 1) return {newest.front(), {}};
-    for (std::string& id : newest) id.resize(8);
-    return {{}, fmt::format("the replicas have different histories: {}", fmt::join(newest, ", "))};
+    return topology::surviving_history(replicas);
+}
+
+bool has_no_data(const Facts& facts) {
+    return std::ranges::none_of(facts.nodes, [](const NodeFacts& node) {
+        return node.view && (!node.view->data || node.view->loading == true || topology::key_count(*node.view) > 0);
+    });
 }
 
 std::vector<Score> candidates(const Facts& facts, const SwitchOptions& options, Mode mode) {
@@ -342,17 +387,21 @@ Result<CheckedChoice> choose_passing(const Facts& facts, const SwitchOptions& op
     if (!result.choice.node) return result;
     const std::string best = *result.choice.node;
     TRY_ASSIGN(result.checks, pre_checks(facts, options, best));
-    const auto failed = std::ranges::find_if(result.checks, refuses);
-    if (failed == result.checks.end() || !options.promote.empty()) return result;
+    const Check* objection = objection_among(result.checks, options);
+    if (objection == nullptr || !options.promote.empty()) return result;
+    const std::string note =
+        fmt::format("{} is not chosen, because of the check {}: {}", best, objection->name, objection->value);
     for (const Score& score : result.choice.scores) {
         if (!score.eligible || score.node == best) continue;
         TRY_ASSIGN(std::vector<Check> checks, pre_checks(facts, options, score.node));
-        if (std::ranges::any_of(checks, refuses)) continue;
-        result.note =
-            fmt::format("{} is not chosen, because it fails the check {}: {}", best, failed->name, failed->value);
+        const bool is_flawless = objection_among(checks, options) == nullptr;
+        const bool is_first_to_pass =
+            std::ranges::any_of(result.checks, refuses) && std::ranges::none_of(checks, refuses);
+        if (!is_flawless && !is_first_to_pass) continue;
+        result.note = note;
         result.choice.node = score.node;
         result.checks = std::move(checks);
-        break;
+        if (is_flawless) break;
     }
     return result;
 }
@@ -368,7 +417,12 @@ Result<std::vector<Check>> readiness_checks(const Facts& facts, const SwitchOpti
 Mode mode_of(const Facts& facts) {
     const NodeView* master = facts.view_of(facts.master);
     const bool serves = master != nullptr && master->role == Role::master && master->loading != true;
-    return serves ? Mode::planned : Mode::emergency;
+    return serves && !is_master_emptied(facts) ? Mode::planned : Mode::emergency;
+}
+
+bool is_master_emptied(const Facts& facts) {
+    const topology::NodePicture* emptied = topology::find_emptied_master(facts.picture).master;
+    return emptied != nullptr && emptied->name == facts.master && facts.view_of(facts.master) != nullptr;
 }
 
 }  // namespace redisctl::failover

@@ -5,6 +5,7 @@
 #include "changes/plan/plan.h"
 #include "failover/switch_options.h"
 #include "health/facts.h"
+#include "topology/surviving_data.h"
 
 #include <string>
 #include <vector>
@@ -37,14 +38,15 @@ Result<CheckedChoice> choose_passing(const Facts& facts, const SwitchOptions& op
 // What a planned switch would find now. If no node is eligible, the only check is `switch`. Errors: as above.
 Result<std::vector<Check>> readiness_checks(const Facts& facts, const SwitchOptions& options);
 
-// Planned while the master serves clients. One that is loading does not, and its replicas would copy its older data.
+// Planned while the master serves clients. One that is loading or came back empty does not, and its replicas would copy
+// its older data.
 Mode mode_of(const Facts& facts);
+bool is_master_emptied(const Facts& facts);
 
-// The history that a replica must have to be promoted: the master's own; a dead one's is what those that followed it
-// agree on. Empty, with the reason, when they do not.
-struct History {
-    std::string replid, why_not;
-};
-History history_of(const Facts& facts);
+// The history that a replica must have to be promoted: a working master's own, else that of the best surviving data.
+topology::SurvivingHistory history_of(const Facts& facts);
+
+// No node that answers has a key, or is loading any.
+bool has_no_data(const Facts& facts);
 
 }  // namespace redisctl::failover

@@ -3,6 +3,8 @@
 #include "failover/await_sentinels.h"
 #include "failover/candidates.h"
 #include "failover/emergency_checks.h"
+#include "topology/emergency_findings.h"
+#include "topology/surviving_data.h"
 #include "topology/system.h"
 
 #include <fmt/core.h>
@@ -66,15 +68,21 @@ Decision without_master(const Facts& facts, const SwitchOptions& options, const 
 Result<Decision> without_candidate(const Facts& facts, Error why) {
     if (why.code == ErrorCode::not_found) return fail(why);
     const NodeFacts* master = facts.find(facts.master);
-    if (master == nullptr || master->view || master->view.error().code == ErrorCode::unreachable) return Refuse{why};
-    const Error& error = master->view.error();
-    why.cause = fmt::format("{}: {}; {}", facts.master, error.message, why.cause);
-    if (why.hint.empty()) why.hint = error.hint;
+    if (master != nullptr && !master->view && master->view.error().code != ErrorCode::unreachable) {
+        const Error& error = master->view.error();
+        why.cause = fmt::format("{}: {}; {}", facts.master, error.message, why.cause);
+        if (why.hint.empty()) why.hint = error.hint;
+    }
+    if (why.hint.empty()) why.hint = Hint("doctor");
     return Refuse{why};
 }
 
 Result<Decision> with_live_master(const Facts& facts, const SwitchRequest& request, const SwitchProgress& progress) {
     const SwitchOptions& options = request.options;
+    if (options.failed == facts.master)
+        return decision::NothingToDo{fmt::format("{} is running as the master again", facts.master)};
+    if (!options.failed.empty())
+        return decision::NothingToDo{fmt::format("{} has already replaced {}", facts.master, options.failed)};
     if (options.promote == facts.master || options.emergency_only) return decision::NothingToDo{};
     // Two people who start a failover at the same time want one switch.
     if (progress.first_master != facts.master && facts.find(progress.first_master) != nullptr)
@@ -98,7 +106,7 @@ Result<Decision> with_live_master(const Facts& facts, const SwitchRequest& reque
 // Waits for evidence that the master is down, or for the Sentinels.
 std::optional<Decision> wait_before_emergency(const Facts& facts, const SwitchOptions& options,
                                               const SwitchProgress& progress) {
-    if (options.only_plan) return std::nullopt;
+    if (options.only_plan || is_master_emptied(facts)) return std::nullopt;
     std::vector<Evidence> alive = hear_evidence(facts);
     std::erase_if(alive, [](const Evidence& one) { return one.says_dead != SaysDead::no; });
     const bool seen_only_by_others = !alive.empty() && std::ranges::count(alive, "redisctl", &Evidence::witness) == 0;
@@ -137,10 +145,16 @@ std::string emergency_target(const Facts& facts, const SwitchOptions& options, c
 Result<Decision> with_failed_master(const Facts& facts, const SwitchRequest& request, const SwitchProgress& progress) {
     const SwitchOptions& options = request.options;
     constexpr const char* condition = "is unreachable, is loading its data, or is no longer a master";
+    const Hint replace("failover", topology::replace_master_arguments(facts.master));
+    if (!options.failed.empty() && options.failed != facts.master)
+        return refuse_switch("OTHER_MASTER",
+                             fmt::format("the failed master is {}, not {}", facts.master, options.failed), "", replace);
+    if (is_master_emptied(facts) && (options.planned_only || options.promote == facts.master))
+        return refuse_switch("MASTER_DEAD", fmt::format("{} came back empty", facts.master),
+                             "a replica still has the data, until its next resync", replace);
     if (options.planned_only)
         return refuse_switch("MASTER_DEAD", fmt::format("{} {}", facts.master, condition),
-                             "a planned failover needs a running master",
-                             "if it is really down: " + Hint("failover", "--accept-data-loss"));
+                             "a planned failover needs a running master", "if it is really down: " + replace);
     if (facts.lost_role && options.promote == facts.master)
         return refuse_switch(
             "OLD_MASTER",
@@ -163,6 +177,32 @@ Result<Decision> with_failed_master(const Facts& facts, const SwitchRequest& req
 }
 
 }  // namespace
+
+void find_failed_master(Facts& facts, const SwitchOptions& options) {
+    find_lost_master(facts);
+    if (!facts.master.empty()) return;
+    const topology::Picture& picture = facts.picture;
+    if (const topology::NodePicture* emptied = topology::find_emptied_master(picture).master) {
+        facts.master = emptied->name;
+        return;
+    }
+    const auto is_master = [](const NodeFacts& node) { return node.view && node.view->role == redis::Role::master; };
+    const bool is_parked = std::ranges::any_of(
+        facts.nodes, [](const NodeFacts& node) { return node.view && redis::is_parked(*node.view); });
+    if (is_parked || std::ranges::any_of(facts.nodes, is_master)) return;
+    facts.master = topology::find_silent_master(picture);
+    // Equal offsets do not show which of the silent nodes was at the top of the chain.
+    const bool was_followed =
+        !options.failed.empty() && facts.view_of(options.failed) == nullptr &&
+        std::ranges::count(picture.nodes, options.failed, &topology::NodePicture::master_node) > 0;
+    if (!facts.master.empty() && was_followed) facts.master = options.failed;
+}
+
+const char* failure_of_master(const Facts& facts) {
+    if (facts.lost_role) return "was restarted and is no longer the master";
+    if (is_master_emptied(facts)) return "came back empty";
+    return facts.view_of(facts.master) != nullptr ? "is loading its data" : "is down";
+}
 
 std::string failed_master_in(const topology::Picture& picture, const SwitchOptions& options) {
     const bool has_master = std::ranges::any_of(picture.nodes, &topology::NodePicture::is_master);

@@ -15,7 +15,9 @@ namespace redisctl::failover {
 
 namespace decision {
 
-struct NothingToDo {};
+struct NothingToDo {
+    std::string note = {};  // for the user
+};
 
 struct Refuse {
     Error why;
@@ -51,6 +53,13 @@ struct SwitchProgress {
     std::string failed_master = {};
     std::map<decision::Retry::Reason, Millis> first_retry = {};  // `elapsed` at that time
 };
+
+// Sets facts.master where the roles alone do not show it: the master lost its role, came back empty under a new
+// address, or failed together with a replica that had replicas of its own.
+void find_failed_master(Facts& facts, const SwitchOptions& options);
+
+// What has happened to the failed master: "is down".
+const char* failure_of_master(const Facts& facts);
 
 // The silent master that the picture shows to be in need of a successor; empty if there is none.
 std::string failed_master_in(const topology::Picture& picture, const SwitchOptions& options);

@@ -5,6 +5,7 @@
 #include "failover/check_names.h"
 #include "failover/pre_checks.h"
 #include "failover/pre_checks_parts.h"
+#include "topology/emergency_findings.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -75,6 +76,12 @@ Evidence of_ourselves(const Facts& facts) {
     return say(SaysDead::no, fmt::format("{} responds as a {}", facts.master, redis::role_name(master->view->role)));
 }
 
+// The master cannot be asked for its period, so the replica's stands for it. Both clocks count whole seconds.
+Millis ping_due_after(const NodeFacts& replica) {
+    constexpr int64_t default_ping_period = 10;
+    return std::chrono::seconds(setting_count(replica, "repl-ping-replica-period").value_or(default_ping_period) + 2);
+}
+
 std::optional<Evidence> of_replica(const Facts& facts, size_t i) {
     const Result<NodeView>& view = facts.nodes[i].view;
     const std::string &name = facts.instance.nodes[i].name, &followed = facts.picture.nodes[i].master_node;
@@ -91,7 +98,10 @@ std::optional<Evidence> of_replica(const Facts& facts, size_t i) {
         return Evidence{
             name, SaysDead::no,
             fmt::format("its link is up, and it last received data from the master {} s ago", *view->last_io_seconds)};
-    return Evidence{name, SaysDead::unknown,
+    // The link itself stays up until repl-timeout.
+    const bool missed_ping = view->link_up == true &&
+                             std::chrono::seconds(view->last_io_seconds.value_or(0)) >= ping_due_after(facts.nodes[i]);
+    return Evidence{name, missed_ping ? SaysDead::yes : SaysDead::unknown,
                     view->link_up == true && view->last_io_seconds
                         ? fmt::format("its link is up, but it has received nothing from the master for {} s",
                                       *view->last_io_seconds)
@@ -153,6 +163,7 @@ void judge_evidence(const Facts& facts, Checks& out) {
     const NodeFacts* master = facts.find(facts.master);
     Verdicts answers(out, "master-answers", facts.master, "no response",
                      "use a planned failover: " + Hint("switchover"));
+    if (is_master_emptied(facts)) return answers.good_if(true, "it responds, but came back empty");
     if (facts.master.empty())
         answers.block(facts.why_no_master);
     else if (facts.lost_role)
@@ -177,8 +188,9 @@ void judge_evidence(const Facts& facts, Checks& out) {
                  ? "the master is up, and only this machine cannot reach it: run redisctl from another machine"
                  : "the master's pod is being deleted and still serves clients: wait until it is gone")
         .block_if_any(alive, "none");
+    if (!alive.empty()) return;
     Verdicts(out, "witness-dead", {}, "at least one observer other than redisctl reports the master as down",
-             "wait until the replicas notice that the master is down: " + Hint("replication-info"))
+             "add a replica of the master, or a Sentinel: --host HOST:PORT, --sentinel HOST:PORT")
         .good_if(!dead.empty(), join_or(dead, "none"));
 }
 
@@ -187,22 +199,25 @@ void check_history(const Facts& facts, const SwitchOptions& options, const std::
                      "choose the node whose data should be kept: --promote NODE");
     const NodeView* view = facts.view_of(target);
     if (view == nullptr) return history.unknown("it does not respond");
-    const History wanted = history_of(facts);
-    if (!wanted.replid.empty())
-        history.good_if(view->replid == wanted.replid, view->replid.substr(0, 8));
-    else if (options.promote == target)
-        history.warn(wanted.why_not);
-    else
-        history.block(wanted.why_not);
+    const topology::SurvivingHistory wanted = history_of(facts);
+    const bool is_best = !wanted.replid.empty() && view->replid == wanted.replid;
+    if (is_best && topology::has_replication_history(*view)) return history.good_if(true, view->replid.substr(0, 8));
+    const bool is_chosen = is_best || options.promote == target || has_no_data(facts);
+    if (!is_chosen) return history.block(wanted.replid.empty() ? wanted.why_not : view->replid.substr(0, 8));
+    history.hint("its data replaces that of all other nodes").warn(topology::describe_data(*view));
 }
 
 // A replica that was restarted since does not know it any more, and has what was last saved.
-void check_link_age(const SwitchOptions& options, const std::string& target, const NodeFacts& node, Checks& out) {
+void check_link_age(const Pair& pair, Checks& out) {
+    const SwitchOptions& options = pair.options;
+    const NodeFacts& node = pair.target;
     if (!options.linked_since || !node.view) return;
     const int64_t limit =
         std::chrono::duration_cast<std::chrono::seconds>(SteadyClock::now() - *options.linked_since).count();
-    Verdicts age(out, "target-link-age", target, fmt::format("connected to the master within the last {} s", limit),
-                 "to promote the replica with its current data: " + Hint("failover", "--accept-data-loss"));
+    Verdicts age(out, "target-link-age", pair.target_name,
+                 fmt::format("connected to the master within the last {} s", limit),
+                 "to promote the replica with its current data: " +
+                     Hint("failover", topology::replace_master_arguments(pair.master_name())));
     if (node.view->link_up == true) return age.good_if(true, "up");
     const std::optional<int64_t> down = node.view->link_down_seconds;
     if (!down || *down < 0) return age.unknown("it has not connected to the master since it started");
@@ -211,7 +226,7 @@ void check_link_age(const SwitchOptions& options, const std::string& target, con
 
 // A dead master lists nobody, and a replica does not know the others: one of them may have more.
 void check_other_replicas(const Facts& facts, const SwitchOptions& options, const std::string& target, Checks& out) {
-    if (!options.one_host) return;
+    if (!options.one_host || is_master_emptied(facts)) return;
     const std::vector<std::string> names = facts.names();
     const bool others =
         std::ranges::any_of(names, [&](const std::string& name) { return name != target && name != facts.master; });
@@ -226,7 +241,14 @@ void check_majority(const Facts& facts, Checks& out) {
     const auto answering = static_cast<size_t>(
         std::ranges::count_if(facts.nodes, [](const NodeFacts& node) { return node.view.has_value(); }));
     const size_t known = facts.nodes.size() + (facts.find(facts.master) == nullptr ? 1 : 0);
-    if (2 * answering >= known) return;
+    // A majority of three or more Sentinels would elect a master on this side too.
+    const auto reached =
+        std::ranges::count_if(facts.sentinels, [](const SentinelFacts& one) { return one.word.has_value(); });
+    const bool has_sentinel_majority = std::ranges::any_of(facts.sentinels, [&](const SentinelFacts& sentinel) {
+        const int64_t all = sentinel.word ? sentinel.word->master.known_sentinels.value_or(0) + 1 : 0;
+        return all >= 3 && 2 * reached > all;
+    });
+    if (2 * answering >= known || has_sentinel_majority) return;
     Verdicts(out, "other-nodes", {}, "at least half of the nodes respond",
              "this machine may be partitioned from a running master: try from another machine")
         .block(fmt::format("{} of {} respond", answering, known));
@@ -248,11 +270,11 @@ void check_min_replicas(const Facts& facts, const std::string& target, const Nod
 
 // The pod is deleted first: where its kubelet is silent nobody would ever say that it is gone.
 void check_old_pod(const Facts& facts, const SwitchOptions& options, Checks& out) {
-    if (!options.delete_old_pod) return;
+    if (!options.delete_old_pod || is_master_emptied(facts)) return;
     const auto i = facts.index_of(facts.master);
-    Verdicts machine(
-        out, "old-pod", facts.master, "the pod's Kubernetes node is Ready, so the pod can be deleted",
-        "make sure that the pod's Kubernetes node is powered off, then run: " + Hint("failover", "--accept-data-loss"));
+    Verdicts machine(out, "old-pod", facts.master, "the pod's Kubernetes node is Ready, so the pod can be deleted",
+                     "make sure that the pod's Kubernetes node is powered off, then run: " +
+                         Hint("failover", topology::replace_master_arguments(facts.master)));
     if (!i) {
         const std::vector<std::string>& leaving = facts.kubernetes->terminating;
         return machine.good_if(leaving.empty(), leaving.empty()
@@ -277,16 +299,12 @@ void check_old_pod(const Facts& facts, const SwitchOptions& options, Checks& out
 }  // namespace
 
 std::optional<OpenLink> open_link(const Facts& facts) {
-    constexpr int64_t default_ping_period = 10;
     std::optional<OpenLink> newest;
     for (size_t i = 0; i < facts.nodes.size() && !facts.lost_role; i++) {
         const Result<NodeView>& view = facts.nodes[i].view;
         if (!of_replica(facts, i) || view->link_up != true || !view->last_io_seconds) continue;
-        // The master cannot be asked for its period, so the replica's stands for it. Both clocks count whole seconds.
-        const std::chrono::seconds period(
-            setting_count(facts.nodes[i], "repl-ping-replica-period").value_or(default_ping_period));
         const OpenLink link{facts.instance.nodes[i].name, std::chrono::seconds(*view->last_io_seconds),
-                            period + Millis(2'000)};
+                            ping_due_after(facts.nodes[i])};
         if (link.silent_for < link.limit && (!newest || link.silent_for < newest->silent_for)) newest = link;
     }
     return newest;
@@ -311,8 +329,9 @@ Result<std::vector<Check>> emergency_checks(const Facts& facts, const SwitchOpti
     Checks checks;
     judge_evidence(facts, checks);
     check_history(facts, options, target, checks);
-    check_link_age(options, target, pair.target, checks);
-    check_sync(target, pair.target, checks);
+    check_link_age(pair, checks);
+    const bool has_old_data = pair.target.view && topology::key_count(*pair.target.view) > 0;
+    if (!has_old_data && !has_no_data(facts)) check_sync(target, pair.target, checks);
     check_loading("target-loading", target, pair.target, checks);
     check_priority(target, pair.target, checks);
     check_min_replicas(facts, target, pair.target, checks);
@@ -330,6 +349,9 @@ Result<std::vector<Check>> emergency_checks(const Facts& facts, const SwitchOpti
         check_permissions(facts.kubernetes->reviews, checks);
         check_credentials(facts, checks);
     }
+    // The lock still excludes other operations, and Sentinels that are not visible must not prolong an outage.
+    for (Check& check : checks)
+        if (check.verdict == Verdict::unknown && needs_client_list(check)) check.verdict = Verdict::warn;
     std::vector<std::string_view> names = overridable_checks();
     // Where nobody else is left, one that was never to be the master is better than none.
     names.push_back(check_names::target_priority);

@@ -20,6 +20,13 @@ bool has_valkey_9_sentinel(const Facts& facts) {
     });
 }
 
+bool can_sentinels_promote(const Facts& facts) {
+    return std::ranges::all_of(facts.nodes, [](const NodeFacts& node) {
+        return !node.view ||
+               (node.settings && ability(node, "config|set") == Ability::yes && why_no_orders(node).empty());
+    });
+}
+
 EngineChoice engine_without_sentinels(const Facts& facts, const SwitchOptions& options, std::string_view target) {
     if (options.engine == engines::failover_command) return {engines::failover_command};
     const std::string no_command = why_no_failover_command(facts, target, options.overrides);
@@ -35,6 +42,10 @@ EngineChoice engine_with_sentinels(const Facts& facts, const SwitchOptions& opti
 
     const std::string no_command = why_no_failover_command(facts, target, options.overrides);
     if (!no_command.empty()) return {engines::sentinel, {"FAILOVER is not used: " + no_command}};
+    // On plain hosts, such a script often moves the clients' address, and acts only on the leading Sentinel.
+    if (has_reconfig_script(facts) && !facts.kubernetes && can_sentinels_promote(facts))
+        return {engines::sentinel,
+                {"a Sentinel performs the failover, so that it runs its client-reconfig-script as the leader"}};
     const std::string no_hello = why_no_hello(facts);
     if (no_hello.empty()) return {engines::sentinel_ahead};
 
@@ -78,6 +89,12 @@ std::string why_no_failover_command(const Facts& facts, std::string_view target,
         return fmt::format("{} has modules that may write in the background: {}", facts.master,
                            fmt::join(*master.modules, ", "));
     return {};
+}
+
+bool has_reconfig_script(const Facts& facts) {
+    return std::ranges::any_of(facts.sentinels, [](const SentinelFacts& sentinel) {
+        return sentinel.word && std::ranges::count(sentinel.word->master.scripts, "client-reconfig-script") > 0;
+    });
 }
 
 std::string why_no_hello(const Facts& facts) {

@@ -35,4 +35,6 @@ std::string why_no_coordination(const Facts& facts, std::string_view target,
 // What the Sentinels' users are not known to be permitted at the master, as ACL rules: "+failover +client|pause".
 std::string missing_sentinel_rights(const Facts& facts);
 
+bool has_reconfig_script(const Facts& facts);  // on any Sentinel that answers
+
 }  // namespace redisctl::failover

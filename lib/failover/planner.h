@@ -29,6 +29,7 @@ struct SentinelWatch {
     std::vector<NotifySentinels::Hello> words;
     int64_t epoch = 0;
     int64_t down_after_ms = 0;  // the shortest
+    bool has_reconfig_script = false;
 };
 
 // A label by which pods are called master or replica.

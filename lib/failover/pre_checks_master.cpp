@@ -46,25 +46,26 @@ void check_process(const std::string& name, const std::string& node, const Pair&
     same.good_if(before->run_id == now->run_id, fmt::format("run id {}", now->run_id.substr(0, 8)));
 }
 
+// A master that is slow or cannot save is a reason to leave it, so these checks and `latency` only warn.
 void check_saving(const Pair& pair, Checks& out) {
     const redis::InfoFields& info = pair.master.info;
     Verdicts running(out, "background-save", pair.master_name(), "none running",
-                     "wait until the background save finishes: " + Hint("info", "persistence"));
+                     "a replica that needs a full resync may have to wait: " + Hint("info", "persistence"));
     const auto rdb = flag_of(info, "rdb_bgsave_in_progress"), aof = flag_of(info, "aof_rewrite_in_progress");
     if (!rdb || !aof)
-        running.unknown("not reported by INFO persistence");
+        running.warn_unknown("not reported by INFO persistence");
     else
-        running.good_if(!*rdb && !*aof, *rdb   ? "a snapshot is being saved"
-                                        : *aof ? "the AOF is being rewritten"
-                                               : "none");
+        running.warn_unless(!*rdb && !*aof, *rdb   ? "a snapshot is being saved"
+                                            : *aof ? "the AOF is being rewritten"
+                                                   : "none");
 
     Verdicts last(out, "last-save", pair.master_name(), "ok", "check its disk and its log");
     const std::string snapshot = text_of(info, "rdb_last_bgsave_status"),
                       append = text_of(info, "aof_last_write_status");
     if (snapshot.empty() || append.empty())
-        last.unknown("not reported by INFO persistence");
+        last.warn_unknown("not reported by INFO persistence");
     else
-        last.good_if(snapshot == "ok" && append == "ok", fmt::format("snapshot {}, AOF {}", snapshot, append));
+        last.warn_unless(snapshot == "ok" && append == "ok", fmt::format("snapshot {}, AOF {}", snapshot, append));
 }
 
 void check_state(const Pair& pair, Checks& out) {
@@ -100,13 +101,13 @@ void check_latency(const Pair& pair, Checks& out) {
     Verdicts latency(out, "latency", pair.master_name(),
                      fmt::format("at most {} above the network latency", millis(slowest_answer)),
                      fmt::format("a command is slow or the server is busy; see: {}, SLOWLOG GET", Hint("doctor")));
-    if (!pair.master.latency) return latency.unknown("no reply to PING");
+    if (!pair.master.latency) return latency.warn_unknown("no reply to PING");
     Micros way = pair.master.latency->fastest;
     for (const NodeFacts& node : pair.facts.nodes)
         if (node.latency) way = std::min(way, node.latency->fastest);
     const Micros more = pair.master.latency->p95 - way;
-    latency.good_if(more <= slowest_answer, fmt::format("{} above the network latency of {} (p95 of {} PINGs)",
-                                                        millis(more), millis(way), pair.master.latency->count));
+    latency.warn_unless(more <= slowest_answer, fmt::format("{} above the network latency of {} (p95 of {} PINGs)",
+                                                            millis(more), millis(way), pair.master.latency->count));
 }
 
 void check_engine(const Pair& pair, Checks& out) {
@@ -115,7 +116,9 @@ void check_engine(const Pair& pair, Checks& out) {
     const bool by_command = ahead || coordinated || pair.engine == engines::failover_command;
     Verdicts modules(out, "modules", pair.master_name(), "no modules that may write in the background",
                      "this module can crash the server during CLIENT PAUSE; --engine fenced avoids the pause");
-    if (!pair.master.modules)
+    if (!pair.master.modules && !by_command && !pair.options.hold)
+        modules.warn_unknown(shown(pair.master.modules.error()));
+    else if (!pair.master.modules)
         modules.unknown(pair.master.modules.error());
     else if (by_command || pair.options.hold)
         modules.block_if_any(*pair.master.modules, "none", ", ");

@@ -79,33 +79,51 @@ std::string why_not_compared(const Pair& pair) {
     return "the master or the target has no such setting";
 }
 
-void check_memory(const Pair& pair, Checks& out) {
-    Verdicts memory(out, check_names::maxmemory, pair.target_name, "large enough for the master's data",
-                    "run CONFIG SET maxmemory on the target, with the master's value");
-    const auto limit = setting_count(pair.target, "maxmemory"), own = setting_count(pair.master, "maxmemory");
-    const auto used = count_of(pair.master.info, "used_memory");
-    if (!limit)
-        memory.unknown(why_no_setting(pair.target, "maxmemory"));
-    else if (*limit == 0)
-        memory.good_if(true, "no limit");
-    else if (!used)
-        memory.unknown("the master does not report used_memory");
-    else if (*limit < *used)
-        memory.block(fmt::format("limit {}, {} in use", bytes(*limit), bytes(*used)));
-    else
-        memory.warn_unless(!own || *own == *limit, fmt::format("limit {}, {} in use", bytes(*limit), bytes(*used)));
+// As the server counts it against maxmemory.
+std::optional<int64_t> evictable_memory(const NodeFacts& node) {
+    const auto used = count_of(node.info, "used_memory");
+    if (!used) return std::nullopt;
+    return *used - count_of(node.info, "mem_not_counted_for_evict").value_or(0);
+}
 
-    const auto compare = [&](const char* name, std::initializer_list<const char*> names, const std::string& hint) {
-        const auto found = differences(pair, names);
-        Verdicts equal(out, name, pair.target_name, "same as on the master", hint);
-        if (!found) return equal.unknown(why_not_compared(pair));
-        equal.block_if_any(*found, "no difference");
-    };
-    compare(check_names::maxmemory_policy, {"maxmemory-policy"},
-            "run CONFIG SET maxmemory-policy on the target, with the master's value");
-    compare(check_names::persistence, {"appendonly", "save"},
-            "set `appendonly` and `save` on the target with CONFIG SET: otherwise writes are less durable than they "
-            "are now");
+void check_memory(const Pair& pair, Checks& out) {
+    const auto limit = setting_count(pair.target, "maxmemory"), own = setting_count(pair.master, "maxmemory");
+    Verdicts memory(out, check_names::maxmemory, pair.target_name, "large enough for the master's data",
+                    Hint("config set", "maxmemory", own.value_or(0), "--node", pair.target_name));
+    const auto used = evictable_memory(pair.master);
+    if (!limit) return memory.unknown(why_no_setting(pair.target, "maxmemory"));
+    if (*limit == 0) return memory.good_if(true, "no limit");
+    if (!used) return memory.unknown("the master does not report used_memory");
+    const std::string value = fmt::format("limit {}, {} in use", bytes(*limit), bytes(*used));
+    // A full cache hovers around its limit.
+    const bool is_as_large = own > 0 && *limit >= *own;
+    if (is_as_large) return memory.good_if(true, value);
+    if (*limit < *used) return memory.block(value);
+    memory.warn_unless(!own, value);
+}
+
+void check_eviction(const Pair& pair, Checks& out) {
+    const std::string* wanted = setting(pair.master, "maxmemory-policy");
+    const std::string* actual = setting(pair.target, "maxmemory-policy");
+    Verdicts policy(out, check_names::maxmemory_policy, pair.target_name, "same as on the master");
+    if (wanted == nullptr || actual == nullptr) return policy.unknown(why_not_compared(pair));
+    if (*wanted == *actual) return policy.good_if(true, "no difference");
+    policy.hint(Hint("config set", "maxmemory-policy", *wanted, "--node", pair.target_name));
+    // The part before the hyphen says which keys may go. Near the limit, another set loses keys or refuses writes.
+    const auto evicted_keys = [](const std::string& name) { return name.substr(0, name.find('-')); };
+    const int64_t limit = setting_count(pair.target, "maxmemory").value_or(0);
+    const bool is_nearly_full = limit > 0 && evictable_memory(pair.master).value_or(limit) >= limit / 10 * 9;
+    const std::string value = fmt::format("maxmemory-policy {} → {}", *wanted, *actual);
+    if (is_nearly_full && evicted_keys(*wanted) != evicted_keys(*actual)) return policy.block(value);
+    policy.warn(value);
+}
+
+void check_persistence(const Pair& pair, Checks& out) {
+    Verdicts same(out, check_names::persistence, pair.target_name, "same as on the master",
+                  "to keep writes as durable as they are now, set `appendonly` and `save` on the target");
+    const auto found = differences(pair, {"appendonly", "save"});
+    if (!found) return same.unknown(why_not_compared(pair));
+    same.warn_unless(found->empty(), join_or(*found, "no difference", "; "));
 }
 
 void check_tls(const Pair& pair, Checks& out) {
@@ -127,7 +145,7 @@ void check_capacity(const Pair& pair, Checks& out) {
     const auto rate = write_rate(pair.master);
     const auto size = pair.target.view ? pair.target.view->backlog_size : std::nullopt;
     if (!rate || !size)
-        backlog.unknown(!rate ? "the write rate could not be measured" : "the server does not report the size");
+        backlog.warn_unknown(!rate ? "the write rate could not be measured" : "the server does not report the size");
     else  // Costs copies, never a write: no reason to keep a failing master.
         backlog.warn_unless(*size >= *rate * backlog_seconds,
                             fmt::format("{}, writes {}/s", bytes(*size), bytes(*rate)));
@@ -140,7 +158,9 @@ void check_capacity(const Pair& pair, Checks& out) {
     else if (!now)
         clients.unknown("the master does not report connected_clients");
     else
-        clients.good_if(*most >= *now + spare_clients, fmt::format("{}; the master has {} clients", *most, *now));
+        clients.good_if(
+            *most >= std::min(*now + spare_clients, setting_count(pair.master, "maxclients").value_or(INT64_MAX)),
+            fmt::format("{}; the master has {} clients", *most, *now));
 
     // The old master takes the target's place in the list.
     Verdicts replicas(out, "min-replicas", pair.target_name, "at most the number of remaining replicas",
@@ -173,6 +193,8 @@ void check_pair(const Pair& pair, Checks& out) {
     check_logins(pair, out);
     check_tls(pair, out);
     check_memory(pair, out);
+    check_eviction(pair, out);
+    check_persistence(pair, out);
     check_capacity(pair, out);
     check_settings(pair, out);
 }

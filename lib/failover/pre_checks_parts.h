@@ -49,6 +49,8 @@ class Verdicts {
     void block_if_any(const auto& problems, std::string_view otherwise, std::string_view separator = "; ") const {
         good_if(problems.empty(), join_or(problems, otherwise, separator));
     }
+    // For a fact that is worth knowing, but no reason to refuse.
+    void warn_unknown(std::string_view reason) const { warn(fmt::format("unknown: {}", reason)); }
     void warn(std::string value) const { say(Verdict::warn, std::move(value)); }
     void block(std::string value) const { say(Verdict::block, std::move(value)); }
     void unknown(std::string_view reason) const;
@@ -83,6 +85,7 @@ void check_address(const Facts& facts, const std::string& node, Checks& out);
 // A restarted master may be the only one for a moment, while the Sentinels replace it.
 void check_sentinels_agree(const topology::Picture& picture, const std::string& master, Checks& out);
 void check_replicas_agree(const topology::Picture& picture, const std::string& master, Checks& out);
+bool needs_client_list(const Check& check);
 void check_other_operations(const Facts& facts, Checks& out);
 // Adds a check only if the label selector hides the master, which would then look dead.
 void check_selection(const topology::Picture& picture, Checks& out);

@@ -1,9 +1,12 @@
+#include "base/reasons.h"
 #include "changes/plan/engines.h"
+#include "failover/check_names.h"
 #include "failover/pre_checks_parts.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <set>
 
 namespace redisctl::failover {
@@ -69,7 +72,8 @@ void check_commands_of(const std::string& name, const NodeFacts& node, const std
             .block(fmt::format("renamed or disabled: {}", fmt::join(missing, ", ")));
     else if (!denied.empty())
         commands
-            .hint(fmt::format("ask an administrator to run: ACL SETUSER {} +{}", node.user, fmt::join(denied, " +")))
+            .hint(fmt::format("ask an administrator to run: ACL SETUSER {} +{}{}", node.user, fmt::join(denied, " +"),
+                              std::ranges::count(denied, "set") > 0 ? " ~redisctl:*" : ""))
             .block(fmt::format("not allowed for {}: {}", node.user, fmt::join(denied, ", ")));
     else if (!unknown.empty())
         commands
@@ -120,21 +124,27 @@ void check_replicas_agree(const topology::Picture& picture, const std::string& m
         .good_if(others.size() * 2 <= replicas, join_or(others, "all"));
 }
 
+bool needs_client_list(const Check& check) {
+    return check.name == "other-redisctl" || check.name == check_names::sentinels;
+}
+
 void check_other_operations(const Facts& facts, Checks& out) {
     Verdicts others(out, "other-redisctl", {}, "none running",
                     "wait until the other operation ends; if its process was killed: " + Hint("resume"));
     std::set<std::string> names;
-    std::string unread;
+    std::string unread, repair = "CLIENT LIST must be available: check the configuration for rename-command";
     for (size_t i = 0; i < facts.nodes.size(); i++) {
         const NodeFacts& node = facts.nodes[i];
         if (!node.view) continue;
         if (!node.company) {
             unread = fmt::format("{}: {}", facts.instance.nodes[i].name, shown(node.company.error()));
+            if (node.company.error().reason == reasons::noperm)
+                repair = fmt::format("ask an administrator to run: ACL SETUSER {} +client|list", node.user);
             continue;
         }
         names.insert(node.company->operations.begin(), node.company->operations.end());
     }
-    if (names.empty() && !unread.empty()) return others.unknown(unread);
+    if (names.empty() && !unread.empty()) return others.hint(repair).unknown(unread);
     others.block_if_any(names, "none", ", ");
 }
 

@@ -79,8 +79,10 @@ void check_gap(const Pair& pair, Checks& out) {
     const auto gap = gap_of(pair.facts, pair.target_name);
     if (!gap) return offset.unknown("the offsets cannot be compared");
     const bool growing = gap->later > gap->earlier && gap->later >= small_gap;
-    offset.good_if(gap->later < largest_gap && !growing,
-                   fmt::format("{}{}", bytes(gap->later), growing ? fmt::format(", was {}", bytes(gap->earlier)) : ""));
+    const std::string value =
+        fmt::format("{}{}", bytes(gap->later), growing ? fmt::format(", was {}", bytes(gap->earlier)) : "");
+    if (gap->later >= largest_gap) return offset.block(value);
+    offset.warn_unless(!growing, value);
 }
 
 }  // namespace

@@ -78,6 +78,7 @@ class SentinelPlanner : SwitchSteps {
             if (!label.services.empty()) move_label(label);
         delete_old_pod();
         promote_by_sentinel();
+        await_leader();
         notify_sentinels();
         route_selectors(false);
         move_labels();
@@ -94,7 +95,21 @@ class SentinelPlanner : SwitchSteps {
     }
 
   private:
+    // The leader runs its client-reconfig-script when it sees the promotion. After a hello it would run it as an
+    // observer.
+    void await_leader() {
+        if (!watch_.has_reconfig_script) return;
+        Step& step =
+            add_step(plan_, "leader-script",
+                     fmt::format("Wait until Sentinel {} has seen the promotion, and runs its script.", watch_.leader),
+                     "", Wait{});
+        step.after = {SentinelsName{watch_.sentinels, watch_.master, cast_.target.name, 1}};
+        step.timeout_ms = 5'000;
+        step.essential = false;
+    }
+
     Plan finished() {
+        await_leader();
         redirect_clients();
         give_back_priorities();
         finish();

@@ -16,6 +16,7 @@ struct SwitchOptions {
     std::string promote;                 // a node's name; empty: the best candidate
     std::vector<std::string> avoid;      // nodes' names, or "k8s-node/NAME"
     std::string from;                    // guard for CI: the master must be this node; empty: any
+    std::string failed;                  // do nothing unless this node is the master and has failed; empty: any
     std::string engine;                  // of a planned switch, as plan.h names them; empty: the planner picks
     std::vector<std::string> overrides;  // names of checks
     bool accept_data_loss = false;       // an emergency is allowed

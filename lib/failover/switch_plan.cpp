@@ -4,10 +4,12 @@
 #include "changes/runner/other_choice.h"
 #include "failover/candidates.h"
 #include "failover/election.h"
+#include "failover/emptied_planner.h"
 #include "failover/engine_choice.h"
 #include "failover/newer_replicas.h"
 #include "failover/planner.h"
 #include "failover/switch_input.h"
+#include "topology/addresses.h"
 
 #include <fmt/core.h>
 
@@ -18,10 +20,63 @@ namespace redisctl::failover {
 
 namespace {
 
+bool is_listed_by_sentinels(const Facts& facts, size_t node) {
+    const topology::AddressBook book(facts.instance, answers_of(facts));
+    for (size_t i = 0; i < facts.sentinels.size(); i++) {
+        if (!facts.sentinels[i].word) continue;
+        for (const redis::Remembered& replica : facts.sentinels[i].word->replicas)
+            if (book.find(replica.host, replica.port.value_or(0), facts.instance.sentinels[i]) == node) return true;
+    }
+    return false;
+}
+
+// The replica that this one keeps replicating from; empty if it must follow the new master. Sentinels allow no chain
+// among the replicas that they list.
+std::string kept_upstream(const Facts& facts, const std::string& replica, const std::string& target) {
+    const size_t index = *facts.index_of(replica);
+    const std::string& upstream = facts.picture.nodes[index].master_node;
+    if (upstream == facts.master || upstream == target || facts.view_of(upstream) == nullptr) return {};
+    if (is_listed_by_sentinels(facts, index)) return {};
+    std::string above = upstream;
+    for (size_t depth = 0; depth < facts.nodes.size(); depth++) {
+        if (above == facts.master || above == target || facts.view_of(above) == nullptr) return upstream;
+        above = facts.picture.node(above)->master_node;
+    }
+    return {};  // a cycle
+}
+
+void keep_chains(const Facts& facts, SwitchInput& input) {
+    std::vector<SwitchNode> direct;
+    for (SwitchNode& other : input.others) {
+        const std::string upstream = kept_upstream(facts, other.name, input.target.name);
+        if (upstream.empty())
+            direct.push_back(std::move(other));
+        else
+            input.notes.push_back(fmt::format("{} keeps replicating from {}", other.name, upstream));
+    }
+    input.others = std::move(direct);
+}
+
+void skip_rewrite_without_config(const Facts& facts, SwitchInput& input) {
+    std::vector<SwitchNode*> nodes{&input.old, &input.target};
+    for (SwitchNode& other : input.others) nodes.push_back(&other);
+    for (SwitchNode* node : nodes) {
+        const NodeFacts* known = facts.find(node->name);
+        if (known == nullptr || !node->has_config_file || ability(*known, "config|set") != Ability::missing) continue;
+        node->has_config_file = false;
+        if (input.config_stays)
+            input.notes.push_back(fmt::format(
+                "CONFIG is disabled on {}: change replicaof in its configuration file before it restarts", node->name));
+    }
+}
+
 SwitchInput requested_input(const Facts& facts, const SwitchRequest& request, const std::string& target) {
     SwitchInput input = switch_input_for(facts, target);
     input.command = request.command;
     input.operation = request.operation;
+    if (input.watch) input.watch->has_reconfig_script = has_reconfig_script(facts);
+    keep_chains(facts, input);
+    skip_rewrite_without_config(facts, input);
     if (!request.options.move_services) {
         input.services.clear();
         input.labels.clear();
@@ -60,13 +115,21 @@ bool may_promote_another(const Outlook& sentinels, const std::string& leader, co
 
 Plan plan_for_failed_master(const Facts& facts, const SwitchRequest& request, const std::string& target) {
     SwitchInput input = requested_input(facts, request, target);
+    if (is_master_emptied(facts)) {
+        input.baseline.replid = facts.view_of(target)->replid;
+        return plan_for_emptied_master(input, request.options, request.file_prefix);
+    }
     if (!input.watch) return plan_emergency(input, request.options);
 
     const Outlook sentinels = outlook(facts);
     SentinelWatch& watch = *input.watch;
     watch.leader = promoter_of(sentinels, target);
     watch.keep_others_out = may_promote_another(sentinels, watch.leader, target);
-    if (watch.keep_others_out && !may_set_priorities(facts)) watch.leader.clear();
+    // Until a hung master is marked as down, Sentinels read new priorities only every 10 s.
+    const NodeFacts* master = facts.find(facts.master);
+    const bool is_hung = master != nullptr && !master->view && master->view.error().code == ErrorCode::timeout;
+    const bool polls_slowly = is_hung && !sentinels.restless;
+    if (watch.keep_others_out && (polls_slowly || !may_set_priorities(facts))) watch.leader.clear();
     if (!watch.leader.empty()) {
         input.notes.push_back(sentinels.idle + "; the failover starts now");
         return plan_emergency_by_sentinel(input, request.options);
@@ -107,6 +170,10 @@ Plan plan_switch(const Facts& facts, const SwitchRequest& request, const std::st
     const auto planner = mode_of(facts) == Mode::planned ? plan_for_live_master : plan_for_failed_master;
     Plan plan = planner(facts, request, target);
     if (plan.mode == Mode::emergency) save_newer_replicas(facts, request.file_prefix, plan);
+    if (has_reconfig_script(facts) && sentinel_failover_of(plan) == nullptr)
+        plan.notes.emplace_back(
+            "no Sentinel leads this failover, so each runs its client-reconfig-script with the role observer, and none "
+            "with the role leader");
     add_alternatives(facts, request, plan);
     return plan;
 }

@@ -32,6 +32,10 @@ using failover::SwitchOptions;
 
 namespace decision = failover::decision;
 
+// A silent master uses up the whole timeout of each observation, and the outage lasts meanwhile. In Kubernetes the
+// first one keeps its timeout, which also limits the API server.
+constexpr Millis emergency_timeout{5'000}, repeated_observation_timeout{2'000};
+
 // The loop around failover::decide(): everything that reads, waits or acts.
 class Switch {
   public:
@@ -42,6 +46,8 @@ class Switch {
           change_(context, command, observer, parent),
           request_{std::move(options), command, change_.id()} {
         options_.only_plan = change_.is_dry_run();
+        if (options_.accept_data_loss && context.globals().without_kubernetes())
+            context.answer_within(emergency_timeout);
         request_.file_prefix = fmt::format("{}/{}", changes::journal_directory(context.environment()), change_.id());
     }
 
@@ -51,7 +57,10 @@ class Switch {
             if (const Result<void> clear = check_journals(one.facts); !clear) return change_.refuse(clear.error());
             TRY_ASSIGN(failover::Decision next, failover::decide(one.facts, request_, progress_));
 
-            if (std::holds_alternative<decision::NothingToDo>(next)) return change_.nothing_to_do();
+            if (const auto* nothing = std::get_if<decision::NothingToDo>(&next)) {
+                if (!nothing->note.empty()) context_.messages().note(nothing->note);
+                return change_.nothing_to_do();
+            }
             if (std::holds_alternative<decision::AlreadyReplaced>(next))
                 return replaced_by_sentinels({one.facts.master, progress_.elapsed});
             if (const auto* refuse = std::get_if<decision::Refuse>(&next)) return change_.refuse(refuse->why);
@@ -67,12 +76,31 @@ class Switch {
     }
 
   private:
+    Result<observe::OneInstance> read_facts() {
+        const observe::AccessNeeded access = failover::access_for(options_);
+        if (responders_ > 0) {
+            context_.look_until(Deadline::after(repeated_observation_timeout));
+            Result<observe::OneInstance> quick = observe::for_change(context_, access);
+            context_.look_until(std::nullopt);
+            if (quick ? count_responders(quick->facts) >= responders_ : quick.error().code == ErrorCode::interrupted)
+                return quick;
+        }
+        return observe::for_change(context_, access);
+    }
+
+    static int64_t count_responders(const Facts& facts) {
+        const auto responds = [](const auto& server) { return server.view.has_value(); };
+        return std::ranges::count_if(facts.picture.nodes, responds) +
+               std::ranges::count_if(facts.picture.sentinels, responds);
+    }
+
     Result<observe::OneInstance> observe_instance() {
-        TRY_ASSIGN(observe::OneInstance one, observe::for_change(context_, failover::access_for(options_)));
+        TRY_ASSIGN(observe::OneInstance one, read_facts());
         Facts& facts = one.facts;
         // The parent operation holds the lock.
         if (is_part_ && facts.kubernetes) facts.kubernetes->lock_holder = std::string();
-        failover::find_lost_master(facts);
+        failover::find_failed_master(facts, options_);
+        responders_ = mode_of(facts) == Mode::emergency ? count_responders(facts) : 0;
         if (mode_of(facts) == Mode::planned)
             observe::probe_hellos(context_.fleet(), facts, Deadline::after(Millis(3'000)));
 
@@ -162,18 +190,20 @@ class Switch {
             proposal.expected_findings = {"MASTER_DISAGREEMENT", "ROLE_LABEL_MISMATCH", "SERVICE_ROUTES_TO_REPLICA"};
         if (plan.mode == Mode::emergency) {
             proposal.consent.warning = "Recent writes can be lost. ";
+            // The key would be a write that has to be saved.
+            if (failover::is_master_emptied(facts)) proposal.writes_lock_key = false;
             if (!options_.accept_data_loss) proposal.refusal = data_loss_refusal(facts, plan);
         }
         return change_.run(std::move(plan), proposal);
     }
 
     Error data_loss_refusal(const Facts& facts, const Plan& plan) const {
-        const char* condition = "is down";
-        if (facts.view_of(facts.master) != nullptr) condition = "is loading its data";
-        if (facts.lost_role) condition = "was restarted and is no longer the master";
+        std::vector<std::string> flags{"--accept-data-loss"};
+        if (options_.failed.empty()) flags.insert(flags.end(), {"--failed", facts.master});
         return {ErrorCode::refused,
-                fmt::format("{} {}, and a failover can lose its most recent writes", facts.master, condition),
-                plan.loss_reason, context_.line_with({"--accept-data-loss"}), "DATA_LOSS"};
+                fmt::format("{} {}, and a failover can lose its most recent writes", facts.master,
+                            failover::failure_of_master(facts)),
+                plan.loss_reason, context_.line_with(flags), "DATA_LOSS"};
     }
 
     // GitOps controllers assign no roles. An API server that has just failed to answer is not waited for again.
@@ -194,6 +224,7 @@ class Switch {
     failover::SwitchRequest request_;
     SwitchOptions& options_ = request_.options;
     failover::SwitchProgress progress_;
+    int64_t responders_ = 0;  // in the last observation, if it showed an emergency
     const TimePoint began_ = SteadyClock::now();
     std::vector<changes::Recorded> superseded_;
 };

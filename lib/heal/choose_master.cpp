@@ -4,7 +4,9 @@
 #include "failover/planner.h"
 #include "redis/history.h"
 #include "redis/node_view.h"
+#include "topology/emergency_findings.h"
 #include "topology/role_labels.h"
+#include "topology/surviving_data.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -77,7 +79,10 @@ class MasterChooser {
         const auto rank = [&](const std::string& name) {
             const NodeView& view = *facts_.view_of(name);
             const int64_t priority = view.priority.value_or(100);
-            return std::tuple(redis::offset_of(view).value_or(-1), priority != 0, -priority);
+            // After a restart from an AOF, only the keys show what a replica has.
+            const bool has_history = topology::has_replication_history(view);
+            const int64_t amount = has_history ? redis::offset_of(view).value_or(-1) : topology::key_count(view);
+            return std::tuple(has_history, amount, priority != 0, -priority);
         };
         const std::string& best = *std::ranges::max_element(ready, {}, rank);
         const std::vector<DivergentWrites> lost = lost_without(best);
@@ -169,7 +174,9 @@ class MasterChooser {
     // No replica may be promoted while a node that did not answer could be the master.
     bool ready_to_choose() {
         const char* required = "all nodes respond, or are confirmed down";
-        const Hint emergency_failover("failover", "--accept-data-loss");
+        const std::string failed = facts_.master.empty() ? topology::find_silent_master(facts_.picture) : facts_.master;
+        const Hint emergency_failover = failed.empty() ? Hint("failover", "--accept-data-loss")
+                                                       : Hint("failover", topology::replace_master_arguments(failed));
         for (size_t i = 0; i < facts_.nodes.size(); i++) {
             const std::string& name = facts_.instance.nodes[i].name;
             const Result<NodeView>& view = facts_.nodes[i].view;

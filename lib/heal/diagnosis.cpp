@@ -8,7 +8,9 @@
 #include "heal/choose_master.h"
 #include "redis/history.h"
 #include "redis/node_view.h"
+#include "topology/emergency_findings.h"
 #include "topology/graph.h"
+#include "topology/surviving_data.h"
 #include "topology/system.h"
 
 #include <fmt/format.h>
@@ -59,6 +61,7 @@ class Diagnoser {
         result_.why = chosen.why;
         result_.lost_writes = chosen.lost;
         result_.compared = input_.divergent_writes;
+        check_emptied_master();
         if (chosen.obstacle) result_.checks.push_back(*chosen.obstacle);
         if (chosen.no_master) add_problem("no node is a master");
         result_.promote = !chosen.node.empty() && std::ranges::count(masters, chosen.node) == 0;
@@ -142,7 +145,18 @@ class Diagnoser {
         if (survivor == nullptr || survivor->loading != true) return;
         add_problem("{} is loading its data", result_.survivor);
         block("master-loading", result_.survivor, "loading", "not loading",
-              "wait until it has loaded its data; or promote a replica: " + Hint("failover", "--accept-data-loss"));
+              "wait until it has loaded its data; or promote a replica: " +
+                  Hint("failover", topology::replace_master_arguments(result_.survivor)));
+    }
+
+    // Only --keep makes the replicas give up their data for an empty master.
+    void check_emptied_master() {
+        const topology::EmptiedMaster emptied = topology::find_emptied_master(facts_.picture);
+        if (emptied.master == nullptr || emptied.master->name == input_.keep) return;
+        const std::string& master = emptied.master->name;
+        add_problem("{} came back empty, and {} still has the data", master, emptied.holders.front().name);
+        block("master-emptied", master, counted(topology::key_count(*emptied.master->view), "key"),
+              "the data of its replicas", Hint("failover", topology::replace_master_arguments(master)));
     }
 
     void check_interrupted_switch(const std::vector<std::string>& masters) {
@@ -163,6 +177,14 @@ class Diagnoser {
         if (result_.save_roles)
             add_problem("failover {} was interrupted: the configuration files may still hold the old roles",
                         record.operation());
+    }
+
+    Hint replace_monitored_master() const {
+        std::string master = facts_.master;
+        for (const topology::SentinelPicture& sentinel : facts_.picture.sentinels)
+            if (master.empty()) master = sentinel.master_node;
+        if (master.empty()) return Hint("failover", "--accept-data-loss");
+        return Hint("failover", topology::replace_master_arguments(master));
     }
 
     // With Sentinels, heal may only do what they would do themselves, but sooner, and after saving the divergent
@@ -194,7 +216,7 @@ class Diagnoser {
             });
         if (masters.empty() && (result_.survivor.empty() || may_fail_over || master_was_lost))
             return block("watchers", "", all, "a master must exist (the Sentinels are responsible for electing it)",
-                         Hint("failover", "--accept-data-loss"));
+                         replace_monitored_master());
         if (masters.empty()) result_.notify_sentinels = !settled_on(facts_, result_.survivor);
         bool named = false;
         for (size_t i = 0; i < facts_.sentinels.size(); i++) {

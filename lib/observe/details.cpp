@@ -31,6 +31,8 @@ Result<void> read_details(Context& context, failover::Facts& facts, SilentNodes 
     std::vector<failover::NodeFacts*> asked;
     for (size_t i = 0; i < facts.nodes.size(); i++) {
         if (!facts.nodes[i].view && silent == SilentNodes::skipped) continue;
+        // A node that has just timed out would only delay an emergency failover.
+        if (!facts.nodes[i].view && facts.nodes[i].view.error().code == ErrorCode::timeout) continue;
         calls.push_back({&facts.instance.nodes[i], detail_requests()});
         asked.push_back(&facts.nodes[i]);
     }

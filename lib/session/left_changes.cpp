@@ -5,6 +5,7 @@
 #include "session/identity.h"
 #include "session/journal_directory.h"
 #include "session/restore_record.h"
+#include "topology/emergency_findings.h"
 #include "topology/findings.h"
 
 #include <fmt/core.h>
@@ -174,7 +175,7 @@ void add_left_changes(Context& context, Look& seen) {
             else if (const std::string dead = dead_master(picture); changes::made_master(one, dead))
                 picture.findings.push_back(finding(fmt::format("{} {} was interrupted when the new master {} went down",
                                                                one.plan.command, one.operation, dead),
-                                                   Hint("failover", "--accept-data-loss")));
+                                                   Hint("failover", topology::replace_master_arguments(dead))));
             else
                 findings.push_back(finding(
                     fmt::format("{} {} was interrupted {}: no other change can start, and writes may be refused",

@@ -7,6 +7,7 @@
 #include "session/heard_sentinels.h"
 #include "session/reported_nodes.h"
 #include "topology/strangers.h"
+#include "topology/surviving_data.h"
 
 #include <fmt/core.h>
 
@@ -91,6 +92,7 @@ class Borders {
             if (instance_.nodes[node].remembered && is_restarted_member(node) && ties_[node].other_name.empty())
                 ties_[node].watched = true;
         }
+        join_emptied_master();
         for (Ties& ties : ties_)
             if (ties.watched) ties.other_name.clear();
         forget_mistaken();
@@ -116,8 +118,25 @@ class Borders {
         return static_cast<size_t>(found - instance_.nodes.begin());
     }
 
-    // An empty master at a remembered address is the old one, restarted. One with keys may only have got the address.
-    bool is_restarted_member(size_t node) const { return empty_.contains(node); }
+    // A master at a remembered address is the old one, restarted, unless it has data and replicas of its own: then
+    // another system has got the address.
+    bool is_restarted_member(size_t node) const {
+        return empty_.contains(node) || views_.nodes[node]->connected_replicas == 0;
+    }
+
+    // A master that came back empty shares no history with its replicas.
+    void join_emptied_master() {
+        for (size_t i = 0; i < ties_.size(); i++) {
+            const Result<redis::NodeView>& replica = views_.nodes[i];
+            if (!replica || !replica->master_port) continue;
+            const auto master = node_at(replica->master_host, replica->master_port, instance_.nodes[i]);
+            if (!master || !views_.nodes[*master] || !ties_[*master].other_name.empty()) continue;
+            const redis::NodeView& view = *views_.nodes[*master];
+            if (topology::has_data_that_master_lost(*replica, view) &&
+                topology::restarted_since_link_loss(view, *replica))
+                ties_[i].watched = ties_[*master].watched = true;
+        }
+    }
 
     void take_memory(const std::vector<redis::Value>& replies, const fleet::Node& speaker) {
         const Result<redis::SentinelMemory> memory = redis::parse_sentinel_memory(replies);

@@ -290,7 +290,8 @@ class Judgement {
             if (!announced.contains(address))
                 list.push_back(
                     fmt::format("{} {} (no response for {})", ghost.first, address, rough_time(ghost.second)));
-        if (!list.empty())
+        // During an outage, silent nodes are its cause, and a reset would make the Sentinels forget the replicas.
+        if (!list.empty() && std::ranges::any_of(picture_.nodes, &NodePicture::is_master))
             out_.add(Severity::warning, "SENTINEL_GHOSTS", "",
                      fmt::format("the Sentinels still list nodes that no longer exist: {}; stale Sentinels still count "
                                  "toward the majority",

@@ -1,7 +1,9 @@
 #include "topology/addresses.h"
+#include "topology/emergency_findings.h"
 #include "topology/findings.h"
 #include "topology/home.h"
 #include "topology/lag.h"
+#include "topology/surviving_data.h"
 #include "topology/system.h"
 
 #include <fmt/core.h>
@@ -37,28 +39,6 @@ std::vector<std::string> followed_and_leaving(const fleet::Instance& instance, c
     return {names.begin(), names.end()};
 }
 
-// The one node that all replicas wait for and that cannot be reached: the dead master.
-std::string dead_master(const Picture& picture, const Graph& graph) {
-    std::set<std::string> names;
-    for (size_t i = 0; i < picture.nodes.size(); i++) {
-        if (!picture.nodes[i].is_replica()) continue;
-        if (picture.nodes[i].view->link_up == true) return {};
-        const auto& last = picture.nodes[graph.end[i].last];
-        if (graph.end[i].kind == ChainEnd::outside)
-            names.insert(reported_address(last.view->master_host, last.view->master_port));
-        else if (graph.end[i].kind == ChainEnd::node && last.error && is_gone(*last.error))
-            names.insert(last.name);
-        else
-            return {};
-    }
-    return names.size() == 1 ? *names.begin() : std::string();
-}
-
-std::string lost_since(const Picture& picture) {
-    const std::optional<int64_t> seconds = seconds_without_master(picture);
-    return seconds ? fmt::format(" (its replicas lost their link {} s ago)", *seconds) : std::string();
-}
-
 // Has any of the masters ever been one with another?
 bool one_system(const Picture& picture, const std::vector<size_t>& masters) {
     for (const size_t a : masters)
@@ -76,19 +56,16 @@ void about_no_master(Findings& out, const fleet::Instance& instance, const Pictu
         return add(fmt::format("no node is a master: the replicas are attached to a pod that is being deleted ({})",
                                some_of(leaving)),
                    out.command("failover", "--dry-run"));
-    const std::string dead = dead_master(picture, graph);
+    const std::string dead = find_silent_master(picture);
     if (dead.empty())
         return add(silent.empty() ? "no node is a master: every write is refused"
                                   : fmt::format("no reachable node is a master; no response from {}", some_of(silent)),
                    out.cure_or("failover"));
     const auto parked =
         std::ranges::find_if(picture.nodes, [](const auto& node) { return node.view && redis::is_parked(*node.view); });
-    add(parked != picture.nodes.end()
-            ? fmt::format(
-                  "no node is a master: redisctl detached {} during an unfinished operation or `migrate finish`",
-                  parked->name)
-            : fmt::format("the master {} does not respond{}, and no other node is a master: every write fails", dead,
-                          lost_since(picture)),
+    if (parked == picture.nodes.end()) return add_silent_master_finding(out, instance, picture, dead);
+    add(fmt::format("no node is a master: redisctl detached {} during an unfinished operation or `migrate finish`",
+                    parked->name),
         out.command("failover", "--accept-data-loss"));
 }
 
@@ -148,6 +125,7 @@ void find_about_master(Findings& out, const fleet::Instance& instance, const Pic
                 fmt::format("the master {} was not checked, because the label selector excludes it",
                             picture.unselected_master),
                 fmt::format("replace -l with --instance {}", picture.name));
+    add_emptied_master_finding(out, picture);
     auto masters = masters_of(picture, graph);
     about_count(out, instance, picture, graph, masters);
     std::set<std::string> reported;

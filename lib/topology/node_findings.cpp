@@ -1,5 +1,6 @@
 #include "base/reasons.h"
 #include "topology/data_difference.h"
+#include "topology/emergency_findings.h"
 #include "topology/findings.h"
 #include "topology/lag.h"
 #include "topology/role_labels.h"
@@ -62,7 +63,8 @@ void about_error(Findings& out, const std::string& name, const Error& error, con
     if (is_gone(error) && std::ranges::any_of(picture.nodes, [&](const NodePicture& other) {
             return other.view && other.view->link_up == true && other.master_node == name;
         }))
-        hint += "\nif it still does not respond: " + out.command("failover", "--accept-data-loss");
+        hint += fmt::format("{}if it still does not respond: {}", hint.empty() ? "" : "\n",
+                            out.command("failover", replace_master_arguments(name)));
     if (hint.empty() && is_gone(error))
         hint = picture.sentinels.empty() && node.named
                    ? fmt::format("start it again; if it is permanently gone, omit --host {}", name)
@@ -245,7 +247,7 @@ void find_about_nodes(Findings& out, const fleet::Instance& instance, const Pict
                     fmt::format("{} is loading its data after a restart; its replicas may have newer data, which they "
                                 "will lose once it finishes loading",
                                 node.name),
-                    out.command("failover", "--accept-data-loss"));
+                    out.command("failover", replace_master_arguments(node.name)));
         else if (view.loading == true)
             out.add(view.role == Role::master ? Severity::critical : Severity::warning, "LOADING", node.name,
                     fmt::format("{} is loading its data and does not serve commands yet", node.name),
@@ -257,6 +259,8 @@ void find_about_nodes(Findings& out, const fleet::Instance& instance, const Pict
         about_label(out, instance, node, wrong);
         if (view.role == Role::master) about_writes(out, asked, node, picture);
         if (view.role != Role::replica) continue;
+        // Repairing such a link would erase the last copy of the data.
+        if (view.link_up != true && out.has("MASTER_EMPTIED")) continue;
         about_link(out, asked, node, graph.master[i] ? &picture.nodes[*graph.master[i]] : nullptr);
         if (cluster) continue;
         if (view.read_only == false)

@@ -1,6 +1,7 @@
 #include "topology/witnesses.h"
 
 #include "topology/role_labels.h"
+#include "topology/surviving_data.h"
 
 #include <algorithm>
 
@@ -70,7 +71,7 @@ std::string agreed_master(const Picture& picture, const Graph& graph) {
     for (size_t i = 0; i < picture.nodes.size(); i++) {
         bool direct =
             graph.master[i] ? picture.nodes[*graph.master[i]].name == says : graph.end[i].kind == ChainEnd::outside;
-        if (direct && picture.nodes[i].view && picture.nodes[i].view->link_up == true) return says;
+        if (direct && picture.nodes[i].view && has_live_link(*picture.nodes[i].view)) return says;
     }
     return {};
 }

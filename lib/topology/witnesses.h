@@ -19,7 +19,7 @@ std::vector<Witness> hear_witnesses(Picture& picture, const fleet::Instance& ins
                                     const Graph& graph);
 
 // What all say, when they do and it is more than a memory: that node says so itself, or did not answer us but a replica
-// has its link up to it. Empty else.
+// has a live link to it. Empty else.
 std::string agreed_master(const Picture& picture, const Graph& graph);
 
 }  // namespace redisctl::topology

@@ -29,7 +29,7 @@ class Emergency(Chart):
             process = self.freeze("my-redis-0")
             refused = self.change("failover")
             self.check_result(refused, 6, "refused", False)
-            self.assertIn("witness-dead", refused.result["errors"][0]["message"], "its replicas have not noticed yet")
+            self.assertEqual(refused.result["errors"][0]["code"], "DATA_LOSS", refused)
             self.assertEqual(self.redis.selectors(*SERVICES), leading_to("my-redis-0"))
             self.let_replicas_notice()
             done = self.change("failover", "--accept-data-loss", "--confirm", "my-redis", "--promote", "my-redis-1")

@@ -34,7 +34,7 @@ class BySentinelAlone(Watched, Pasting):
         self.kill(nodes)
         sentinel = self.sentinels[0].address
         words = self.first_hint("--sentinel", sentinel)
-        self.assertEqual(words, ["failover", "--accept-data-loss", "--sentinel", sentinel])
+        self.assertEqual(words, ["failover", "--accept-data-loss", "--failed", nodes[0].address, "--sentinel", sentinel])
         change = self.paste(words, "--confirm", sentinel)
         new = next(node for node in nodes if node.address == change.result["to"])
         self.assert_one_master([new, *(node for node in nodes[1:] if node is not new)], new)

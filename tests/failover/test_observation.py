@@ -51,14 +51,14 @@ class Observation(Changing):
 
     def test_one_replica_that_passes_is_enough_and_a_cause_is_reported_once(self):
         master, first, second = self.written(SAVES)
-        first.command("CONFIG", "SET", "save", "")
+        first.command("CONFIG", "SET", "maxmemory", "100kb")
         self.assertEqual(self.closed_gates(master), [])
-        second.command("CONFIG", "SET", "save", "")
-        self.assertEqual(self.closed_gates(master), ["persistence"])
-        self.assertEqual(self.closed_gates(master, "--override", "persistence"), [])
-        self.assertEqual(self.ask("upgrade check", master, "--override", "persistance").code, 2)
-        self.assertEqual([finding["code"] for finding in self.warnings(master)], ["SETTINGS_DIFFER"])
-        self.assertEqual(self.warnings(master, "--ignore", "SETTINGS_DIFFER"), [])
+        second.command("CONFIG", "SET", "maxmemory", "100kb")
+        self.assertEqual(self.closed_gates(master), ["maxmemory"])
+        self.assertEqual(self.closed_gates(master, "--override", "maxmemory"), [])
+        self.assertEqual(self.ask("upgrade check", master, "--override", "maxmemroy").code, 2)
+        self.assertNotIn("FAILOVER_REFUSED", [finding["code"] for finding in self.warnings(master)])
+        self.assertEqual(self.warnings(master, "--ignore", "SETTINGS_DIFFER", "--ignore", "MEMORY_NEARLY_FULL"), [])
 
     def test_doctor_reads_each_detail_once(self):
         master, *_ = self.written(SAVES)

@@ -59,5 +59,5 @@ class NoMaster(Watched):
         for replica in nodes[1:]:
             eventually("noticed", lambda: replica.info()["master_link_status"] == "down")
         change = self.change("heal", "--apply", nodes=nodes, code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "heal was refused by preflight checks: watchers", "a master", "redisctl failover --accept-data-loss --host")
+        self.assert_says(change, "CHECK_FAILED", "heal was refused by preflight checks: watchers", "a master", f"redisctl failover --accept-data-loss --failed {nodes[0].address} --host")
         self.assertEqual([is_master(node) for node in nodes], [False, False, False])

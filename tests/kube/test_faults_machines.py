@@ -108,7 +108,7 @@ class PodIsLeaving(Machines):
     def test_a_terminating_master_that_nobody_writes_to_lives(self):
         self.terminate(FIRST)
         self.silent_for_a_while()
-        self.refused(self.failover(*DEAD), "witness-dead")
+        self.refused(self.failover(*DEAD), "witness-alive")
 
     def test_a_terminating_master_is_dead(self):
         self.terminate(FIRST)

@@ -208,7 +208,8 @@ TEST_CASE("An emergency takes nobody who holds a part of the data, or none") {
     world.view("redis-3").loading = true;
     CHECK(chosen(world.facts, {}, Mode::emergency) ==
           "REFUSED: no node of default/redis can become the master (redis-1: a full resync is running: it has only "
-          "part of the data; redis-2: it has no data from the master; redis-3: it is loading its dataset) ");
+          "part of the data; redis-2: it has no data from the master; redis-3: it is loading its dataset) "
+          "wait until the data is loaded, and run the command again: redisctl info persistence");
 }
 
 TEST_CASE("Priority 0 is respected in an emergency too, until it is overridden") {
@@ -253,7 +254,7 @@ TEST_CASE("Different histories behind a dead master: the newer of a line, else w
     // Its master wrote nothing since the copy.
     world.view("redis-3").link_down_seconds = 5;
     CHECK(history_of(world.facts).replid == history_a);  // the copy may never have ended
-    world.node("redis-3").info["db0"] = "keys=1,expires=0";
+    world.view("redis-3").data = redis::DataSummary{history_b, 1, {{"db0", {1, 0}}}};
     CHECK(history_of(world.facts).why_not == "the replicas have different histories: aaaaaaaa, bbbbbbbb");
     world.view("redis-3").applied_offset = 1000;
 
@@ -261,4 +262,32 @@ TEST_CASE("Different histories behind a dead master: the newer of a line, else w
     world.view("redis-3").replid2 = history_a;
     CHECK(history_of(world.facts).replid == history_b);
     CHECK(chosen(world.facts, {}, Mode::emergency) == "redis-3");
+}
+
+TEST_CASE("Replicas without a replication history are ranked only where the evidence allows it") {
+    Orphans world;
+    const auto restart = [&](const char* name, const std::string& replid, int64_t keys) {
+        redis::NodeView& view = world.view(name);
+        view.replid = replid;
+        view.applied_offset = 1;
+        view.link_down_seconds.reset();
+        view.uptime_seconds = 2;
+        view.data.emplace().databases["db0"].keys = keys;
+    };
+    world.view("redis-1").data.emplace().databases["db0"].keys = 100;
+    restart("redis-2", history_b, 100);
+    restart("redis-3", std::string(40, 'c'), 0);
+    CHECK(chosen(world.facts, {}, Mode::emergency) == "redis-1");
+
+    restart("redis-2", history_b, 101);
+    CHECK(chosen(world.facts, {}, Mode::emergency).ends_with("--promote redis-2"));
+    SwitchOptions options;
+    options.promote = "redis-1";
+    CHECK(chosen(world.facts, options, Mode::emergency) == "redis-1");
+    world.view("redis-2").uptime_seconds = 60;  // redis-1 was still linked after that restart
+    CHECK(chosen(world.facts, {}, Mode::emergency) == "redis-1");
+
+    restart("redis-1", std::string(40, 'd'), 0);
+    CHECK(chosen(world.facts, {}, Mode::emergency) == "redis-2");
+    CHECK(chosen(world.facts, options, Mode::emergency).starts_with("REFUSED"));
 }

@@ -78,11 +78,11 @@ TEST_CASE("Our word alone is not enough") {
     CHECK(heard(world.facts)[1] ==
           "redis-1 unknown: its link is up, but it has received nothing from the master for 3 s");
     CHECK(refusals(world.facts) ==
-          Lines{"witness-alive redis-1: its link is up, and it last received data from the master 3 s ago",
-                "witness-dead none"});
+          Lines{"witness-alive redis-1: its link is up, and it last received data from the master 3 s ago"});
     for (const char* name : {"redis-1", "redis-2"}) world.view(name).last_io_seconds = 12;  // a ping is overdue
+    CHECK(refusals(world.facts).empty());
+    for (const char* name : {"redis-1", "redis-2"}) world.view(name).link_up.reset();
     CHECK(refusals(world.facts) == Lines{"witness-dead none"});
-    world.view("redis-1").link_up.reset();
     CHECK(heard(world.facts)[1] == "redis-1 unknown: it does not report when it last received data from the master");
 }
 
@@ -93,8 +93,7 @@ TEST_CASE("A master that answers is switched in peace") {
         Lines{
             "master-answers it responds as a master",
             "witness-alive redisctl: redis-0 responds as a master; redis-1: its link is up, and it last received data "
-            "from the master 1 s ago; redis-2: its link is up, and it last received data from the master 1 s ago",
-            "witness-dead none"});
+            "from the master 1 s ago; redis-2: its link is up, and it last received data from the master 1 s ago"});
 }
 
 TEST_CASE("What a master's answer is worth") {

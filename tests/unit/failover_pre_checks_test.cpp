@@ -140,15 +140,15 @@ TEST_CASE("The master: its state, its disk, its answers") {
         {"master-loading", [](auto& w) { w.view("redis-0").loading = true; }, "block: loading"},
         {"master-loading", [](auto& w) { w.view("redis-0").loading.reset(); }, "unknown: unknown: not reported"},
         {"background-save", [](auto& w) { w.node("redis-0").info["rdb_bgsave_in_progress"] = "1"; },
-         "block: a snapshot is being saved"},
+         "warn: a snapshot is being saved"},
         {"background-save", [](auto& w) { w.node("redis-0").info["aof_rewrite_in_progress"] = "1"; },
-         "block: the AOF is being rewritten"},
+         "warn: the AOF is being rewritten"},
         {"background-save", [](auto& w) { w.node("redis-0").info.clear(); },
-         "unknown: unknown: not reported by INFO persistence"},
+         "warn: unknown: not reported by INFO persistence"},
         {"last-save", [](auto& w) { w.node("redis-0").info["rdb_last_bgsave_status"] = "err"; },
-         "block: snapshot err, AOF ok"},
+         "warn: snapshot err, AOF ok"},
         {"last-save", [](auto& w) { w.node("redis-0").info.erase("aof_last_write_status"); },
-         "unknown: unknown: not reported by INFO persistence"},
+         "warn: unknown: not reported by INFO persistence"},
         {"failover-state", [](auto& w) { w.view("redis-0").failover_state = "waiting-for-sync"; },
          "block: waiting-for-sync"},
         {"failover-state", [](auto& w) { w.view("redis-0").failover_state.clear(); },
@@ -164,17 +164,17 @@ TEST_CASE("The master: its state, its disk, its answers") {
         {"master-read-only", [](auto& w) { w.node("redis-0").settings->values["replica-read-only"] = "no"; },
          "block: writable"},
         {"latency", [](auto& w) { w.node("redis-0").latency->p95 = Micros(50'200); },
-         "block: 50.1ms above the network latency of 0.1ms (p95 of 20 PINGs)"},
+         "warn: 50.1ms above the network latency of 0.1ms (p95 of 20 PINGs)"},
         {"latency", [](auto& w) { w.node("redis-0").latency->p95 = Micros(50'100); },
          "ok: 50.0ms above the network latency of 0.1ms (p95 of 20 PINGs)"},
-        {"latency", [](auto& w) { w.node("redis-0").latency.reset(); }, "unknown: unknown: no reply to PING"},
+        {"latency", [](auto& w) { w.node("redis-0").latency.reset(); }, "warn: unknown: no reply to PING"},
         {"modules",
          [](auto& w) {
              *w.node("redis-0").modules = {"search", "ReJSON"};
          },
          "warn: search, ReJSON"},
         {"modules", [](auto& w) { w.node("redis-0").modules = fail(denied("MODULE LIST")); },
-         "unknown: unknown: NOPERM: the node does not allow this user to run MODULE LIST"},
+         "warn: unknown: NOPERM: the node does not allow this user to run MODULE LIST"},
         {"engine", [](auto& w) { *w.node("redis-0").modules = {"search"}; },
          "ok: fenced: redis-0 has modules that may write in the background: search"},
         {"engine", [](auto& w) { w.view("redis-1").version = "6.0.16"; },
@@ -192,7 +192,7 @@ TEST_CASE("The way to a node does not count as its latency") {
           "ok: 10.0ms above the network latency of 80.0ms (p95 of 20 PINGs)");
     world.node("redis-0").latency = Latency{20, Micros(140'000), Micros(150'000)};
     CHECK(verdict(checks_of(world.facts), "latency") ==
-          "block: 70.0ms above the network latency of 80.0ms (p95 of 20 PINGs)");
+          "warn: 70.0ms above the network latency of 80.0ms (p95 of 20 PINGs)");
 }
 
 TEST_CASE("An engine that was asked for and cannot be used blocks") {
@@ -274,7 +274,7 @@ TEST_CASE("The offset gap may be large or growing, not both under a mebibyte and
     run({
         {"offset-gap", gap(0, 0), "ok: 0B"},
         {"offset-gap", gap(0, 60'000), "ok: 58.6KiB"},
-        {"offset-gap", gap(100'000, 200'000), "block: 195.3KiB, was 97.7KiB"},
+        {"offset-gap", gap(100'000, 200'000), "warn: 195.3KiB, was 97.7KiB"},
         {"offset-gap", gap(300'000, 200'000), "ok: 195.3KiB"},
         {"offset-gap", gap(3'000'000, 1'048'576), "block: 1MiB"},
         {"offset-gap", gap(3'000'000, 1'048'575), "ok: 1MiB"},
@@ -319,8 +319,8 @@ TEST_CASE("The pair: what the new master must be able to do as well as the old o
         {"tls-replication", [](auto& w) { w.node("redis-1").settings->values["tls-replication"] = "yes"; },
          "ok: yes (the master will also be set to yes)"},
         {"tls-replication", [](auto& w) { w.node("redis-0").settings->values.erase("tls-replication"); }, "ok: no"},
-        {"tls-replication", [](auto& w) { w.node("redis-0").settings = fail(denied("CONFIG GET")); },
-         "unknown: unknown: NOPERM: the node does not allow this user to run CONFIG GET"},
+        {"config", [](auto& w) { w.node("redis-0").settings = fail(denied("CONFIG GET")); },
+         "warn: unknown: NOPERM: the node does not allow this user to run CONFIG GET"},
         {"maxmemory", [](auto& w) { w.node("redis-1").settings->values["maxmemory"] = "999999"; },
          "block: limit 976.6KiB, 976.6KiB in use"},
         {"maxmemory", [](auto& w) { w.node("redis-1").settings->values["maxmemory"] = "2000000"; },
@@ -330,20 +330,31 @@ TEST_CASE("The pair: what the new master must be able to do as well as the old o
              for (auto* n : {"redis-0", "redis-1"}) w.node(n).settings->values["maxmemory"] = "2000000";
          },
          "ok: limit 1.9MiB, 976.6KiB in use"},
+        {"maxmemory",
+         [](auto& w) {
+             for (auto* n : {"redis-0", "redis-1"}) w.node(n).settings->values["maxmemory"] = "999999";
+         },
+         "ok: limit 976.6KiB, 976.6KiB in use"},
+        {"maxmemory-policy",
+         [](auto& w) {
+             w.node("redis-1").settings->values["maxmemory"] = "1000001";
+             w.node("redis-1").settings->values["maxmemory-policy"] = "allkeys-lru";
+         },
+         "block: maxmemory-policy noeviction → allkeys-lru"},
         {"maxmemory", [](auto& w) { w.node("redis-1").settings->values.erase("maxmemory"); },
          "unknown: unknown: the server has no setting maxmemory"},
         {"maxmemory-policy", [](auto& w) { w.node("redis-1").settings->values["maxmemory-policy"] = "allkeys-lru"; },
-         "block: maxmemory-policy noeviction → allkeys-lru"},
+         "warn: maxmemory-policy noeviction → allkeys-lru"},
         {"persistence",
          [](auto& w) {
              w.node("redis-1").settings->values["save"] = "3600 1";
              w.node("redis-1").settings->values["appendonly"] = "yes";
          },
-         "block: appendonly no → yes; save (empty) → 3600 1"},
+         "warn: appendonly no → yes; save (empty) → 3600 1"},
         {"backlog-size", [](auto& w) { w.node("redis-0").later->offset += 60'000; }, "warn: 1MiB, writes 195.3KiB/s"},
         {"backlog-size", [](auto& w) { w.node("redis-0").later->offset += 30'000; }, "ok: 1MiB, writes 97.7KiB/s"},
         {"backlog-size", [](auto& w) { w.node("redis-0").later.reset(); },
-         "unknown: unknown: the write rate could not be measured"},
+         "warn: unknown: the write rate could not be measured"},
         {"maxclients", [](auto& w) { w.node("redis-1").settings->values["maxclients"] = "41"; },
          "block: 41; the master has 10 clients"},
         {"maxclients", [](auto& w) { w.node("redis-1").settings->values["maxclients"] = "42"; },
@@ -353,7 +364,7 @@ TEST_CASE("The pair: what the new master must be able to do as well as the old o
         {"min-replicas", [](auto& w) { w.node("redis-1").settings->values["min-replicas-to-write"] = "2"; },
          "ok: 2 required, 2 remaining"},
         {"settings", [](auto& w) { w.node("redis-1").settings->values["timeout"] = "300"; }, "warn: timeout 0 → 300"},
-        {"settings", [](auto& w) { w.node("redis-1").settings = fail(denied("CONFIG GET")); },
+        {"config", [](auto& w) { w.node("redis-1").settings = fail(denied("CONFIG GET")); },
          "warn: unknown: NOPERM: the node does not allow this user to run CONFIG GET"},
     });
 }
@@ -499,16 +510,15 @@ TEST_CASE("Only a refused login is blamed on the password") {
 
 TEST_CASE("An override turns a refusal into a warning, and only that") {
     FactsWorld world;
-    world.node("redis-0").info["rdb_bgsave_in_progress"] = "1";
+    world.node("redis-1").settings->values["maxmemory"] = "1";
     world.node("redis-0").latency.reset();
     SwitchOptions options;
-    CHECK(refusals(checks_of(world.facts, options)) == std::vector<std::string>{"background-save", "latency"});
-    options.overrides = {"background-save", "latency", "persistence"};
+    CHECK(refusals(checks_of(world.facts, options)) == std::vector<std::string>{"maxmemory"});
+    options.overrides = {"maxmemory", "background-save", "latency", "persistence"};
     const auto checks = checks_of(world.facts, options);
     CHECK(refusals(checks).empty());
-    CHECK(verdict(checks, "background-save") == "warn: a snapshot is being saved");
-    for (const Check& check : checks)
-        CHECK(check.overridden == (check.name == "background-save" || check.name == "latency"));
+    CHECK(verdict(checks, "maxmemory") == "warn: limit 1B, 976.6KiB in use");
+    for (const Check& check : checks) CHECK(check.overridden == (check.name == "maxmemory"));
 }
 
 TEST_CASE("What cannot be overridden is not, and says what can") {
@@ -523,7 +533,7 @@ TEST_CASE("What cannot be overridden is not, and says what can") {
               "--override accepts background-save, last-save, latency, modules, maxmemory-policy, persistence, "
               "backlog-size, "
               "other-nodes, drift, k8s-node, sentinels-silent, sentinel-rights, data, replication-errors, features, "
-              "users, services");
+              "users, services, maxmemory, offset-gap, sentinel-agreement, sentinel-quorum");
         return checks.error();
     };
     CHECK(refused("target-link").message == "check target-link cannot be overridden");

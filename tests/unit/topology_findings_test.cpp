@@ -189,7 +189,29 @@ TEST_CASE("No master: all follow somebody, or the one that was is silent") {
     for (const char* name : {"redis-1", "redis-2"}) silent.view(name).link_up = false;
     check(silent.look(), {"NO_MASTER", Severity::critical, "",
                           "the master redis-0 does not respond, and no other node is a master: every write fails",
-                          "redisctl failover --accept-data-loss" + at_redis});
+                          "redisctl failover --accept-data-loss --failed redis-0" + at_redis});
+}
+
+TEST_CASE("The hint says to wait while the master's pod is only starting") {
+    const auto hint_for = [](const std::string& waiting_reason, int64_t outage_seconds) {
+        auto listed = sb_replica();
+        kube::Pod& pod = listed.pods.at(0);
+        pod.phase = "Pending";
+        pod.created.clear();
+        pod.statuses = {{"redis", waiting_reason}};
+        World world(std::move(listed));
+        world.silence("redis-0");
+        for (const char* name : {"redis-1", "redis-2"}) {
+            world.view(name).link_up = false;
+            world.view(name).link_down_seconds = outage_seconds;
+        }
+        const auto picture = world.look();
+        return finding(picture, "NO_MASTER")->hint;
+    };
+    CHECK(hint_for("ContainerCreating", 20).starts_with("pod redis-0 is starting; wait about 40 s: redisctl wait"));
+    CHECK(hint_for("ContainerCreating", 20).ends_with("--failed redis-0" + at_redis));
+    CHECK(hint_for("ContainerCreating", 300).starts_with("redisctl failover"));
+    CHECK(hint_for("ImagePullBackOff", 20).starts_with("redisctl failover"));
 }
 
 TEST_CASE("A master whose pod is being deleted is no stranger") {

@@ -374,7 +374,7 @@ class PlanExecution {
 
     Error new_master_failed() const {
         return {ErrorCode::unreachable, fmt::format("{} failed right after it became the master", plan_.to),
-                "the remaining steps need a master", Hint("failover", "--accept-data-loss"), ""};
+                "the remaining steps need a master", Hint("failover", "--accept-data-loss", "--failed", plan_.to), ""};
     }
 
     // A node refuses commands while it loads an RDB. After the switch the action is retried, unless the Sentinels or an

@@ -50,7 +50,9 @@ Proof prove(InstanceClient& client, const Plan& plan, const Readings& readings) 
     Proof proof;
     std::vector<std::string> nodes = plan.others;
     nodes.insert(nodes.end(), {plan.to, plan.from});
-    const auto views = look_at(client, nodes, Deadline::after(Millis(5'000)));
+    // A failed master is probably still silent.
+    const Millis timeout(plan.mode == Mode::emergency ? 1'000 : 5'000);
+    const auto views = look_at(client, nodes, Deadline::after(timeout));
     const Result<NodeView>& target = views.at(plan.to);
     const Result<NodeView>& old = views.at(plan.from);
     if (target && target->role == redis::Role::master) {

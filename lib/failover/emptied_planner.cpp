@@ -1,0 +1,91 @@
+#include "failover/emptied_planner.h"
+
+#include "changes/plan/engines.h"
+#include "changes/plan/steps.h"
+#include "failover/switch_steps.h"
+
+#include <fmt/core.h>
+
+#include <utility>
+#include <vector>
+
+namespace redisctl::failover {
+
+namespace {
+
+class EmptiedMasterPlanner : SwitchSteps {
+  public:
+    EmptiedMasterPlanner(const SwitchInput& input, const SwitchOptions& options) : SwitchSteps(input, options) {}
+
+    Plan plan(const std::string& file_prefix) {
+        plan_.engine = engines::emergency;
+        plan_.mode = Mode::emergency;
+        plan_.expected_outage = "clients use an empty master now; their writes are refused until they reconnect";
+        plan_.loss_reason =
+            "the old master was restarted, so it is unknown which of its last writes never reached a replica";
+        // The promotion detaches the replica. Until then a resync can erase its data at any moment, so it comes first.
+        add_promotion(plan_, cast_.target, second_probe());
+        block_emptied_master();
+        notify_sentinels();
+        repoint_others();
+        persist_promotion();
+        lower_minimum();
+        route_services();
+        move_labels();
+        add_save_step(plan_, {old_.name, cast_.target.name, fmt::format("{}-lost-{}.resp", file_prefix, old_.name)});
+        demote_emptied_master();
+        await_others();
+        probe_after();
+        await_endpoints(0);
+        confirm_redirection();
+        annotate();
+        std::vector<SwitchNode> replicas = cast_.others;
+        replicas.push_back(old_);
+        add_rewrite("persist", "Save the roles in the configuration files, so that a restart keeps them.", replicas);
+        return std::move(plan_);
+    }
+
+  private:
+    // Without CONFIG, the previous value could not be restored.
+    bool can_fence() const { return !old_.min_replicas.empty(); }
+
+    void block_emptied_master() {
+        if (!can_fence()) return;
+        Step& step = add_step(plan_, "fence", fmt::format("Block all writes on {}.", old_.name), old_.name,
+                              send_to(old_.name, changes::fence(old_)));
+        step.after = {WritesRefused{old_.name}};
+        step.already = {RoleIs{old_.name, "replica"}};
+        step.undo = {send_to(old_.name, unfence(old_))};
+        step.undone = {SettingIs{old_.name, "min-replicas-to-write", old_.min_replicas}};
+    }
+
+    void demote_emptied_master() {
+        const Words follow = replicaof(cast_.target.host, cast_.target.port);
+        if (can_fence())
+            demote();
+        else
+            add_step(plan_, "demote", fmt::format("Make {} a replica of the new master.", old_.name), old_.name,
+                     send_to(old_.name, {follow}))
+                .after = {Follows{old_.name, cast_.target.name, false}};
+        add_step(plan_, "move-clients",
+                 "Disconnect clients from the old master, so that they reconnect to the new one.", old_.name,
+                 send_to(old_.name, close_clients()))
+            .essential = false;
+        Step& linked =
+            add_step(plan_, "old-follows", fmt::format("Wait until {} replicates from the new master.", old_.name),
+                     old_.name, Wait{});
+        linked.after = {Follows{old_.name, cast_.target.name}};
+        linked.timeout_ms = 30'000;
+        linked.essential = false;  // a full resync takes as long as the data needs
+    }
+
+    const SwitchNode& old_ = cast_.old;
+};
+
+}  // namespace
+
+Plan plan_for_emptied_master(const SwitchInput& input, const SwitchOptions& options, const std::string& file_prefix) {
+    return EmptiedMasterPlanner(input, options).plan(file_prefix);
+}
+
+}  // namespace redisctl::failover

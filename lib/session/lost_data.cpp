@@ -1,0 +1,84 @@
+#include "session/lost_data.h"
+
+#include "redis/info_fields.h"
+#include "topology/findings.h"
+#include "topology/surviving_data.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+namespace redisctl {
+
+namespace {
+
+// The loss is reported this long after the restart, and for as long as the master stays empty.
+constexpr int64_t loss_reported_for_seconds = 3'600;
+
+// A master that was promoted, or has loaded its RDB, has a previous replication ID.
+bool may_have_emptied(const topology::NodePicture& master, const topology::NodePicture& replica) {
+    if (!master.is_master() || replica.master_node != master.name || replica.view->link_up != true) return false;
+    const redis::NodeView& view = *master.view;
+    const bool is_recent = view.uptime_seconds < loss_reported_for_seconds || topology::key_count(view) == 0;
+    return is_recent && view.replid2.empty() && view.uptime_seconds < replica.view->uptime_seconds;
+}
+
+// The fields for loaded keys and replicated bytes exist from Redis 7.0 on.
+bool has_erased_replica(const redis::InfoFields& master, const redis::InfoFields& replica) {
+    using redis::count_of;
+    constexpr int64_t empty_rdb_bytes = 512;
+    const bool refused_old_history = count_of(master, "sync_partial_err") > 0;
+    if (!refused_old_history) return false;
+    const bool is_empty = redis::count_keys(master) == 0;
+    const std::optional<int64_t> copied_keys = count_of(replica, "rdb_last_load_keys_loaded");
+    const bool copied_nothing = copied_keys ? *copied_keys == 0 : is_empty;
+    const bool loaded_nothing =
+        redis::flag_of(master, "aof_enabled") == false && count_of(master, "rdb_last_load_keys_loaded") == 0;
+    if (!copied_nothing && !loaded_nothing) return false;
+
+    // A new instance looks the same, but its replica has received nothing from an earlier process.
+    const int64_t sent = copied_nothing ? count_of(master, "master_repl_offset").value_or(0) + empty_rdb_bytes
+                                        : count_of(master, "total_net_repl_output_bytes").value_or(0);
+    const bool received_more = count_of(replica, "total_net_repl_input_bytes") > sent;
+    const bool changed_more =
+        count_of(replica, "rdb_changes_since_last_save") > count_of(master, "rdb_changes_since_last_save");
+    return received_more || (is_empty && changed_more);
+}
+
+void add_lost_data_finding(Context& context, const fleet::Instance& instance, topology::Picture& picture) {
+    const auto master = std::ranges::find_if(picture.nodes, &topology::NodePicture::is_master);
+    const bool can_be_saved = topology::find_emptied_master(picture).master != nullptr;
+    if (master == picture.nodes.end() || can_be_saved) return;
+    std::vector<fleet::Call> calls{{&instance.nodes[static_cast<size_t>(master - picture.nodes.begin())], {{"INFO"}}}};
+    for (size_t i = 0; i < picture.nodes.size(); i++)
+        if (may_have_emptied(*master, picture.nodes[i])) calls.push_back({&instance.nodes[i], {{"INFO"}}});
+    if (calls.size() == 1) return;
+
+    std::vector<redis::InfoFields> infos;
+    for (const fleet::Outcome& outcome : context.ask(calls))
+        infos.push_back(outcome.replies ? redis::parse_info(outcome.replies->front().text) : redis::InfoFields());
+    const auto was_erased = [&](const redis::InfoFields& replica) {
+        return has_erased_replica(infos.front(), replica);
+    };
+    if (std::none_of(infos.begin() + 1, infos.end(), was_erased)) return;
+
+    topology::Findings out(instance, picture);
+    out.add(Severity::warning, "DATA_LOST", master->name,
+            fmt::format("the data was lost: the master {} restarted empty {} s ago, and its replicas have copied that",
+                        master->name, master->view->uptime_seconds.value_or(0)),
+            fmt::format("find a backup to restore: {}\nto accept the loss: {}", out.command("backup list"),
+                        out.command("exec", "--node", master->name, "--", "CONFIG", "RESETSTAT")));
+    topology::add_findings(picture, out);
+}
+
+}  // namespace
+
+void add_lost_data_findings(Context& context, Look& seen) {
+    for (size_t i = 0; i < seen.pictures.size(); i++)
+        add_lost_data_finding(context, seen.found.inventory.instances[i], seen.pictures[i]);
+}
+
+}  // namespace redisctl

@@ -1,0 +1,55 @@
+// Which nodes still have the data after a master has failed. Pure. `status`, `failover`, `heal` and `backup` share
+// these rules, so that a hint and its command agree.
+#pragma once
+
+#include "redis/node_view.h"
+#include "topology/picture.h"
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace redisctl::topology {
+
+// Of all databases; 0 if the node did not report its keyspace.
+int64_t key_count(const redis::NodeView& view);
+
+// Whether the replication ID and offset describe the replica's data. They do not after a restart from an AOF.
+bool has_replication_history(const redis::NodeView& replica);
+
+// "1000 keys, offset 52011"
+std::string describe_data(const redis::NodeView& replica);
+
+struct NamedReplica {
+    std::string name;
+    const redis::NodeView* view = nullptr;
+};
+
+struct SurvivingHistory {
+    std::string replid;          // of the replicas with the best data; empty if none has data, or they cannot be ranked
+    std::string why_not = {};    // if `replid` is empty
+    std::string likeliest = {};  // if they cannot be ranked: the replica to suggest to the user
+};
+SurvivingHistory surviving_history(const std::vector<NamedReplica>& replicas);
+
+// Whether the master's process is younger than the replica's last link.
+bool restarted_since_link_loss(const redis::NodeView& master, const redis::NodeView& replica);
+
+// The master has come back without most of its data, and the disconnected replica has it until its next resync.
+bool has_data_that_master_lost(const redis::NodeView& replica, const redis::NodeView& master);
+
+struct EmptiedMaster {
+    const NodePicture* master = nullptr;  // nullptr: the instance has no such master
+    std::vector<NamedReplica> holders = {};
+};
+// The result points into the picture.
+EmptiedMaster find_emptied_master(const Picture& picture);
+
+// The link is up and has not missed a replication ping, at the default period. A link to a hung or unreachable master
+// stays up until repl-timeout.
+bool has_live_link(const redis::NodeView& replica);
+
+// The unreachable node, or the address, that the replicas have lost; empty if there is none, or it may be running.
+std::string find_silent_master(const Picture& picture);
+
+}  // namespace redisctl::topology
