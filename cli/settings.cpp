@@ -5,7 +5,7 @@
 namespace redisctl::cli {
 
 std::span<const Setting> environment_settings() {
-    static constexpr std::array<Setting, 12> settings{{
+    static constexpr std::array<Setting, 13> settings{{
         {"KUBECONFIG", "Kubeconfigs to read, separated by colons."},
         {"REDISCLI_AUTH",
          "Redis password, if no flag or Secret provides one; used only with --host or --sentinel, or when exactly one "
@@ -22,6 +22,8 @@ std::span<const Setting> environment_settings() {
          "Directory for journals and locks; ~/.local/state by default. In a container, mount a volume here."},
         {"XDG_CACHE_HOME", "Directory of the shell completion cache; ~/.cache by default."},
         {"TMPDIR", "Directory for the private copy of the backup during a restore; /tmp by default."},
+        {"REDISCTL_S3_SSE",
+         "Server-side encryption to request for backups in S3: `AES256`, `aws:kms` or `aws:kms:dsse`."},
         {"AWS_PROFILE",
          "AWS profile for `--dir s3://BUCKET`. This and the other AWS CLI variables set the credentials and the "
          "endpoint."},

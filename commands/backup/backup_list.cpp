@@ -17,6 +17,12 @@ struct BackupListOptions {
     std::string dir, instance;
 };
 
+std::string listed_contents(const backup::Manifest& manifest) {
+    const bool is_recording = manifest.aof && manifest.aof->version >= backup::recording_version;
+    if (is_recording) return fmt::format("{} (to {})", manifest.contents(), manifest.aof->time);
+    return manifest.contents() + (manifest.safety ? " (safety)" : "");
+}
+
 Result<ExitCode> run(Context& context, const BackupListOptions& options) {
     TRY_ASSIGN(const backup::Catalog catalog, backup::read_catalog(context, options.dir));
     output::Document document("BackupList", "");
@@ -44,7 +50,7 @@ Result<ExitCode> run(Context& context, const BackupListOptions& options) {
         document.add_name(backup.path);
         table.rows.push_back({manifest.full_name(),
                               manifest.time,
-                              manifest.contents() + (manifest.safety ? " (safety)" : ""),
+                              listed_contents(manifest),
                               manifest.node,
                               manifest.keys ? std::to_string(manifest.total_keys()) : std::string(),
                               human_bytes(manifest.total_bytes()),

@@ -13,6 +13,7 @@
 #include <nlohmann/json.hpp>
 
 #include <memory>
+#include <utility>
 
 namespace redisctl {
 
@@ -29,18 +30,24 @@ struct BackupShowOptions {
 struct FoundPart {
     Named backup;
     Part part;
+    std::vector<Part> segments = {};  // further files of the same part
 };
 
 Result<FoundPart> find_part(const std::vector<Named>& named, const BackupShowOptions& options) {
     const std::string& wanted = options.part.front();
     std::vector<FoundPart> found;
-    std::string names;
+    std::string names, previous;
     for (const Named& one : named) {
+        TRY(one.readable());
         if (!one.manifest_error.empty())
             return fail(Error{ErrorCode::io, "the backup is damaged", one.manifest_error, {}, reasons::damaged});
         for (const Part& part : one.manifest ? one.manifest->files() : std::vector<Part>{{"rdb", "rdb", {}, 0, {}}}) {
-            names += (names.empty() ? "" : ", ") + part.name;
-            if (part.name == wanted || part.file == wanted) found.push_back({one, part});
+            const bool is_next_segment = std::exchange(previous, part.name) == part.name && part.kind == backup::aof_kind;
+            if (!is_next_segment) names += (names.empty() ? "" : ", ") + part.name;
+            if (is_next_segment && part.name == wanted)
+                found.back().segments.push_back(part);
+            else if (part.name == wanted || part.file == wanted)
+                found.push_back({one, part});
         }
     }
     if (found.size() == 1) return std::move(found.front());
@@ -59,7 +66,11 @@ Result<void> stream_part(Context& context, const FoundPart& found) {
         return fail(ErrorCode::usage, "stdout is a terminal", "an RDB is binary",
                     "redirect stdout to a file or a pipe");
     const storage::Consumer print = [&](std::string_view bytes) { return context.output().write(bytes); };
-    if (found.backup.manifest) return backup::read_part(found.backup, found.part, print);
+    if (found.backup.manifest) {
+        TRY(backup::read_part(found.backup, found.part, print));
+        for (const Part& segment : found.segments) TRY(backup::read_part(found.backup, segment, print));
+        return {};
+    }
     TRY_ASSIGN(const storage::FileRead file,
                storage::read_file(*found.backup.store, found.backup.path, *found.backup.passphrase, print));
     return file.undecoded ? fail(*file.undecoded) : Result<void>{};

@@ -1,8 +1,11 @@
+#include "backup/aof_copy.h"
+#include "backup/aof_set.h"
 #include "backup/catalog.h"
 #include "backup/check.h"
 #include "backup/find.h"
 #include "base/interrupt.h"
 #include "base/json_values.h"
+#include "base/text.h"
 #include "commands/backup/restore_flags.h"
 #include "commands/command.h"
 #include "commands/flags.h"
@@ -10,6 +13,7 @@
 #include "session/context.h"
 
 #include <memory>
+#include <optional>
 
 namespace redisctl {
 
@@ -24,7 +28,8 @@ struct BackupVerifyOptions {
 
 bool is_backup_directory(Context& context, const std::string& what) {
     const std::string name = storage::name_of(what.ends_with('/') ? storage::directory_of(what) : what);
-    if (name.ends_with(".aof") || what == "latest") return false;
+    if (name.ends_with(".aof") || what == "latest" || backup::is_aof_of_server(what)) return false;
+    if (storage::is_url(what) && !backup::id_in(name).empty() && name.find('.') != std::string::npos) return false;
     // In a bucket, a prefix without objects is an empty listing.
     const auto store = backup::open_storage(context, what);
     const auto entries = store ? (*store)->list(what) : fail(store.error());
@@ -45,7 +50,26 @@ Result<std::vector<Named>> targets_of(Context& context, const BackupVerifyOption
     return targets;
 }
 
+// A server's own AOF has no hashes, so only its base and the syntax of its commands can be checked.
+Result<backup::Checked> check_aof_of_server(const Named& target) {
+    TRY_ASSIGN(backup::AofSet set, backup::aof_set(target));
+    const Result<backup::AofContents> read = backup::verify(set).and_then([&] { return backup::scan_aof(set); });
+    if (!read && read.error().code != ErrorCode::refused) return fail(read.error());
+    backup::Check commands{"commands", changes::verdict_if(read && !read->is_truncated)};
+    if (!read)
+        commands.value = read.error().cause;
+    else if (read->is_truncated)
+        commands.value = "it ends in the middle of a command or transaction; `restore aof --truncated` accepts that";
+    else
+        commands.value = counted(read->commands, "command") + ", all complete; there is no manifest to compare with";
+    backup::Checked checked;
+    checked.checks = {commands};
+    return checked;
+}
+
 Result<backup::Checked> check(Context& context, const Named& target, const std::string& server) {
+    if (!target.manifest && target.manifest_error.empty() && backup::is_aof_of_server(target.path))
+        return check_aof_of_server(target);
     backup::Checked checked;
     if (!target.manifest || target.manifest->has_rdb()) {
         TRY_ASSIGN(checked, backup::check_rdb(target));
@@ -57,12 +81,12 @@ Result<backup::Checked> check(Context& context, const Named& target, const std::
     return checked;
 }
 
-Json item_of(const Named& target, const std::vector<backup::Check>& checks, bool whole) {
+Json item_of(const Named& target, const std::vector<backup::Check>& checks, std::optional<bool> whole) {
     Json item{{"path", target.path}};
     item["id"] = target.manifest ? Json(target.manifest->id) : Json(nullptr);
     item["instance"] = target.manifest ? Json(target.manifest->instance) : Json(nullptr);
     item["namespace"] = target.manifest ? text_or_null(target.manifest->ns) : Json(nullptr);
-    item["whole"] = whole;
+    item["whole"] = value_or_null(whole);
     item["checks"] = Json::array();
     for (const backup::Check& check : checks)
         item["checks"].push_back(
@@ -89,25 +113,31 @@ Result<ExitCode> run(Context& context, const BackupVerifyOptions& options) {
     interrupt::install();
     TRY_ASSIGN(const std::vector<Named> targets, targets_of(context, options));
     output::Document document("BackupCheck", "");
-    bool all_whole = true;
+    bool any_damaged = false, any_unread = false;
     for (const Named& target : targets) {
-        Result<backup::Checked> result = check(context, target, options.server);
-        // One backup that cannot be read must not hide the state of the others.
-        const bool is_named = targets.size() == 1 && !options.what.empty();
-        if (!result &&
-            (is_named || (result.error().code != ErrorCode::not_found && result.error().code != ErrorCode::io)))
-            return fail(result.error());
+        const Result<backup::Checked> result = check(context, target, options.server);
         backup::Checked checked = result.value_or(backup::Checked{});
-        if (!result)
+        std::optional<bool> whole = checked.whole();
+        if (!result) {
+            // One backup that cannot be read must not hide the state of the others.
+            const Error& error = result.error();
+            const bool is_missing = error.code == ErrorCode::not_found;
+            const bool is_only_one = targets.size() == 1 && (!options.what.empty() || !is_missing);
+            if (is_only_one || error.code == ErrorCode::interrupted || error.code == ErrorCode::usage)
+                return fail(error);
+            whole = is_missing ? std::optional(false) : std::nullopt;
             checked.checks = {
-                {"rdb", changes::Verdict::block, "", result.error().message + ": " + result.error().cause}};
-        all_whole = all_whole && checked.whole();
-        document.add_item(item_of(target, checked.checks, checked.whole()));
+                {is_missing ? "rdb" : "read", changes::verdict_if(whole), "", error.message + ": " + error.cause}};
+        }
+        any_damaged = any_damaged || whole == false;
+        any_unread = any_unread || !whole.has_value();
+        document.add_item(item_of(target, checked.checks, whole));
         document.add_name(target.path);
         document.add_table(table_of(target, checked.checks));
     }
     TRY(context.output().print(document));
-    return all_whole ? ExitCode::ok : ExitCode::bad_answer;
+    if (any_damaged) return ExitCode::bad_answer;
+    return any_unread ? ExitCode::partial : ExitCode::ok;
 }
 
 }  // namespace
@@ -116,7 +146,7 @@ void bind_backup_verify(Spec& spec) {
     auto options = std::make_shared<BackupVerifyOptions>();
     spec.options = {backup_folder_option(options->dir), decrypt_option(options->passphrase_file),
                     server_option(options->server)};
-    spec.positionals = {{"BACKUP", "ID, 'latest', RDB, manifest, directory, or - for stdin (default: all in --dir)",
+    spec.positionals = {{"BACKUP", "ID, 'latest', RDB, AOF, manifest, directory, or - (default: all in --dir)",
                          &options->what, false, true}};
     spec.examples = {"redisctl backup verify dump.rdb", "redisctl backup verify --dir s3://backups/redis",
                      "redisctl backup verify 20261122T033000Z-1a2b3c4d --dir /var/backups/redis --json"};

@@ -1,5 +1,6 @@
 #include "backup/aof_copy.h"
 #include "backup/aof_set.h"
+#include "backup/point_in_time.h"
 #include "backup/private_folder.h"
 #include "base/reasons.h"
 #include "base/text.h"
@@ -13,6 +14,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <ctime>
 #include <filesystem>
 #include <memory>
@@ -45,9 +47,12 @@ class RestoreAof {
         // Long before it is known where to: what is named must be there.
         TRY_ASSIGN(named_, backup::find_backups(context_, options_.what.front(),
                                                 {restore_.dir, restore_.passphrase_file, "aof"}));
-        TRY_ASSIGN(AofSet first, backup::aof_set(named_.front()));
-        if (restore_.dir.empty()) restore_.dir = first.above();
-        restore_.words = words_again();
+        if (named_.size() == 1) {
+            TRY_ASSIGN(const AofSet set, backup::aof_set(named_.front()));
+            if (restore_.dir.empty()) restore_.dir = set.above();
+        }
+        if (restore_.dir.empty()) restore_.dir = ".";
+        restore_.words = words_again(named_.front());
         return restore_and_show(context_, restore_, [&](const RestorePlace& place) { return fetch(place); });
     }
 
@@ -71,10 +76,10 @@ class RestoreAof {
         return {};
     }
 
-    std::vector<std::string> words_again() const {
+    std::vector<std::string> words_again(const backup::Named& chosen) const {
         // "latest" may be another backup by then.
-        const bool is_latest = options_.what.front() == "latest" && named_.size() == 1 && named_.front().manifest;
-        const std::string& what = is_latest ? named_.front().manifest->id : options_.what.front();
+        const bool is_latest = options_.what.front() == "latest" && chosen.manifest;
+        const std::string& what = is_latest ? chosen.manifest->id : options_.what.front();
         std::error_code failed;
         std::vector<std::string> words{std::filesystem::exists(what, failed) ? storage::absolute(what) : what};
         const auto add = [&](const char* flag, const std::string& value) {
@@ -89,7 +94,8 @@ class RestoreAof {
 
     Result<backup::Named> fetch(const RestorePlace& place) {
         TRY(might_be_done(place));
-        TRY_ASSIGN(const backup::Named named, backup_of(context_, place.instance, named_));
+        TRY_ASSIGN(const backup::Named named, choose(place.instance));
+        restore_.words = words_again(named);
         TRY_ASSIGN(AofSet set, backup::aof_set(named));
         const bool of_valkey = set.manifest && set.manifest->server == "valkey";
         TRY_ASSIGN(loading_.program,
@@ -106,18 +112,61 @@ class RestoreAof {
                 std::move(loaded).error().with_hint("free some space, or use another directory: --work-dir DIR"));
         TRY(loaded);
         context_.output().note(note_of(set));
-        if (relative_times(set))
-            context_.output().note(
-                "the AOF was written by a Redis version before 7.0: TTLs set since the last AOF rewrite start over "
-                "when it is loaded");
+        loaded->loaded = backup::LoadedAof{set.path, time_reached(set), warnings_of(set)};
+        if (loaded->manifest) loaded->manifest->time = loaded->loaded->time;
         return loaded;
     }
 
+    Result<backup::Named> choose(const fleet::Instance& instance) const {
+        TRY_ASSIGN(const backup::Named chosen, backup_of(context_, instance, named_));
+        if (!until_ || !chosen.manifest) return chosen;
+        const auto latest = std::ranges::find_if(
+            named_, [&](const backup::Named& one) { return one.older && backup::is_named_after(one, *chosen.manifest); });
+        return backup::recording_at(chosen, latest == named_.end() ? chosen : *latest, *until_);
+    }
+
     Result<backup::Named> copy_and_load(const AofSet& set) {
-        TRY_ASSIGN(left_out_from_, backup::copy_for_server(set, loading_.folder, until_));
-        TRY_ASSIGN(backup::Named loaded, load_aof(context_, set, loading_));
-        if (left_out_from_ && loaded.manifest) loaded.manifest->time = rfc3339(*until_);
-        return loaded;
+        TRY_ASSIGN(copied_, backup::copy_for_server(set, loading_.folder, until_));
+        return load_aof(context_, set, loading_);
+    }
+
+    // A delay matters only if writes arrived at its end.
+    const backup::Delay* delay_of(const AofSet& set) const {
+        const backup::Delay* delay = until_ && set.manifest ? backup::delay_at(*set.manifest, *until_) : nullptr;
+        const bool has_writes = delay != nullptr && copied_.stopped_at && *copied_.stopped_at - 1 <= parse_rfc3339(delay->to);
+        return has_writes ? delay : nullptr;
+    }
+
+    std::string time_reached(const AofSet& set) const {
+        if (const backup::Delay* delay = delay_of(set)) return delay->from;
+        if (copied_.stopped_at || (until_ && set.manifest)) return rfc3339(*until_);
+        if (set.manifest) return set.manifest->end_time();
+        return copied_.last_time ? rfc3339(*copied_.last_time) : "";
+    }
+
+    std::vector<Error> warnings_of(const AofSet& set) const {
+        std::vector<Error> warnings;
+        const auto warn = [&](const char* reason, std::string message, std::string hint = {}) {
+            warnings.push_back({ErrorCode::conflict, std::move(message), {}, std::move(hint), reason});
+        };
+        const bool ends_later = copied_.stopped_at || (set.manifest && parse_rfc3339(set.manifest->end_time()) > until_);
+        if (until_ && !ends_later)
+            warn("UNTIL_NOT_REACHED", fmt::format("the AOF ends at {}, so any later writes are missing", time_reached(set)));
+        if (const backup::Delay* delay = delay_of(set))
+            warn("WRITES_DELAYED", fmt::format("the writes made from {} to {} were recorded late, so they are missing", delay->from, delay->to),
+                 "to include all of them: " + Hint::again("--until", rfc3339(*copied_.stopped_at)));
+        if (copied_.is_truncated) warn("AOF_TRUNCATED", "the AOF's incomplete last command or transaction is missing");
+        if (relative_times(set))
+            warn("TTLS_RESTARTED",
+                 "the AOF was written by a Redis version before 7.0: TTLs set since the last AOF rewrite start over "
+                 "when it is loaded");
+        // Redis expires fields while it loads an AOF, before it reads the command that renews them. Valkey does not.
+        if (copied_.has_field_expiry && loading_.program.product != "valkey")
+            warn("FIELD_EXPIRY",
+                 "a hash field whose expiry was renewed or removed may be missing or have a wrong value, because Redis "
+                 "applies the earlier expiry while it loads an AOF",
+                 "check the hashes that use HEXPIRE or HSETEX");
+        return warnings;
     }
 
     // What it sends to replicas is what it was told; for its own AOF it makes it an end in time (src/aof.c of 6.2,
@@ -162,21 +211,17 @@ class RestoreAof {
 
     std::string note_of(const AofSet& set) const {
         std::string text = fmt::format("{} loaded {}", loading_.program.full_name(), printable(set.path));
-        if (left_out_from_)
-            return fmt::format("{} up to {}; writes made at or after {} are skipped", text, rfc3339(*until_),
-                               rfc3339(*left_out_from_));
-        if (until_) text += " in full: the AOF ends before the --until time, so any later writes are missing";
-        if (set.manifest && set.manifest->aof)
-            text += fmt::format(", including the writes made after its base file, up to {}",
-                                printable(set.manifest->aof->time));
-        return text;
+        if (!copied_.stopped_at) return text;
+        return fmt::format("{} up to {}; writes made at or after {} are skipped", text, rfc3339(*until_),
+                           rfc3339(*copied_.stopped_at));
     }
 
     Context& context_;
     const RestoreAofOptions& options_;
     RestoreOptions restore_;
     AofLoading loading_;
-    std::optional<int64_t> until_, left_out_from_;  // Unix seconds
+    std::optional<int64_t> until_;  // Unix seconds
+    backup::AofContents copied_;
     std::vector<backup::Named> named_;
     std::optional<PrivateFolder> work_;  // until all is restored
 };

@@ -6,7 +6,7 @@
 #   kubectl create secret generic redisctl-s3 -n default --from-env-file=aws.env    # the AWS_… variables
 #   kubectl apply -n default -f docs/kubernetes/backup.yaml
 #
-# On EKS, annotate the account with eks.amazonaws.com/role-arn instead of storing keys.
+# On EKS, use Pod Identity or annotate the account with eks.amazonaws.com/role-arn, instead of storing keys.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -79,7 +79,7 @@ spec:
             - --retain=7
             - --retain-for=30d
             envFrom:
-            - secretRef: {name: redisctl-s3}
+            - secretRef: {name: redisctl-s3, optional: true}
             volumeMounts:
             - {name: passphrase, mountPath: /secret, readOnly: true}
             securityContext:

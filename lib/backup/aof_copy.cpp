@@ -10,6 +10,9 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <functional>
+#include <map>
+#include <utility>
 
 namespace redisctl::backup {
 
@@ -17,10 +20,13 @@ namespace {
 
 class AofCopy final : private redis::CommandVisitor {
   public:
-    AofCopy(const AofSet& set, storage::Upload& file, std::optional<int64_t> until)
-        : set_(set), file_(file), until_(until) {}
+    AofCopy(const AofSet& set, storage::Consumer write, std::optional<int64_t> until)
+        : set_(set), write_(std::move(write)), until_(until) {
+        if (set.manifest)
+            for (const Part& part : set.manifest->files()) parts_[storage::name_of(part.file)] = part;
+    }
 
-    Result<std::optional<int64_t>> run() {
+    Result<AofContents> run() {
         for (const std::string& path : set_.paths()) {
             if (!stream_.between_commands() || in_transaction_)
                 return fail(damaged_aof(set_, "the file before " + printable(path) + " is truncated"));
@@ -33,9 +39,10 @@ class AofCopy final : private redis::CommandVisitor {
         if (written_ == 0) return fail(damaged_aof(set_, "it is empty"));
         if (until_) TRY(check_time());
         // The server decides what to do with a last command that is cut off.
-        if (!stopped_at_) TRY(file_.write(stream_.held()));
-        TRY(file_.commit());
-        return stopped_at_;
+        if (!stopped_at_) TRY(write_(stream_.held()));
+        contents_.stopped_at = stopped_at_;
+        contents_.is_truncated = !stopped_at_ && (in_transaction_ || !stream_.between_commands());
+        return contents_;
     }
 
     uint64_t complete_bytes() const { return complete_; }
@@ -55,7 +62,7 @@ class AofCopy final : private redis::CommandVisitor {
             buffer_ = chunk.substr(0, of_rdb);
             if (of_rdb > 0) complete_ = written_ + of_rdb;
             Result<void> parsed = stream_.feed(chunk.substr(of_rdb));
-            TRY(file_.write(buffer_));
+            TRY(write_(buffer_));
             written_ += buffer_.size();
             return parsed;
         };
@@ -66,9 +73,11 @@ class AofCopy final : private redis::CommandVisitor {
                        if (parsed) parsed = parse(chunk);
                        return Result<void>{};
                    }));
-        for (const Part& part : set_.manifest ? set_.manifest->files() : std::vector<Part>{})
-            if (path.ends_with(part.file) && file.stored != storage::Digest{part.bytes, part.sha256})
+        if (const auto found = parts_.find(storage::name_of(path)); found != parts_.end()) {
+            const Part& part = found->second;
+            if (file.stored != storage::Digest{part.bytes, part.sha256})
                 return fail(damaged_aof(set_, fmt::format("{} does not match its manifest", printable(part.file))));
+        }
         if (file.undecoded && file.undecoded->reason == reasons::damaged)
             return fail(damaged_aof(set_, file.undecoded->message + ": " + file.undecoded->cause));
         if (file.undecoded) return fail(*file.undecoded);
@@ -77,7 +86,9 @@ class AofCopy final : private redis::CommandVisitor {
 
     Result<void> check_time() const {
         const auto saved = base_.notes.contains("ctime") ? parse_int(base_.notes.at("ctime")) : std::nullopt;
-        if (has_earlier_time_ || (stopped_at_ && !has_commands_ && saved && *saved <= *until_)) return {};
+        const bool is_recording = set_.manifest && set_.manifest->aof && !set_.manifest->aof->from.empty();
+        const bool is_base_enough = (stopped_at_ || is_recording) && contents_.commands == 0 && saved && *saved <= *until_;
+        if (contents_.last_time || is_base_enough) return {};
         if (!stopped_at_)
             return fail(Error{ErrorCode::refused, fmt::format("{} has no timestamps", printable(set_.path)),
                               "only `backup aof --duration` and servers with aof-timestamp-enabled write timestamps",
@@ -89,7 +100,9 @@ class AofCopy final : private redis::CommandVisitor {
     }
 
     Result<void> command(std::string_view name) override {
-        has_commands_ = true;
+        contents_.commands++;
+        // Servers write every command that sets a field's expiry as one of the first two.
+        if (name == "HPEXPIREAT" || name == "HSETEX" || name == "HPERSIST") contents_.has_field_expiry = true;
         if (name == "MULTI" || name == "EXEC" || name == "DISCARD") in_transaction_ = name == "MULTI";
         return {};
     }
@@ -102,40 +115,50 @@ class AofCopy final : private redis::CommandVisitor {
         return {};
     }
     Result<void> annotation(std::string_view text) override {
-        if (!until_ || !text.starts_with("TS:")) return {};
+        if (!text.starts_with("TS:")) return {};
         const std::optional<int64_t> time = parse_int(text.substr(3));
+        if (!until_) {
+            contents_.last_time = time;
+            return {};
+        }
         if (!time) return fail(ErrorCode::protocol, "invalid timestamp", printable(text));
         if (*time > *until_) {
             stopped_at_ = time;
             return fail(ErrorCode::refused, "the time is reached");  // only ends the reading
         }
-        has_earlier_time_ = true;
+        contents_.last_time = time;
         return {};
     }
 
     const AofSet& set_;
-    storage::Upload& file_;
+    const storage::Consumer write_;
+    std::map<std::string, Part> parts_;  // by file name
     const std::optional<int64_t> until_;
     redis::CommandStream stream_{*this};
     redis::RdbFacts base_;
     std::string buffer_;                   // the output for the current chunk
     uint64_t written_ = 0, complete_ = 0;  // complete_: the last offset at which the copy may end
     std::optional<int64_t> stopped_at_;
-    bool has_commands_ = false, has_earlier_time_ = false, in_transaction_ = false;
+    AofContents contents_;
+    bool in_transaction_ = false;
 };
 
 }  // namespace
 
-Result<std::optional<int64_t>> copy_for_server(const AofSet& set, const std::string& folder,
-                                               std::optional<int64_t> until) {
+Result<AofContents> copy_for_server(const AofSet& set, const std::string& folder, std::optional<int64_t> until) {
     constexpr const char* name = "appendonly.aof";
     TRY_ASSIGN(const auto file, storage::local_storage()->create(folder, name));
-    AofCopy copy(set, *file, until);
-    TRY_ASSIGN(const std::optional<int64_t> stopped_at, copy.run());
+    AofCopy copy(set, std::bind_front(&storage::Upload::write, file.get()), until);
+    TRY_ASSIGN(const AofContents contents, copy.run());
+    TRY(file->commit());
     std::error_code error;
-    if (stopped_at) std::filesystem::resize_file(storage::join(folder, name), copy.complete_bytes(), error);
+    if (contents.stopped_at) std::filesystem::resize_file(storage::join(folder, name), copy.complete_bytes(), error);
     if (error) return fail(ErrorCode::io, "cannot truncate the copy of the AOF", error.message());
-    return stopped_at;
+    return contents;
+}
+
+Result<AofContents> scan_aof(const AofSet& set) {
+    return AofCopy(set, [](std::string_view) { return Result<void>{}; }, std::nullopt).run();
 }
 
 }  // namespace redisctl::backup

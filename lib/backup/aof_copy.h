@@ -10,10 +10,20 @@
 
 namespace redisctl::backup {
 
-// `until`, in Unix seconds: the copy ends before the first later timestamp, as with redis-check-aof
-// --truncate-to-timestamp, and outside of a transaction. Returns that timestamp; nullopt if the copy has everything.
-// Errors: refused (NOT_WHOLE, NO_TIMESTAMPS, BEFORE_BASE); io; interrupted.
-Result<std::optional<int64_t>> copy_for_server(const AofSet& set, const std::string& folder,
-                                               std::optional<int64_t> until = {});
+// Of the part that was copied. Times are Unix seconds.
+struct AofContents {
+    int64_t commands = 0;
+    std::optional<int64_t> last_time = {};
+    std::optional<int64_t> stopped_at = {};  // the first timestamp that was left out; nullopt: the copy has everything
+    bool is_truncated = false;               // it ends inside a command or a transaction
+    bool has_field_expiry = false;           // a command sets or removes the expiry of a hash field
+};
+
+// With `until`, the copy ends before the first later timestamp, as with redis-check-aof --truncate-to-timestamp, and
+// outside of a transaction. Errors: refused (NOT_WHOLE, NO_TIMESTAMPS, BEFORE_BASE); io; interrupted.
+Result<AofContents> copy_for_server(const AofSet& set, const std::string& folder, std::optional<int64_t> until = {});
+
+// Reads it as copy_for_server() does, without writing anything.
+Result<AofContents> scan_aof(const AofSet& set);
 
 }  // namespace redisctl::backup

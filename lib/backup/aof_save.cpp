@@ -11,7 +11,6 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <ctime>
 
 namespace redisctl {
 
@@ -19,10 +18,6 @@ namespace {
 
 using backup::IncrFile;
 using backup::Manifest;
-
-// As a server with the default appendfilename calls them.
-constexpr const char *base_name = "appendonly.aof.1.base.rdb", *incr_name = "appendonly.aof.1.incr.aof",
-                     *list_name = "appendonly.aof.manifest";
 
 // How many clients the node has hung up on because they read too slowly; nullopt: it does not count them (Redis 7.0).
 std::optional<int64_t> hung_up_on(Context& context, const fleet::Node& node) {
@@ -34,20 +29,18 @@ std::optional<int64_t> hung_up_on(Context& context, const fleet::Node& node) {
 
 class AofSaving {
   public:
-    AofSaving(Context& context, const fleet::Node& master, const BackupSource& source, std::optional<Millis> lasting,
-              backup::BackupWriter& into)
+    AofSaving(Context& context, const fleet::Node& master, const BackupSource& source, backup::BackupWriter& into)
         : context_(context),
           master_(master),
           source_(source),
-          lasting_(lasting),
           into_(into),
           manifest_(into.manifest()),
           hung_up_before_(hung_up_on(context, *source.node)) {}
 
     Result<std::optional<Error>> run(const fleet::Waiting& waiting) {
         const storage::Encoding& encoding = into_.data_encoding();
-        const std::string incr_file = in_own_folder(incr_name) + encoding.ending();
-        TRY_ASSIGN(storage::FileWriter * rdb, into_.create_rdb(in_own_folder(base_name)));
+        const std::string incr_file = in_own_folder(backup::aof_segment_name(1)) + encoding.ending();
+        TRY_ASSIGN(storage::FileWriter * rdb, into_.create_rdb(in_own_folder(backup::aof_base_name)));
         measure_data(context_, source_, manifest_);
         if (into_.is_dry_run()) {
             add_part(backup::aof_incr, incr_file, {}, manifest_.encrypted);
@@ -58,16 +51,9 @@ class AofSaving {
             receive_rdb(context_, source_, snapshot, fleet::SnapshotOf::rdb_and_commands, *rdb, manifest_);
         if (!base) return fail(with_buffer_limit(explained(context_, base.error(), source_)));
         TRY_ASSIGN(storage::FileWriter * file, into_.create(incr_file, encoding));
-        const auto number = [&](const char* note) {
-            return base->notes.contains(note) ? parse_int(base->notes.at(note)) : std::nullopt;
-        };
-        const int64_t database = std::max<int64_t>(number("repl-stream-db").value_or(0), 0), now = std::time(nullptr);
-        // A server clock that is ahead must not hide the first annotations.
-        const int64_t base_time = std::min(number("ctime").value_or(now), now);
         const std::string& folder = into_.folder();
         IncrFile incr(*file, storage::is_url(folder) ? backup::work_directory(context_.environment()) : folder,
-                      manifest_.offset, static_cast<uint64_t>(database),
-                      lasting_ ? std::optional(base_time) : std::nullopt);
+                      manifest_.offset, stream_database(*base));
         manifest_.aof.emplace();
         std::optional<Error> ended_early;
         if (Result<void> followed = follow(snapshot, incr); !followed) {
@@ -87,26 +73,14 @@ class AofSaving {
 
   private:
     Result<void> follow(fleet::Snapshot& snapshot, IncrFile& incr) {
-        std::optional<int64_t> target;
         std::optional<Error> of_master;
-        if (!lasting_) {
-            TRY_ASSIGN(target, written_by_now(of_master));
-        }
-        const Deadline until = lasting_ ? Deadline::after(*lasting_) : Deadline::never();
+        TRY_ASSIGN(const int64_t target, written_by_now(of_master));
         TransferProgress progress(context_.messages(), source_.node->name, std::nullopt, 0);
         std::string bytes;
-        while (!target || incr.offset() < *target) {
-            if (until.passed()) {
-                manifest_.aof->ended = "duration";
-                return {};
-            }
-            if (Result<void> came = snapshot.next_commands(bytes, incr.received(), until); !came) {
-                if (!lasting_ || came.error().code != ErrorCode::interrupted) return came;
-                manifest_.aof->ended = "interrupted";
-                return {};
-            }
+        while (incr.offset() < target) {
+            TRY(snapshot.next_commands(bytes, incr.received(), Deadline::never()));
             const interrupt::Patience until_second_signal(2);  // Ctrl-C must not cut a write to the storage
-            TRY(incr.feed(bytes, std::time(nullptr)));
+            TRY(incr.feed(bytes));
             progress.show(incr.size(), 0);
         }
         manifest_.aof->ended = "caught-up";
@@ -154,26 +128,24 @@ class AofSaving {
         return error;
     }
 
-    std::string in_own_folder(const char* name) const { return backup::aof_folder_name(manifest_) + "/" + name; }
+    std::string in_own_folder(const std::string& name) const { return backup::aof_folder_name(manifest_) + "/" + name; }
 
     void add_part(std::string_view name, const std::string& file, const storage::Digest& stored, bool encrypted) {
         manifest_.parts.push_back(
             {std::string(backup::aof_kind), std::string(name), file, stored.bytes, stored.sha256, encrypted});
     }
 
-    // Always plain, and with the plain names: a server then refuses an encoded backup instead of starting empty.
     Result<void> write_list() {
-        TRY_ASSIGN(storage::FileWriter * list, into_.create(in_own_folder(list_name), {}));
-        TRY(list->write(fmt::format("file {} seq 1 type b\nfile {} seq 1 type i\n", base_name, incr_name)));
+        TRY_ASSIGN(storage::FileWriter * list, into_.create(in_own_folder(backup::aof_list_name), {}));
+        TRY(list->write(backup::aof_list_text(1)));
         TRY_ASSIGN(const storage::Digest stored, list->finish());
-        add_part("manifest", in_own_folder(list_name), stored, false);
+        add_part("manifest", in_own_folder(backup::aof_list_name), stored, false);
         return {};
     }
 
     Context& context_;
     const fleet::Node& master_;  // the source, if the master is unknown
     const BackupSource& source_;
-    const std::optional<Millis> lasting_;
     backup::BackupWriter& into_;
     Manifest& manifest_;
     const std::optional<int64_t> hung_up_before_;
@@ -181,14 +153,17 @@ class AofSaving {
 
 }  // namespace
 
+uint64_t stream_database(const redis::RdbFacts& base) {
+    const auto note = base.notes.find("repl-stream-db");
+    return note == base.notes.end() ? 0 : static_cast<uint64_t>(std::max<int64_t>(parse_int(note->second).value_or(0), 0));
+}
+
 Result<std::optional<Error>> add_aof(Context& context, const fleet::Instance& instance,
                                      const topology::Picture& picture, const BackupSource& source,
-                                     const fleet::Waiting& waiting, std::optional<Millis> lasting,
-                                     backup::BackupWriter& into) {
+                                     const fleet::Waiting& waiting, backup::BackupWriter& into) {
     if (!into.is_dry_run()) note_of_source(context, instance, source);
     const auto master = std::ranges::find(instance.nodes, picture.master, &fleet::Node::name);
-    return AofSaving(context, master == instance.nodes.end() ? *source.node : *master, source, lasting, into)
-        .run(waiting);
+    return AofSaving(context, master == instance.nodes.end() ? *source.node : *master, source, into).run(waiting);
 }
 
 }  // namespace redisctl

@@ -152,7 +152,22 @@ Error damaged_aof(const AofSet& set, const std::string& cause) {
             "NOT_WHOLE"};
 }
 
+bool is_aof_of_server(const std::string& path) {
+    if (storage::is_url(path)) return false;
+    std::error_code error;
+    if (!fs::is_directory(path, error)) return path.ends_with(list_ending) || path.ends_with(".aof");
+    // A data directory can also hold backups, and then means those.
+    for (fs::directory_iterator each(path, error), end; !error && each != end; each.increment(error))
+        if (!id_in(each->path().filename().string()).empty()) return false;
+    const auto has_list = [](const std::string& folder) {
+        const Result<std::vector<std::string>> lists = lists_in(folder);
+        return lists && !lists->empty();
+    };
+    return has_list(path) || has_list(storage::join(path, aof_folder));
+}
+
 Result<AofSet> aof_set(const Named& named) {
+    TRY(named.readable());
     TRY_ASSIGN(AofSet set, set_of(named));
     set.source = named;
     return set;

@@ -32,6 +32,9 @@ struct AofSet {
 // are not; refused: it is a backup without an AOF, or one file of a set; io.
 Result<AofSet> aof_set(const Named& named);
 
+// Whether a local path is a server's AOF: its directory, the data directory above that, its manifest, or a single file.
+bool is_aof_of_server(const std::string& path);
+
 // Checks the base of a server's own AOF; nothing vouches for the rest. copy_for_server() checks our backups while it
 // copies them. Errors: refused (NOT_WHOLE), with the check that failed; io; interrupted.
 Result<void> verify(AofSet& set);

@@ -10,6 +10,8 @@
 #include "kube/resource.h"
 #include "redis/sensitive.h"
 #include "session/operators.h"
+#include "topology/home.h"
+#include "topology/services.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
@@ -101,6 +103,7 @@ class Adding {
         for (const std::string& name : references_.secrets) want(kube::resource::secrets, name);
         TRY(read_wanted());
         if (!references_.service_accounts.empty()) TRY(add_rights());
+        TRY(add_network_policies());
         if (!lists_.empty()) return write();
         if (first_) return fail(*first_);
         return fail(ErrorCode::not_found, fmt::format("{} has no objects to save", instance_.full_name()),
@@ -144,6 +147,45 @@ class Adding {
         for (json& binding : *theirs) keep(bindings, std::move(binding));
         for (const std::string& role : references_.roles) want(kube::resource::roles, role);
         return read_wanted();
+    }
+
+    // Those that apply to the instance's pods, except the temporary ones of a drill.
+    Result<void> add_network_policies() {
+        const Resource& policies = kube::resource::network_policies;
+        const Result<std::string> listed = kube::ask(client_, kube::list_question(policies, instance_.ns), deadline_);
+        if (!listed) return miss(policies, "", listed.error());
+        const json document = json::parse(*listed, nullptr, false);
+        for (json policy : kube::list_at(document, "items")) {
+            const kube::LabelSelector selector = kube::label_selector(kube::member(kube::member(policy, "spec"), "podSelector"));
+            const auto is_selected = [&](const kube::Pod* pod) { return selector.selects(pod->meta.labels); };
+            if (std::ranges::none_of(instance_.pods, is_selected) && std::ranges::none_of(instance_.helpers, is_selected))
+                continue;
+            if (kube::meta_of(policy).labels["app.kubernetes.io/managed-by"] == "redisctl") continue;
+            policy["apiVersion"] = "networking.k8s.io/v1";
+            policy["kind"] = "NetworkPolicy";
+            TRY_ASSIGN(json object, kube::reappliable(kube::dumped(policy)));
+            keep(policies, std::move(object));
+        }
+        return {};
+    }
+
+    // A restored instance starts with its chart's master, so a selector that a failover has moved would be wrong.
+    void return_selector_home(json& service) const {
+        const topology::Picture& picture = seen_.pictures.front();
+        const std::string home = topology::home_pod(instance_, picture.system);
+        const std::string name = kube::meta_of(service).name;
+        const auto live = std::ranges::find(instance_.services, name, [](const kube::Service& one) { return one.meta.name; });
+        if (home.empty() || live == instance_.services.end()) return;
+        const std::string_view pinned = topology::pinned_pod(*live);
+        if (pinned.empty() || pinned == home || topology::is_per_pod(*live, instance_)) return;
+        json& selector = service["spec"]["selector"];
+        const std::string pod_label(kube::pod_name_label);
+        selector[pod_label] = home;
+        const auto node = std::ranges::find(instance_.nodes, home, &fleet::Node::pod);
+        if (picture.traits().home != topology::Home::master_component || node == instance_.nodes.end()) return;
+        constexpr const char* component = "app.kubernetes.io/component";
+        selector.erase(pod_label);
+        selector[component] = node->labels.at(component);
     }
 
     // An ownerReference names only the kind. The API's discovery document has the resource that goes with it.
@@ -210,6 +252,7 @@ class Adding {
         // Workloads and custom resources bring their owners along.
         if (const Result<kube::Meta> meta = kube::parse_meta(one.request->body()); meta && !one.resource->group.empty())
             owners_.insert(owners_.end(), meta->owners.begin(), meta->owners.end());
+        if (one.resource == &kube::resource::services) return_selector_home(*object);
         keep(*one.resource, std::move(*object));
         return {};
     }
@@ -221,14 +264,16 @@ class Adding {
 
     Result<void> miss(const Resource& resource, const std::string& name, const Error& error) {
         if (error.code == ErrorCode::interrupted) return fail(error);
-        // Missing read permission for ServiceAccounts or RBAC objects is only a note, so that permissions that were
-        // sufficient for a backup remain so.
+        // Missing read permission for ServiceAccounts, RBAC objects or NetworkPolicies is only a note, so that
+        // permissions that were sufficient for a backup remain so.
+        const bool is_policy = &resource == &kube::resource::network_policies;
         const bool of_the_account =
             &resource == &kube::resource::service_accounts || resource.group == "rbac.authorization.k8s.io";
-        if (of_the_account && error.code == ErrorCode::forbidden) {
+        if ((of_the_account || is_policy) && error.code == ErrorCode::forbidden) {
+            const char* effect = is_policy ? "a restored instance will be open to all pods"
+                                           : "pods that depend on them will not start without them";
             context_.messages().note(
-                fmt::format("{} were not saved (pods that depend on them will not start without them): {}; {}",
-                            resource.plural, error.message, error.hint));
+                fmt::format("{} were not saved ({}): {}; {}", resource.plural, effect, error.message, error.hint));
             return {};
         }
         if (!first_) first_ = error;

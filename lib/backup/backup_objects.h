@@ -10,7 +10,7 @@
 namespace redisctl {
 
 // Of the one instance that was looked at, in Kubernetes: workloads and the custom resources that own them, Services,
-// claims, PodDisruptionBudgets, and the ConfigMaps and Secrets that their pods take. Each is read by its name; one that
+// claims, PodDisruptionBudgets, NetworkPolicies, and the ConfigMaps and Secrets that their pods take. One that
 // is not there is left out, one that cannot be read is noted as missing. Errors: the first one's when none could be
 // read; io; interrupted.
 Result<void> add_objects(Context& context, const Look& seen, redis::Passwords passwords, backup::BackupWriter& into);

@@ -10,27 +10,29 @@
 
 namespace redisctl {
 
-namespace {
-
 using backup::Manifest;
 
-Result<void> prune_older(const backup::BackupWriter& backup, const backup::Retention& retention, Saved& done) {
-    const Result<backup::Catalog> catalog = backup::read_catalog(backup.store(), backup.folder());
+Result<void> prune_older(std::shared_ptr<storage::Storage> store, const std::string& directory,
+                         const backup::Retention& retention, bool dry_run, Saved& done) {
+    const Result<backup::Catalog> catalog = backup::read_catalog(std::move(store), directory);
     // The real run creates a missing directory, but no bucket.
-    if (!catalog && backup.is_dry_run() && catalog.error().code == ErrorCode::not_found &&
-        !storage::is_url(backup.folder()))
-        return {};
+    if (!catalog && dry_run && catalog.error().code == ErrorCode::not_found && !storage::is_url(directory)) return {};
     TRY(catalog);
-    backup::Pruning pruning = backup::plan_pruning(*catalog, done.manifest, retention);
+    TRY_ASSIGN(backup::Pruning pruning, backup::plan_pruning(*catalog, done.manifest, retention));
     done.findings = std::move(pruning.findings);
     for (const backup::CatalogEntry& old : pruning.expired) {
-        if (!backup.is_dry_run()) TRY(backup::remove(*catalog, old));
+        if (!dry_run) TRY(backup::remove(*catalog, old));
         done.deleted.push_back(old.path);
     }
-    return {};
+    return pruning.unread ? fail(*pruning.unread) : Result<void>{};
 }
 
-}  // namespace
+Error not_restorable_error(const Saved& saved) {
+    const Manifest& manifest = saved.manifest;
+    return {ErrorCode::conflict, "the backup was saved, but cannot be relied on",
+            manifest.not_restorable + "; no older backup was deleted",
+            manifest.keys ? Hint("status") : Hint("backup verify", saved.path), "NOT_RESTORABLE"};
+}
 
 Result<backup::BackupWriter> begin_backup(Context& context, const fleet::Instance& instance,
                                           const SaveSettings& settings) {
@@ -61,12 +63,10 @@ Result<Saved> finish_backup(backup::BackupWriter& backup, const backup::Retentio
     Saved done{manifest, backup.manifest_path(), backup.manifest_path(), {}};
     if (manifest.has_rdb()) done.path = storage::join(backup.folder(), manifest.file);
     if (!manifest.not_restorable.empty()) {
-        done.not_deleted = Error{ErrorCode::conflict, "the backup was saved, but cannot be relied on",
-                                 manifest.not_restorable + "; no older backup was deleted",
-                                 manifest.keys ? Hint("status") : Hint("backup verify", done.path), "NOT_RESTORABLE"};
+        done.not_deleted = not_restorable_error(done);
     } else if (retention.deletes() && manifest.missing.empty()) {
         const interrupt::Patience until_second_signal(2);  // as in BackupWriter::keep()
-        const Result<void> pruned = prune_older(backup, retention, done);
+        const Result<void> pruned = prune_older(backup.store(), backup.folder(), retention, backup.is_dry_run(), done);
         if (backup.is_dry_run()) TRY(pruned);
         if (!pruned) done.not_deleted = pruned.error();
     }

@@ -10,6 +10,7 @@
 #include "fleet/replication_client.h"
 #include "session/context.h"
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -41,6 +42,13 @@ Result<backup::BackupWriter> begin_backup(Context& context, const fleet::Instanc
 // Adds the RDB to a backup with several parts. Errors: those of fleet::Snapshot, with the node's state afterwards; io.
 Result<void> add_rdb(Context& context, const fleet::Instance& instance, const BackupSource& source,
                      const fleet::Waiting& waiting, backup::BackupWriter& into);
+
+// Deletes the backups that `done` replaces, and records them in it. Errors: those of the storage.
+Result<void> prune_older(std::shared_ptr<storage::Storage> store, const std::string& directory,
+                         const backup::Retention& retention, bool dry_run, Saved& done);
+
+// For a backup with Manifest::not_restorable.
+Error not_restorable_error(const Saved& saved);
 
 // Only a complete, restorable backup replaces older ones. Errors: io, and no file is left behind.
 Result<Saved> finish_backup(backup::BackupWriter& backup, const backup::Retention& retention);

@@ -33,6 +33,7 @@ Result<BackupWriter> BackupWriter::begin(std::shared_ptr<storage::Storage> store
     const ErrorCode code = existing.error().code;
     if (code != ErrorCode::not_found && code != ErrorCode::forbidden && code != ErrorCode::io)
         return fail(existing.error());
+    if (dry_run) TRY(backup.store_->check_writable(backup.directory_));
     return backup;
 }
 
@@ -72,7 +73,7 @@ void BackupWriter::miss(std::string_view kind, std::string_view name, const Erro
 }
 
 Result<void> BackupWriter::keep() {
-    // Only a further signal stops this: Ctrl-C is the normal end of `backup aof --duration`.
+    // Only a further signal stops this, because the data is already complete.
     const interrupt::Patience until_second_signal(2);
     TRY_ASSIGN(storage::FileWriter * last, create(manifest_name(manifest_), {}));
     TRY(last->write(manifest_text(manifest_)));

@@ -21,7 +21,8 @@ class BackupWriter {
         storage::Encoding data = {}, settings = {};  // of RDB and AOF; of all other parts
     };
 
-    // A dry run discards all files. Errors: also conflict, if the directory has a backup of this name.
+    // A dry run tests that it could write, and discards all files.
+    // Errors: also conflict, if the directory has a backup of this name.
     static Result<BackupWriter> begin(std::shared_ptr<storage::Storage> store, std::string directory, Manifest manifest,
                                       Encodings encodings, bool dry_run = false);
 

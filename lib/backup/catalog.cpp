@@ -1,11 +1,13 @@
 #include "backup/catalog.h"
 
 #include "backup/identity.h"
+#include "base/reasons.h"
 #include "base/text.h"
 
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <set>
 #include <tuple>
 #include <utility>
 
@@ -13,10 +15,9 @@ namespace redisctl::backup {
 
 namespace {
 
-constexpr size_t largest_manifest = 1u << 20;
+constexpr size_t largest_manifest = 16u << 20;
 
-Result<void> list_files(Catalog& catalog) {
-    TRY_ASSIGN(const std::vector<storage::Entry> entries, catalog.store->list(catalog.directory));
+Result<void> list_files(Catalog& catalog, const std::vector<storage::Entry>& entries) {
     for (const storage::Entry& entry : entries) {
         catalog.files[entry.name] = entry;
         if (!entry.is_directory || !entry.name.ends_with(".aof") || id_in(entry.name).empty()) continue;
@@ -45,28 +46,38 @@ CatalogEntry catalog_entry(const Catalog& catalog, Manifest manifest, const std:
     return backup;
 }
 
-Result<void> add_manifest(Catalog& catalog, const std::string& name) {
-    const std::string path = storage::join(catalog.directory, name);
-    const Result<std::string> text = catalog.store->read_text(path, largest_manifest);
-    if (!text && text.error().code == ErrorCode::not_found) return {};  // another run has just deleted it
-    if (!text && text.error().code != ErrorCode::io && text.error().code != ErrorCode::forbidden)
-        return fail(text.error());
-    // A damaged manifest may have lost all its content, but keeps its name.
-    if (id_in(name).empty() && text.value_or("").find("BackupManifest") == std::string::npos) return {};
-    Result<Manifest> manifest = text ? parse_manifest(*text) : fail(text.error());
-    if (manifest && !id_in(name).empty() && id_in(name) != manifest->id)
-        manifest = fail(ErrorCode::io, "its ID differs from the one in its file name");
-    if (manifest) {
-        catalog.backups.push_back(catalog_entry(catalog, std::move(*manifest), path));
-        return {};
-    }
-    Error& error = catalog.unreadable[name] = manifest.error();
-    if (text) error.cause = error.message + (error.cause.empty() ? "" : ": " + error.cause);
-    error.message = fmt::format("{} cannot be read", printable(path));
-    return {};
+}  // namespace
+
+bool may_be_manifest(std::string_view name) {
+    return name.ends_with(".json") && !name.ends_with(objects_ending);
 }
 
-}  // namespace
+bool concerns_one_file(const Error& error) {
+    return error.code == ErrorCode::not_found || error.code == ErrorCode::io || error.code == ErrorCode::forbidden;
+}
+
+Result<Manifest> read_manifest(storage::Storage& store, const std::string& path) {
+    const std::string id = id_in(storage::name_of(path));
+    const std::string unreadable = fmt::format("{} cannot be read", printable(path));
+    Result<std::string> text = store.read_text(path, largest_manifest);
+    if (!text && !concerns_one_file(text.error())) return fail(text.error());
+    // A damaged manifest may have lost all its content, but keeps its name.
+    if (id.empty() && text.value_or("").find("BackupManifest") == std::string::npos)
+        return fail(ErrorCode::not_found, fmt::format("{} is not a backup manifest", printable(path)));
+    if (!text) {
+        text.error().message = unreadable;
+        return fail(text.error());
+    }
+    Result<Manifest> manifest = parse_manifest(*text);
+    if (manifest && !id.empty() && id != manifest->id)
+        manifest = fail(ErrorCode::io, "its ID differs from the one in its file name");
+    if (manifest) return manifest;
+    Error& error = manifest.error();
+    error.cause = error.message + (error.cause.empty() ? "" : ": " + error.cause);
+    error.message = unreadable;
+    if (error.reason.empty()) error.reason = reasons::damaged;
+    return manifest;
+}
 
 Result<std::shared_ptr<storage::Storage>> open_storage(Context& context, const std::string& path) {
     return storage::storage_for(path, context.environment(), context.wired() ? &context.loop() : nullptr);
@@ -74,10 +85,23 @@ Result<std::shared_ptr<storage::Storage>> open_storage(Context& context, const s
 
 Result<Catalog> read_catalog(std::shared_ptr<storage::Storage> store, const std::string& directory) {
     Catalog catalog{std::move(store), directory.empty() ? "." : directory, {}, {}, {}};
-    TRY(list_files(catalog));
-    for (const auto& [name, file] : catalog.files)
-        if (!file.is_directory && name.ends_with(".json") && !name.ends_with(objects_ending))
-            TRY(add_manifest(catalog, name));
+    TRY_ASSIGN(const std::vector<storage::Entry> entries, catalog.store->list(catalog.directory));
+    std::map<std::string, Manifest> manifests;
+    for (const storage::Entry& entry : entries) {
+        if (entry.is_directory || !may_be_manifest(entry.name)) continue;
+        const std::string path = storage::join(catalog.directory, entry.name);
+        Result<Manifest> manifest = read_manifest(*catalog.store, path);
+        if (manifest)
+            manifests[path] = std::move(*manifest);
+        else if (!concerns_one_file(manifest.error()))
+            return fail(manifest.error());
+        else if (manifest.error().code != ErrorCode::not_found)  // another run may have just deleted it
+            catalog.unreadable[entry.name] = manifest.error();
+    }
+    // After the manifests, so that the listing has every segment that a running recording has committed.
+    TRY(list_files(catalog, entries));
+    for (auto& [path, manifest] : manifests)
+        catalog.backups.push_back(catalog_entry(catalog, std::move(manifest), path));
     std::ranges::sort(catalog.backups, {},
                       [](const CatalogEntry& one) { return std::tie(one.manifest.time, one.manifest.id, one.path); });
     return catalog;
@@ -99,12 +123,19 @@ std::optional<int64_t> time_of_last_good(const Catalog& catalog, const Manifest&
     std::optional<int64_t> time;
     for (const CatalogEntry& one : catalog.backups)
         if (one.state == "ok" && one.manifest.has_rdb() && compare_origin(one.manifest, instance) != Origin::other)
-            time = std::max(time, parse_rfc3339(one.manifest.time));
+            time = std::max(time, parse_rfc3339(one.manifest.end_time()));
     return time;
 }
 
 Result<void> remove(const Catalog& catalog, const CatalogEntry& backup) {
-    for (const Part& part : backup.manifest.files()) TRY(catalog.store->remove(catalog.directory, part.file));
+    std::set<std::string> files;
+    for (const Part& part : backup.manifest.files()) files.insert(part.file);
+    for (const char* start : {"/appendonly.aof.", "/.appendonly.aof."}) {
+        const std::string prefix = aof_folder_name(backup.manifest) + start;
+        auto file = catalog.files.lower_bound(prefix);
+        for (; file != catalog.files.end() && file->first.starts_with(prefix); ++file) files.insert(file->first);
+    }
+    for (const std::string& file : files) TRY(catalog.store->remove(catalog.directory, file));
     return catalog.store->remove(catalog.directory, storage::name_of(backup.manifest_path));
 }
 

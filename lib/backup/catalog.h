@@ -29,12 +29,22 @@ struct Catalog {
     std::shared_ptr<storage::Storage> store;
     std::string directory;
     std::vector<CatalogEntry> backups;            // the oldest first
-    std::map<std::string, Error> unreadable;      // damaged manifests, by file name
+    std::map<std::string, Error> unreadable;      // manifests, by file name; errors as of read_manifest()
     std::map<std::string, storage::Entry> files;  // all, by name; an AOF's as "NAME.aof/FILE"
 };
 
 // The storage of `path`, whose waits keep the context's connections and locks alive. Errors: usage.
 Result<std::shared_ptr<storage::Storage>> open_storage(Context& context, const std::string& path);
+
+// Whether a file of this name may be a backup's manifest.
+bool may_be_manifest(std::string_view name);
+
+// Errors: not_found, also for another program's JSON; io (DAMAGED), only if the content was read and is wrong; those of
+// the storage.
+Result<Manifest> read_manifest(storage::Storage& store, const std::string& path);
+
+// False for an error that concerns the whole storage or the command, such as a timeout or Ctrl-C.
+bool concerns_one_file(const Error& error);
 
 // An empty `directory` is the current one. Errors: those of the storage.
 Result<Catalog> read_catalog(std::shared_ptr<storage::Storage> store, const std::string& directory);
@@ -42,10 +52,10 @@ Result<Catalog> read_catalog(Context& context, const std::string& directory);
 
 // The newest backup with an RDB that may be of `instance` (see manifest_for()); nullptr if there is none.
 const CatalogEntry* newest_with_data(const Catalog& catalog, const Manifest& instance);
-// When the newest such backup in the state "ok" was made, in Unix seconds.
+// The time of the newest data in such a backup in the state "ok", in Unix seconds.
 std::optional<int64_t> time_of_last_good(const Catalog& catalog, const Manifest& instance);
 
-// The files first, then their manifest. Errors: those of the storage.
+// The files first, including those that a killed recording had not listed yet; then their manifest. Errors: those of the storage.
 Result<void> remove(const Catalog& catalog, const CatalogEntry& backup);
 
 }  // namespace redisctl::backup

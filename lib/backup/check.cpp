@@ -30,6 +30,10 @@ Check manifest_check(const char* name, bool same, const std::string& found, cons
             same ? found : fmt::format("{}, but the manifest has {}", found, expected)};
 }
 
+Check broken_rdb_check(const Error& error) {
+    return {error.reason == reasons::rdb_checksum ? "checksum" : "rdb", changes::Verdict::block, "", sentence(error)};
+}
+
 Check keys_check(const redis::RdbFacts& facts, const std::optional<Manifest>& manifest) {
     if (!facts.not_counted.empty()) return {"keys", changes::Verdict::unknown, "", "not counted: " + facts.not_counted};
     const std::string now = key_counts_text(facts.databases);
@@ -78,18 +82,20 @@ Result<void> passphrase_error(const storage::FileRead& file, bool is_damaged) {
     return is_one ? fail(*file.undecoded) : Result<void>{};
 }
 
-Result<void> check_part(const Named& backup, const Part& part, std::vector<Check>& checks) {
+// `commands` continues through all segments, and is reset if one cannot be decoded.
+Result<void> check_part(const Named& backup, const Part& part, std::optional<Counted>& commands,
+                        std::vector<Check>& checks) {
     const std::string what = fmt::format("{} {}", part.kind, part.name);
-    const bool has_commands = part.kind == aof_kind && part.name == aof_incr;
-    Counted commands;
+    const bool has_commands = commands && part.kind == aof_kind && part.name == aof_incr;
     const auto consume = [&](std::string_view chunk) -> Result<void> {
-        if (has_commands) commands.add(chunk);
+        if (has_commands) commands->add(chunk);
         return {};
     };
     const Result<storage::FileRead> file =
         storage::read_file(*backup.store, storage::join(backup.folder(), part.file), *backup.passphrase, consume);
     if (!file) {
-        if (file.error().code != ErrorCode::not_found && file.error().code != ErrorCode::io) return fail(file.error());
+        if (file.error().code != ErrorCode::not_found) return fail(file.error());
+        if (has_commands) commands.reset();
         checks.push_back({"part", changes::Verdict::block, "", fmt::format("{}: {}", what, sentence(file.error()))});
         return {};
     }
@@ -100,7 +106,7 @@ Result<void> check_part(const Named& backup, const Part& part, std::vector<Check
                       is_same ? fmt::format("{}: {} bytes{}", what, stored.bytes, part.encrypted ? ", encrypted" : "")
                               : fmt::format("{}: {} bytes with sha256 {}, but the manifest has {} bytes, {}", what,
                                             stored.bytes, stored.sha256, part.bytes, part.sha256)});
-    if (has_commands && !file->undecoded) checks.push_back(commands.check(*backup.manifest));
+    if (has_commands && file->undecoded) commands.reset();
     return {};
 }
 
@@ -120,6 +126,7 @@ bool Checked::whole() const {
 
 Result<Checked> check_rdb(const Named& backup, redis::RdbVisitor* visitor, const storage::Consumer& copy) {
     Checked checked;
+    TRY(backup.readable());
     if (!backup.manifest_error.empty()) {
         checked.checks.push_back({"manifest", changes::Verdict::block, "", backup.manifest_error, "",
                                   "to use the backup's RDB anyway, copy the RDB file to another directory"});
@@ -128,13 +135,19 @@ Result<Checked> check_rdb(const Named& backup, redis::RdbVisitor* visitor, const
     const std::optional<Manifest>& manifest = backup.manifest;
     redis::RdbReader reader(visitor);
     Result<void> fed;
-    // A broken RDB is still read to its end, because the SHA-256 covers the whole file.
+    // With a manifest, a broken RDB is still read to its end, because the SHA-256 covers the whole file.
     const auto consume = [&](std::string_view chunk) {
         if (fed) fed = reader.feed(chunk);
-        return copy && fed ? copy(chunk) : Result<void>{};
+        if (!fed) return manifest ? Result<void>{} : fed;
+        return copy ? copy(chunk) : Result<void>{};
     };
-    TRY_ASSIGN(const storage::FileRead file,
-               storage::read_file(*backup.store, backup.path, *backup.passphrase, consume));
+    const Result<storage::FileRead> read = storage::read_file(*backup.store, backup.path, *backup.passphrase, consume);
+    if (!fed && !manifest) {
+        checked.checks.push_back(broken_rdb_check(fed.error()));
+        return checked;
+    }
+    TRY(read);
+    const storage::FileRead& file = *read;
     TRY(passphrase_error(file, manifest && file.stored.sha256 != manifest->sha256));
     checked.bytes = file.stored.bytes;
     checked.sha256 = file.stored.sha256;
@@ -159,9 +172,7 @@ Result<Checked> check_rdb(const Named& backup, redis::RdbVisitor* visitor, const
     if (file.undecoded) fed = fail(*file.undecoded);
     Result<redis::RdbFacts> parsed = fed ? reader.finish() : fail(fed.error());
     if (!parsed) {
-        const Error& error = parsed.error();
-        checks.push_back(
-            {error.reason == reasons::rdb_checksum ? "checksum" : "rdb", changes::Verdict::block, "", sentence(error)});
+        checks.push_back(broken_rdb_check(parsed.error()));
         return checked;
     }
     const redis::RdbFacts& facts = checked.facts.emplace(std::move(*parsed));
@@ -178,7 +189,10 @@ Result<Checked> check_rdb(const Named& backup, redis::RdbVisitor* visitor, const
 
 Result<std::vector<Check>> check_parts(const Named& backup) {
     std::vector<Check> checks;
-    for (const Part& part : backup.manifest->parts) TRY(check_part(backup, part, checks));
+    std::optional<Counted> commands;
+    if (backup.manifest->aof) commands.emplace();
+    for (const Part& part : backup.manifest->parts) TRY(check_part(backup, part, commands, checks));
+    if (commands) checks.push_back(commands->check(*backup.manifest));
     for (const Missing& missing : backup.manifest->missing)
         checks.push_back({complete_check, changes::Verdict::block, "",
                           fmt::format("{} {} is missing: {}", missing.kind, missing.name, missing.why)});

@@ -38,7 +38,7 @@ Result<Checked> check_rdb(const Named& backup, redis::RdbVisitor* visitor = null
                           const storage::Consumer& copy = {});
 
 // Compares each part with the manifest, counts an AOF's commands, and checks that the backup is complete. Errors: those
-// of the passphrase; interrupted; a remote storage that does not answer.
+// of the passphrase; those of the storage, except for a missing file.
 Result<std::vector<Check>> check_parts(const Named& backup);
 
 }  // namespace redisctl::backup

@@ -1,12 +1,16 @@
 #include "backup/find.h"
 
 #include "backup/catalog.h"
-#include "backup/identity.h"
+#include "base/reasons.h"
 #include "base/text.h"
+#include "storage/s3.h"
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <filesystem>
+#include <map>
+#include <set>
 #include <utility>
 
 #include <unistd.h>
@@ -16,6 +20,7 @@ namespace redisctl::backup {
 namespace {
 
 constexpr std::string_view latest_word = "latest";
+constexpr size_t most_older_manifests = 48;
 
 bool is_stream(const std::string& path) {
     std::error_code unknown;
@@ -31,80 +36,122 @@ std::string stem_in(const std::string& name) {
 
 class BackupFinder {
   public:
-    BackupFinder(Catalog catalog, const Search& search)
-        : catalog_(std::move(catalog)), passphrase_(std::make_shared<storage::Passphrase>(search.passphrase_file)) {}
+    BackupFinder(std::shared_ptr<storage::Storage> store, const std::string& directory,
+                 std::shared_ptr<storage::Passphrase> passphrase)
+        : store_(std::move(store)), directory_(directory.empty() ? "." : directory), passphrase_(std::move(passphrase)) {}
 
-    std::vector<Named> by_path(const std::string& path, const std::string& name) const {
-        for (const CatalogEntry& entry : catalog_.backups) {
-            if (name == entry.manifest.file) return {named(path, entry.manifest)};
-            if (name == storage::name_of(entry.manifest_path) ||
-                (entry.manifest.aof && name == aof_folder_name(entry.manifest)))
-                return {named(entry.path, entry.manifest)};
+    Result<std::vector<Named>> by_path(const std::string& path, const std::string& name) const {
+        const bool is_manifest = may_be_manifest(name);
+        std::optional<Named> found;
+        if (is_manifest || !stem_in(name).empty()) {
+            TRY_ASSIGN(found, by_manifest(is_manifest ? name : stem_in(name) + ".json"));
         }
-        const std::string manifest = catalog_.unreadable.contains(name) ? name : stem_in(name) + ".json";
-        return {catalog_.unreadable.contains(manifest) ? damaged(manifest) : named(path, {})};
+        if (found && (is_manifest || !found->manifest)) return std::vector{*found};
+        if (found && found->manifest->aof && name == aof_folder_name(*found->manifest)) return std::vector{*found};
+        if (found && name == found->manifest->file) return std::vector{named(path, found->manifest)};
+        return std::vector{named(path, {})};
     }
 
-    std::vector<Named> by_id(const std::string& what) const {
+    Result<std::vector<Named>> by_id(const std::string& what) const {
+        TRY_ASSIGN(const std::set<std::string> names, list());
         std::vector<Named> found;
-        for (const CatalogEntry& entry : catalog_.backups)
-            if (entry.manifest.id == what || entry.manifest.file == what)
-                found.push_back(named(entry.path, entry.manifest));
-        for (const auto& [name, error] : catalog_.unreadable)
-            if (id_in(name) == what || name == stem_in(what) + ".json") found.push_back(damaged(name));
+        for (const std::string& name : names) {
+            const bool is_renamed = id_in(name).empty();
+            const bool fits = is_renamed || id_in(name) == what || name == stem_in(what) + ".json";
+            if (!fits || !may_be_manifest(name)) continue;
+            TRY_ASSIGN(std::optional<Named> one, by_manifest(name));
+            if (!one) continue;
+            const std::optional<Manifest>& manifest = one->manifest;
+            if (manifest ? manifest->id == what || manifest->file == what : !is_renamed) found.push_back(*one);
+        }
         return found;
     }
 
-    std::vector<Named> latest(std::string_view contents) const {
-        std::vector<Named> found;
-        for (const CatalogEntry& entry : catalog_.backups) {
-            if (entry.manifest.safety || entry.manifest.contents().find(contents) == std::string::npos) continue;
-            std::erase_if(found, [&](const Named& older) {
-                return compare_origin(*older.manifest, entry.manifest) != Origin::other;
-            });
-            found.push_back(named(entry.path, entry.manifest));
+    // File names sort by instance and then by time.
+    Result<std::vector<Named>> latest(std::string_view contents) const {
+        TRY_ASSIGN(const std::set<std::string> names, list());
+        std::map<std::string, std::vector<std::string>> by_instance;
+        for (auto name = names.rbegin(); name != names.rend(); ++name) {
+            const std::string stem = stem_in(*name);
+            if (stem.empty() || *name != stem + ".json") continue;
+            const auto rdb = names.lower_bound(stem + ".rdb");
+            const bool has_no_aof = rdb != names.end() && rdb->starts_with(stem + ".rdb");
+            if (contents != aof_kind || !has_no_aof)
+                by_instance[stem.substr(0, stem.size() - id_in(stem).size())].push_back(*name);
         }
-        // The name of a damaged manifest still tells its instance and its time.
-        for (const auto& [name, error] : catalog_.unreadable)
-            for (Named& one : found) {
-                Manifest later = one.manifest.value_or(Manifest{});
-                later.id = id_in(name);
-                if (one.manifest && later.id > one.manifest->id && manifest_name(later) == name) one = damaged(name);
+        std::vector<Named> found;
+        for (const auto& [instance, manifests] : by_instance)
+            for (auto name = manifests.begin(); name != manifests.end(); ++name) {
+                TRY_ASSIGN(std::optional<Named> one, by_manifest(*name));
+                if (!one || !can_be_latest(*one, contents)) continue;
+                one->older = OlderBackups{directory_, std::string(contents), {std::next(name), manifests.end()}};
+                found.push_back(std::move(*one));
+                break;
             }
         return found;
     }
 
-    std::vector<Named> all() const {
+    Result<std::vector<Named>> all() const {
+        TRY_ASSIGN(const Catalog catalog, read_catalog(store_, directory_));
         std::vector<Named> found;
-        found.reserve(catalog_.backups.size());
-        for (const CatalogEntry& entry : catalog_.backups) found.push_back(named(entry.path, entry.manifest));
-        for (const auto& [name, error] : catalog_.unreadable) found.push_back(damaged(name));
-        for (const auto& [name, file] : catalog_.files) {
+        found.reserve(catalog.backups.size());
+        for (const CatalogEntry& entry : catalog.backups) found.push_back(named(entry.path, entry.manifest));
+        for (const auto& [name, error] : catalog.unreadable) found.push_back(without_manifest(name, error));
+        for (const auto& [name, file] : catalog.files) {
             const std::string stem = stem_in(name);
-            if (stem.empty() || storage::is_unfinished(name) || catalog_.files.contains(stem + ".json") ||
+            if (stem.empty() || storage::is_unfinished(name) || catalog.files.contains(stem + ".json") ||
                 !(name.starts_with(stem + ".rdb") || name.starts_with(stem + ".aof/appendonly.aof.1.base")))
                 continue;
-            found.push_back(named(storage::join(catalog_.directory, name), {}));
+            found.push_back(named(storage::join(directory_, name), {}));
             found.back().manifest_error = printable(stem) + ".json is missing";
         }
         return found;
     }
 
-  private:
-    Named named(std::string path, std::optional<Manifest> manifest) const {
-        return {std::move(path), std::move(manifest), catalog_.store, passphrase_};
+    // nullopt: there is no such manifest.
+    Result<std::optional<Named>> by_manifest(const std::string& name) const {
+        const std::string path = storage::join(directory_, name);
+        Result<Manifest> manifest = read_manifest(*store_, path);
+        if (manifest) return named(manifest->has_rdb() ? storage::join(directory_, manifest->file) : path, *manifest);
+        if (manifest.error().code == ErrorCode::not_found) return std::nullopt;
+        if (!concerns_one_file(manifest.error())) return fail(manifest.error());
+        return without_manifest(name, manifest.error());
     }
 
-    Named damaged(const std::string& manifest) const {
-        const Error& error = catalog_.unreadable.at(manifest);
-        Named backup = named(storage::join(catalog_.directory, manifest), {});
+    static bool can_be_latest(const Named& backup, std::string_view contents) {
+        const std::optional<Manifest>& manifest = backup.manifest;
+        return !manifest || (!manifest->safety && manifest->contents().find(contents) != std::string::npos);
+    }
+
+  private:
+    Result<std::set<std::string>> list() const {
+        TRY_ASSIGN(const std::vector<storage::Entry> entries, store_->list(directory_));
+        std::set<std::string> names;
+        for (const storage::Entry& entry : entries)
+            if (!entry.is_directory) names.insert(entry.name);
+        return names;
+    }
+
+    Named named(std::string path, std::optional<Manifest> manifest) const {
+        return {std::move(path), std::move(manifest), store_, passphrase_};
+    }
+
+    Named without_manifest(const std::string& name, const Error& error) const {
+        Named backup = named(storage::join(directory_, name), {});
         backup.manifest_error = fmt::format("{}: {}", error.message, error.cause);
+        if (error.reason != reasons::damaged) backup.read_error = error;
         return backup;
     }
 
-    const Catalog catalog_;
+    const std::shared_ptr<storage::Storage> store_;
+    const std::string directory_;
     const std::shared_ptr<storage::Passphrase> passphrase_;
 };
+
+Result<BackupFinder> finder_in(Context& context, const std::string& directory, const Search& search) {
+    TRY_ASSIGN(auto store, open_storage(context, directory));
+    return BackupFinder(std::move(store), directory, std::make_shared<storage::Passphrase>(search.passphrase_file));
+}
 
 Result<std::vector<Named>> at_least_one(std::vector<Named> found, const std::string& what, const Search& search) {
     if (!found.empty()) return found;
@@ -130,23 +177,53 @@ Result<std::vector<Named>> find_backups(Context& context, const std::string& wha
         return fail(ErrorCode::usage, "the backup cannot be read from stdin",
                     "stdin is a terminal, or is already used by --password-stdin",
                     "pipe only the backup into the command");
-    if (is_stream(what)) return BackupFinder({storage::local_storage(), {}, {}, {}, {}}, search).by_path(what, {});
+    if (is_stream(what))
+        return std::vector{Named{.path = what, .manifest = {}, .passphrase = std::make_shared<storage::Passphrase>(search.passphrase_file)}};
     std::error_code unknown;
     if (what.find('/') != std::string::npos || (what != latest_word && std::filesystem::exists(what, unknown))) {
         const std::string file = what.size() > 1 && what.ends_with('/') ? what.substr(0, what.size() - 1) : what;
-        TRY_ASSIGN(auto store, open_storage(context, file));
-        TRY_ASSIGN(Catalog catalog, read_catalog(std::move(store), storage::directory_of(file)));
-        return BackupFinder(std::move(catalog), search).by_path(what, storage::name_of(file));
+        TRY(open_storage(context, file));  // validates the whole URL
+        const std::string directory = storage::directory_of(file);
+        if (storage::is_url(file) && !directory.starts_with(storage::s3_scheme))
+            return fail(ErrorCode::usage, fmt::format("{} is a bucket, not a backup", printable(what)), {},
+                        Hint("backup list", "--dir", what));
+        TRY_ASSIGN(const BackupFinder finder, finder_in(context, directory, search));
+        return finder.by_path(what, storage::name_of(file));
     }
-    TRY_ASSIGN(Catalog catalog, read_catalog(context, search.directory));
-    const BackupFinder finder(std::move(catalog), search);
-    return at_least_one(what == latest_word ? finder.latest(search.contents) : finder.by_id(what),
-                        fmt::format("'{}' ", printable(what)), search);
+    TRY_ASSIGN(const BackupFinder finder, finder_in(context, search.directory, search));
+    TRY_ASSIGN(std::vector<Named> found, what == latest_word ? finder.latest(search.contents) : finder.by_id(what));
+    return at_least_one(std::move(found), fmt::format("'{}' ", printable(what)), search);
+}
+
+Result<std::vector<Named>> latest_and_older(const Named& latest, const std::function<bool(const Named&)>& is_wanted,
+                                            std::optional<int64_t> begun_by) {
+    std::vector<Named> found{latest};
+    if (!latest.older || is_wanted(latest)) return found;
+    const BackupFinder finder(latest.store, latest.older->directory, latest.passphrase);
+    std::string last_start = begun_by ? rfc3339(*begun_by) : "";  // as an ID begins
+    std::erase_if(last_start, [](char c) { return c == '-' || c == ':'; });
+    size_t read = 0;
+    for (const std::string& name : latest.older->manifests) {
+        if (id_in(name).substr(0, last_start.size()) > last_start) continue;
+        if (++read > most_older_manifests) break;
+        TRY_ASSIGN(std::optional<Named> one, finder.by_manifest(name));
+        if (!one || !BackupFinder::can_be_latest(*one, latest.older->contents)) continue;
+        found.push_back(std::move(*one));
+        if (is_wanted(found.back())) break;
+    }
+    return found;
+}
+
+bool is_named_after(const Named& backup, Manifest instance) {
+    const std::string name = backup.manifest ? manifest_name(*backup.manifest) : storage::name_of(backup.path);
+    instance.id = id_in(name);
+    return name == manifest_name(instance);
 }
 
 Result<std::vector<Named>> all_backups(Context& context, const Search& search) {
-    TRY_ASSIGN(Catalog catalog, read_catalog(context, search.directory));
-    return at_least_one(BackupFinder(std::move(catalog), search).all(), "", search);
+    TRY_ASSIGN(const BackupFinder finder, finder_in(context, search.directory, search));
+    TRY_ASSIGN(std::vector<Named> found, finder.all());
+    return at_least_one(std::move(found), "", search);
 }
 
 }  // namespace redisctl::backup

@@ -48,6 +48,15 @@ Manifest manifest_for(const Context& context, const fleet::Instance& instance) {
     return manifest;
 }
 
+bool is_of_earlier_installation(const Manifest& backup, const Context& context, const fleet::Instance& instance) {
+    if (instance.ns.empty() || backup.ns != instance.ns || backup.instance != instance.name) return false;
+    if (backup.context == context.kube_context()) return true;
+    // A pod does not know the name of its cluster's context.
+    const bool context_is_unknown = backup.context == "in-cluster" || context.kube_context() == "in-cluster";
+    const auto is_newer = [&](const kube::Pod* pod) { return parse_rfc3339(pod->created) >= parse_rfc3339(backup.time); };
+    return context_is_unknown && std::ranges::all_of(instance.pods, is_newer);
+}
+
 Origin compare_origin(const Manifest& a, const Manifest& b) {
     if (a.ns != b.ns || a.instance != b.instance) return Origin::other;
     if (!a.run_id.empty() && a.run_id == b.run_id) return Origin::same;

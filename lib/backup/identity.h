@@ -16,4 +16,8 @@ Manifest manifest_for(const Context& context, const fleet::Instance& instance);
 enum class Origin { same, unknown, other };
 Origin compare_origin(const Manifest& a, const Manifest& b);
 
+// Whether a backup of another origin was probably made before the instance's objects were deleted and created again.
+// Good enough to omit a warning, not to delete anything.
+bool is_of_earlier_installation(const Manifest& backup, const Context& context, const fleet::Instance& instance);
+
 }  // namespace redisctl::backup

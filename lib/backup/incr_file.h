@@ -37,6 +37,8 @@ class IncrFile final : private redis::CommandVisitor {
 
     // Drops what follows offset(), and finishes the file. Errors: io.
     Result<storage::Digest> finish();
+    // After finish(): continues in another file, with what follows offset(). The counts continue too. Errors: io.
+    Result<void> continue_in(storage::FileWriter& file);
 
   private:
     Result<void> command(std::string_view name) override;
@@ -44,7 +46,7 @@ class IncrFile final : private redis::CommandVisitor {
     Result<void> ends() override;
     Result<void> write_safe();
 
-    storage::FileWriter& file_;
+    storage::FileWriter* file_;
     const std::string scratch_directory_;
     const int64_t begin_;
     redis::CommandStream stream_{*this};
@@ -56,8 +58,9 @@ class IncrFile final : private redis::CommandVisitor {
     int64_t safe_offset_;
     uint64_t safe_commands_ = 0, commands_ = 0;
     std::optional<int64_t> annotated_;  // the last time that was written
+    std::string select_, safe_select_;  // the last SELECT; the last one up to offset()
     int64_t now_ = 0;
-    bool left_out_ = false, in_transaction_ = false;
+    bool left_out_ = false, in_select_ = false, in_transaction_ = false;
 };
 
 }  // namespace redisctl::backup

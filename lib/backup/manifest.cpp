@@ -40,6 +40,24 @@ std::optional<std::map<uint64_t, redis::RdbDatabase>> read_keys(const Json& json
     return keys;
 }
 
+Json aof_json(const Aof& aof) {
+    Json json{{"offset", aof.offset}, {"time", aof.time}, {"commands", aof.commands}, {"ended", aof.ended}};
+    json["version"] = aof.version;
+    json["from"] = text_or_null(aof.from);
+    json["delays"] = Json::array();
+    for (const Delay& delay : aof.delays) json["delays"].push_back({{"from", delay.from}, {"to", delay.to}});
+    return json;
+}
+
+Aof read_aof(const Json& json) {
+    Aof aof{json.at("offset"), json.at("time"), json.at("commands"), json.at("ended")};
+    aof.version = json.value("version", 1);
+    aof.from = text_at(json, "from");
+    for (const Json& delay : json.value("delays", Json::array()))
+        aof.delays.push_back({delay.at("from"), delay.at("to")});
+    return aof;
+}
+
 Json rdb_json(const Manifest& manifest) {
     Json json{{"node", text_or_null(valid_utf8(manifest.node))}};
     json["role"] = text_or_null(manifest.role);
@@ -62,10 +80,7 @@ Json rdb_json(const Manifest& manifest) {
     json["compressed"] = manifest.compressed;
     json["encrypted"] = manifest.encrypted;
     json["tookMs"] = manifest.took_ms;
-    json["aof"] = nullptr;
-    if (const auto& aof = manifest.aof)
-        json["aof"] = {
-            {"offset", aof->offset}, {"time", aof->time}, {"commands", aof->commands}, {"ended", aof->ended}};
+    json["aof"] = manifest.aof ? aof_json(*manifest.aof) : Json();
     // Nothing is known of an RDB that is not there.
     if (!manifest.has_rdb())
         for (Json& value : json) value = nullptr;
@@ -108,8 +123,7 @@ void read_rdb(const Json& json, Manifest& manifest) {
     manifest.encrypted = json.value("encrypted", false);
     if (const Json bytes = json.value("datasetBytes", Json()); !bytes.is_null())
         manifest.dataset_bytes = bytes.get<int64_t>();
-    if (const Json aof = json.value("aof", Json()); !aof.is_null())
-        manifest.aof = Aof{aof.at("offset"), aof.at("time"), aof.at("commands"), aof.at("ended")};
+    if (const Json aof = json.value("aof", Json()); !aof.is_null()) manifest.aof = read_aof(aof);
 }
 
 // An RDB alone was once written without these two.
@@ -145,6 +159,7 @@ uint64_t Manifest::total_keys() const {
 
 std::string Manifest::contents() const {
     std::string text = has_rdb() ? "rdb" : "";
+    if (aof) text += "+aof";  // also before its first segment
     for (const Part& part : parts)
         if (text.find(part.kind) == std::string::npos) text += (text.empty() ? "" : "+") + part.kind;
     return text;
@@ -185,6 +200,9 @@ Result<Manifest> parse_manifest(std::string_view text) {
         const Json json = Json::parse(text);
         if (!json.is_object() || json.value("kind", "") != kind)
             return fail(ErrorCode::io, "it is not a backup manifest");
+        if (integer_at(json.value("aof", Json()), "version") > recording_version)
+            return fail(Error{ErrorCode::io, "it was written by a newer version of redisctl", {}, "update redisctl",
+                              "NEWER_FORMAT"});
         Manifest manifest;
         manifest.id = json.at("id");
         manifest.time = json.at("time");
@@ -198,7 +216,8 @@ Result<Manifest> parse_manifest(std::string_view text) {
         if (!std::ranges::all_of(manifest.files(),
                                  [&](const Part& part) { return in_same_folder(manifest, part.file); }))
             return fail(ErrorCode::io, "it lists a file outside its directory");
-        if (!parse_rfc3339(manifest.time)) return fail(ErrorCode::io, "its timestamp is invalid");
+        if (!parse_rfc3339(manifest.time) || !parse_rfc3339(manifest.end_time()))
+            return fail(ErrorCode::io, "its timestamp is invalid");
         if (!manifest.has_rdb() && manifest.parts.empty()) return fail(ErrorCode::io, "it lists no files");
         return manifest;
     } catch (const nlohmann::json::exception& error) {
@@ -235,6 +254,17 @@ std::string manifest_name(const Manifest& manifest) {
 
 std::string aof_folder_name(const Manifest& manifest) {
     return file_stem(manifest) + ".aof";
+}
+
+std::string aof_segment_name(size_t number) {
+    return fmt::format("appendonly.aof.{}.incr.aof", number);
+}
+
+std::string aof_list_text(size_t segments) {
+    std::string text = fmt::format("file {} seq 1 type b\n", aof_base_name);
+    for (size_t number = 1; number <= segments; number++)
+        text += fmt::format("file {} seq {} type i\n", aof_segment_name(number), number);
+    return text;
 }
 
 std::string file_of_part(const Manifest& manifest, std::string_view name, std::string_view ending) {

@@ -33,13 +33,25 @@ struct Missing {
     std::string kind, name, why;
 };
 
+// A period whose writes arrived only at its end, and so have that timestamp. RFC 3339.
+struct Delay {
+    std::string from, to;
+};
+
 // The commands behind the RDB, which is then the base of an AOF.
 struct Aof {
     int64_t offset = 0;     // up to there, in the same history
     std::string time;       // RFC 3339, when the last of them were there
-    uint64_t commands = 0;  // in its file
-    std::string ended;      // caught-up | duration | interrupted | broken
+    uint64_t commands = 0;  // in all its files
+    std::string ended;      // caught-up | duration | interrupted | broken | new-base | open (running or killed)
+    // 1: one file of commands. 2: a recording, with any number of files; its manifest is replaced as it grows.
+    int version = 1;
+    std::string from = {};  // RFC 3339, the time of the base; empty in version 1
+    std::vector<Delay> delays = {};
+
+    bool is_open() const { return ended == "open"; }
 };
+inline constexpr int recording_version = 2;
 
 // The members from node to took_ms are of the RDB, where there is one.
 struct Manifest {
@@ -77,6 +89,7 @@ struct Manifest {
     uint64_t total_bytes() const;  // of the RDB and all parts
     uint64_t total_keys() const;   // 0 if they were not counted
     std::string contents() const;  // "rdb", "config", "rdb+config+k8s", "rdb+aof"
+    const std::string& end_time() const { return aof ? aof->time : time; }  // of its newest data
     std::string full_name() const { return ns.empty() ? instance : ns + "/" + instance; }
 };
 
@@ -84,7 +97,7 @@ struct Manifest {
 nlohmann::ordered_json to_json(const Manifest& manifest);
 std::string manifest_text(const Manifest& manifest);
 
-// Errors: io: it is no manifest of ours, and why.
+// Errors: io: it is no manifest of ours, and why; with the reason NEWER_FORMAT if a later version wrote it.
 Result<Manifest> parse_manifest(std::string_view text);
 
 // 20261122T033000Z-1a2b3c4d: sorts by time, and no two runs share it.
@@ -99,6 +112,12 @@ std::string file_of_part(const Manifest& manifest, std::string_view name, std::s
 
 // The backup's own folder, for what Redis wants in one and under names of its own: <stem>.aof
 std::string aof_folder_name(const Manifest& manifest);
+
+// The files of an AOF, named as a server with the default appendfilename names them. Segments count from 1.
+inline constexpr const char *aof_base_name = "appendonly.aof.1.base.rdb", *aof_list_name = "appendonly.aof.manifest";
+std::string aof_segment_name(size_t number);
+// Always stored plain, and with the plain names: a server then refuses an encoded backup instead of starting empty.
+std::string aof_list_text(size_t segments);
 
 inline constexpr std::string_view aof_kind = "aof", aof_incr = "incr";
 

@@ -4,9 +4,13 @@
 #include "base/text.h"
 
 #include <fmt/core.h>
+#include <sys/prctl.h>
 #include <sys/statvfs.h>
+#include <sys/wait.h>
 
+#include <array>
 #include <cerrno>
+#include <csignal>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
@@ -16,6 +20,42 @@
 #include <unistd.h>
 
 namespace redisctl::backup {
+
+namespace {
+
+// Runs in the child. It has a session and a name of its own, so that the signal for its parent does not reach it.
+[[noreturn]] void remove_when_closed(int pipe, const std::string& path) {
+    ::setsid();
+    ::prctl(PR_SET_NAME, "remove-tmpdir");
+    for (const int number : {SIGINT, SIGTERM, SIGHUP}) std::signal(number, SIG_IGN);
+    ::dup2(pipe, STDIN_FILENO);
+    ::close(STDOUT_FILENO);
+    ::close_range(STDERR_FILENO + 1, ~0U, 0);
+    char byte = 0;
+    while (::read(STDIN_FILENO, &byte, 1) < 0 && errno == EINTR) {
+    }
+    // A temporary server dies with the parent, but may still be creating a file.
+    std::error_code error;
+    for (int attempt = 0; attempt < 50; attempt++) {
+        std::filesystem::remove_all(path, error);
+        if (!error) break;
+        ::usleep(20'000);
+    }
+    ::_exit(0);
+}
+
+}  // namespace
+
+PrivateFolder::PrivateFolder(std::string path) : path_(std::move(path)) {
+    std::array<int, 2> ends{};
+    if (::pipe2(ends.data(), O_CLOEXEC) != 0) return;
+    const Fd waiting(ends[0]);
+    alive_ = Fd(ends[1]);
+    remover_ = ::fork();
+    if (remover_ != 0) return;
+    alive_.reset();
+    remove_when_closed(waiting.get(), path_);
+}
 
 Result<PrivateFolder> PrivateFolder::create(const std::string& above, std::string_view name) {
     std::error_code error;
@@ -27,11 +67,16 @@ Result<PrivateFolder> PrivateFolder::create(const std::string& above, std::strin
     return PrivateFolder(std::move(path));
 }
 
-PrivateFolder::PrivateFolder(PrivateFolder&& other) noexcept : path_(std::exchange(other.path_, {})) {}
+PrivateFolder::PrivateFolder(PrivateFolder&& other) noexcept
+    : path_(std::exchange(other.path_, {})), alive_(std::move(other.alive_)), remover_(std::exchange(other.remover_, -1)) {}
 
 PrivateFolder::~PrivateFolder() {
     std::error_code gone;
     if (!path_.empty()) std::filesystem::remove_all(path_, gone);
+    if (remover_ <= 0) return;
+    ::kill(remover_, SIGKILL);
+    while (::waitpid(remover_, nullptr, 0) < 0 && errno == EINTR) {
+    }
 }
 
 Result<ScratchFile> ScratchFile::create(const std::string& directory) {

@@ -1,10 +1,12 @@
 // A folder for the user alone (0700), under a name that nobody else has, gone with all that is in it when its owner is.
-// Only a process that is killed leaves it behind.
+// A child process removes it if this one is killed, because it may hold decrypted data.
 #pragma once
 
 #include "base/environment.h"
 #include "base/fd.h"
 #include "base/result.h"
+
+#include <sys/types.h>
 
 #include <cstdint>
 #include <string>
@@ -24,9 +26,11 @@ class PrivateFolder {
     const std::string& path() const { return path_; }  // absolute
 
   private:
-    explicit PrivateFolder(std::string path) : path_(std::move(path)) {}
+    explicit PrivateFolder(std::string path);
 
     std::string path_;
+    Fd alive_;  // the child waits until this end of a pipe is closed
+    pid_t remover_ = -1;
 };
 
 // A file without a name: nobody can replace it, and not even a killed process leaves it behind. Errors: io.

@@ -8,26 +8,53 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
+#include <map>
+#include <tuple>
 
 namespace redisctl::backup {
 
 namespace {
 
-bool is_damaged(const Catalog& catalog, const CatalogEntry& backup) {
-    return std::ranges::any_of(backup.manifest.files(), [&](const Part& part) {
+// Reads each backup at most once. One that cannot be read is not known to be usable.
+class BackupVerifier {
+  public:
+    explicit BackupVerifier(const Catalog& catalog) : catalog_(catalog) {}
+
+    bool is_usable(const CatalogEntry& backup) {
+        const std::optional<Aof>& aof = backup.manifest.aof;
+        const bool is_unfinished = aof && (aof->ended == "broken" || aof->is_open());
+        if (backup.state != "ok" || is_unfinished || fatal_) return false;
+        const auto [known, is_new] = usable_.emplace(&backup, false);
+        if (is_new) known->second = std::ranges::all_of(backup.manifest.files(), std::bind_front(&BackupVerifier::matches, this));
+        return known->second;
+    }
+
+    const std::optional<Error>& fatal() const { return fatal_; }
+    const std::optional<Error>& unread() const { return unread_; }
+
+  private:
+    bool matches(const Part& part) {
         Sha256 sha256;
-        const Result<void> read = catalog.store->read(storage::join(catalog.directory, part.file), [&](auto bytes) {
+        const std::string path = storage::join(catalog_.directory, part.file);
+        const Result<void> read = catalog_.store->read(path, [&](std::string_view bytes) {
             sha256.add(bytes);
             return Result<void>{};
         });
-        return !read || sha256.hex() != part.sha256;
-    });
-}
+        if (read) return sha256.hex() == part.sha256;
+        const Error& error = read.error();
+        if (!concerns_one_file(error)) fatal_ = error;
+        // A file that is gone was deleted by another run.
+        if (error.code != ErrorCode::not_found && !unread_)
+            unread_ = Error{error.code, fmt::format("{} cannot be read, so retention did not count it", printable(path)),
+                            error.cause, Hint("backup verify", path), "BACKUP_UNREADABLE"};
+        return false;
+    }
 
-bool is_usable(const Catalog& catalog, const CatalogEntry& backup) {
-    const bool ended_early = backup.manifest.aof && backup.manifest.aof->ended == "broken";
-    return backup.state == "ok" && !ended_early && !is_damaged(catalog, backup);
-}
+    const Catalog& catalog_;
+    std::map<const CatalogEntry*, bool> usable_;
+    std::optional<Error> fatal_, unread_;
+};
 
 // Compares what is known before a backup is made, so that a dry run decides in the same way.
 bool is_much_smaller(const Manifest& backup, const Manifest& than) {
@@ -36,10 +63,18 @@ bool is_much_smaller(const Manifest& backup, const Manifest& than) {
     return backup.dataset_bytes && 2 * *backup.dataset_bytes + noise_bytes < than.dataset_bytes.value_or(0);
 }
 
+// A recording is as old as its end.
 bool is_young(const Manifest& backup, const Manifest& newest, std::optional<Millis> age) {
+    if (backup.aof && backup.aof->is_open()) age = std::max<Millis>(age.value_or(Millis(0)), recording_abandoned_after);
     if (!age) return false;
-    const std::optional<int64_t> then = parse_rfc3339(backup.time), now = parse_rfc3339(newest.time);
+    const std::optional<int64_t> then = parse_rfc3339(backup.end_time()), now = parse_rfc3339(newest.end_time());
     return !then || !now || std::chrono::seconds(*now - *then) <= *age;
+}
+
+bool may_replace(const Manifest& newest, const Manifest& old) {
+    const bool is_older = std::tie(old.time, old.id) < std::tie(newest.time, newest.id);
+    return is_older && old.id != newest.id && !old.safety && old.full_name() == newest.full_name() &&
+           old.context == newest.context && old.contents() == newest.contents();
 }
 
 Finding shrunk_finding(const Manifest& newest, const CatalogEntry& full) {
@@ -56,35 +91,43 @@ Finding shrunk_finding(const Manifest& newest, const CatalogEntry& full) {
 
 }  // namespace
 
-Pruning plan_pruning(const Catalog& catalog, const Manifest& newest, const Retention& retention) {
+Result<Pruning> plan_pruning(const Catalog& catalog, const Manifest& newest, const Retention& retention) {
     Pruning pruning;
     if (!retention.deletes()) return pruning;
-    std::vector<const Manifest*> kept{&newest};
-    std::vector<const CatalogEntry*> young;  // kept for their age, so they are read only if they must replace another
+    std::vector<const CatalogEntry*> older;  // the newest first
     int64_t namesakes = 0;
     for (auto old = catalog.backups.rbegin(); old != catalog.backups.rend(); ++old) {
-        const Manifest& manifest = old->manifest;
-        if (manifest.id == newest.id || manifest.safety || manifest.full_name() != newest.full_name() ||
-            manifest.context != newest.context || manifest.contents() != newest.contents())
-            continue;
-        const auto is_too_small = [&](const Manifest* one) { return is_much_smaller(*one, manifest); };
-        const auto replaces = [&](const CatalogEntry* one) {
-            return !is_too_small(&one->manifest) && is_usable(catalog, *one);
-        };
-        if (compare_origin(manifest, newest) != Origin::same) {
+        if (!may_replace(newest, old->manifest)) continue;
+        if (compare_origin(old->manifest, newest) == Origin::same)
+            older.push_back(&*old);
+        else
             namesakes++;
-        } else if (kept.size() < retention.count) {
-            if (is_usable(catalog, *old)) kept.push_back(&manifest);
-        } else if (is_young(manifest, newest, retention.age)) {
-            young.push_back(&*old);
-        } else if (std::ranges::all_of(kept, is_too_small) && std::ranges::none_of(young, replaces) &&
-                   is_usable(catalog, *old)) {
-            kept.push_back(&manifest);
-            pruning.findings.push_back(shrunk_finding(newest, *old));
-        } else {
-            pruning.expired.insert(pruning.expired.begin(), *old);
-        }
     }
+    // Nothing is read unless a backup can expire.
+    const auto is_old = [&](const CatalogEntry* one) { return !is_young(one->manifest, newest, retention.age); };
+    if (older.size() < retention.count || std::ranges::none_of(older, is_old)) older.clear();
+
+    BackupVerifier verifier(catalog);
+    std::vector<const CatalogEntry*> kept;
+    size_t usable = 1;
+    for (const CatalogEntry* old : older) {
+        const auto replaces_it = [&](const CatalogEntry* newer) {
+            return !is_much_smaller(newer->manifest, old->manifest) && verifier.is_usable(*newer);
+        };
+        if (usable < retention.count) {
+            usable += verifier.is_usable(*old) ? 1 : 0;
+        } else if (is_old(old)) {
+            if (!is_much_smaller(newest, old->manifest) || std::ranges::any_of(kept, replaces_it)) {
+                pruning.expired.push_back(*old);
+                continue;
+            }
+            pruning.findings.push_back(shrunk_finding(newest, *old));
+        }
+        kept.push_back(old);
+    }
+    if (verifier.fatal()) return fail(*verifier.fatal());
+    pruning.unread = verifier.unread();
+    std::ranges::reverse(pruning.expired);
     if (namesakes > 0)
         pruning.findings.push_back(
             {"BACKUP_OF_NAMESAKE", Severity::info, newest.full_name(), "",

@@ -6,6 +6,7 @@
 #include "base/finding.h"
 #include "base/time.h"
 
+#include <chrono>
 #include <optional>
 #include <vector>
 
@@ -22,10 +23,16 @@ struct Retention {
 struct Pruning {
     std::vector<CatalogEntry> expired;  // the oldest first
     std::vector<Finding> findings;      // about backups that stay although they are old
+    std::optional<Error> unread = {};   // the first backup that could not be read, and so replaced no other one
 };
 
-// Considers only backups of the same instance with the same contents, and no safety backups. `newest` always stays,
-// whatever the clocks say, and may be in the catalog or not. Hashes each backup that it counts.
-Pruning plan_pruning(const Catalog& catalog, const Manifest& newest, const Retention& retention);
+// A recording whose last commit is this recent may still be running, and is never deleted.
+inline constexpr std::chrono::minutes recording_abandoned_after{60};
+
+// Considers only older backups of the same instance with the same contents, and no safety backups. All runs order the
+// backups in the same way, so they never delete each other's. `newest` may be in the catalog or not.
+// A backup expires only after those that replace it were read and hashed. Errors: those of a storage that fails as a
+// whole; interrupted.
+Result<Pruning> plan_pruning(const Catalog& catalog, const Manifest& newest, const Retention& retention);
 
 }  // namespace redisctl::backup

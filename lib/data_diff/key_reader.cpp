@@ -277,6 +277,9 @@ void KeyReader::take_field_expiry(const std::vector<Value>& times) {
         if (time == -2) return mark_torn();
         if (time < 0) continue;
         state_.field_expiry += chain(chain(0, fields[i]), static_cast<uint64_t>(time));
+        if (!state_.first_field_expiry) state_.field_times.emplace();
+        if (state_.field_times) (*state_.field_times)[chain(0, fields[i])] = time;
+        if (state_.field_times && state_.field_times->size() > most_field_times) state_.field_times.reset();
         state_.first_field_expiry = std::min(time, state_.first_field_expiry.value_or(time));
     }
     step_ = cursor_ == "0" ? Step::done : Step::piece;

@@ -2,10 +2,23 @@
 
 #include "base/text.h"
 
+#include <algorithm>
 #include <array>
 #include <cstdlib>
 
 namespace redisctl::data_diff {
+
+namespace {
+
+bool has_same_field_expiry(const KeyState& source, const KeyState& target, int64_t tolerance_ms) {
+    if (source.field_expiry == target.field_expiry) return true;
+    if (!source.field_times || !target.field_times) return false;
+    return std::ranges::equal(*source.field_times, *target.field_times, [&](const auto& one, const auto& other) {
+        return one.first == other.first && std::abs(one.second - other.second) <= tolerance_ms;
+    });
+}
+
+}  // namespace
 
 std::string_view verdict_name(Verdict verdict) {
     static constexpr std::array<std::string_view, 8> names{"equal", "missing", "extra",    "type",
@@ -20,15 +33,16 @@ Verdict compare(const KeyState& source, const KeyState& target, const Tolerance&
         return Verdict::equal;
 
     const bool same_value = source.type == target.type && source.value == target.value;
+    const bool same_fields = has_same_field_expiry(source, target, tolerance.expiry_ms);
     // Each node hides an expired field by its own clock, without any replicated command.
-    if ((!same_value || source.field_expiry != target.field_expiry) &&
+    if ((!same_value || !same_fields) &&
         (is_due(source.first_field_expiry) || is_due(target.first_field_expiry)))
         return Verdict::changing;
 
     if (source.exists() != target.exists()) return source.exists() ? Verdict::missing : Verdict::extra;
     if (source.type != target.type) return Verdict::type;
     if (!same_value) return Verdict::value;
-    if (source.field_expiry != target.field_expiry || source.expires_at.has_value() != target.expires_at.has_value() ||
+    if (!same_fields || source.expires_at.has_value() != target.expires_at.has_value() ||
         (source.expires_at && std::abs(*source.expires_at - *target.expires_at) > tolerance.expiry_ms))
         return Verdict::expiry;
     return source.opaque ? Verdict::unsupported : Verdict::equal;

@@ -17,6 +17,10 @@ constexpr size_t longest_line = 4096;
 // The loop also runs while the caller waits for something else, such as an upload. Reading pauses at this backlog.
 constexpr size_t most_unread_bytes = 1u << 20;
 
+Error stopped_sending(const Node& node) {
+    return {ErrorCode::timeout, fmt::format("{} stopped sending data", node.name), {}, {}, reasons::no_answer};
+}
+
 }  // namespace
 
 std::vector<redis::Request> replication_questions() {
@@ -61,12 +65,13 @@ net::Interest ReplicationClient::interest() const {
 }
 
 Deadline ReplicationClient::deadline() const {
-    return error_ || line_.connected() ? Deadline::never() : line_.connect_deadline();
+    if (error_) return Deadline::never();
+    return line_.connected() ? next_ack_ : line_.connect_deadline();
 }
 
 void ReplicationClient::advance() {
-    if (error_ || line_.in.size() >= most_unread_bytes) return;
-    Result<void> moved = move();
+    if (error_ || (!consume_ && line_.in.size() >= most_unread_bytes)) return;
+    Result<void> moved = consume_ ? deliver() : move();
     if (moved && !line_.connected() && line_.connect_deadline().passed()) moved = fail(line_.not_connected_in_time());
     if (moved) return;
     error_ = std::move(moved).error();
@@ -80,6 +85,28 @@ Result<void> ReplicationClient::move() {
     return pumped;
 }
 
+Result<void> ReplicationClient::deliver() {
+    if (next_ack_.passed()) {
+        line_.out += redis::encode({"REPLCONF", "ACK", std::to_string(acknowledged_)});
+        next_ack_ = Deadline::after(between_acks);
+    }
+    const Result<void> pumped = line_.pump();
+    if (!line_.in.empty()) {
+        TRY_ASSIGN(acknowledged_, consume_(line_.in));
+        line_.in.clear();
+        silent_at_ = patience();
+    }
+    return pumped && silent_at_.passed() ? fail(stopped_sending(node_)) : pumped;
+}
+
+void ReplicationClient::stream_to(Consumer consume, int64_t acknowledged) {
+    consume_ = std::move(consume);
+    acknowledged_ = acknowledged;
+    next_ack_ = Deadline::after(Millis(0));
+    silent_at_ = patience();
+    dialer_.loop().wake(*this);
+}
+
 // What came before the end of the stream counts. The loop looks for an interrupt only when it has to wait.
 Result<void> ReplicationClient::wait(const std::function<bool()>& done, Deadline until) {
     if (interrupt::wanted()) return fail(ErrorCode::interrupted, "interrupted");
@@ -87,8 +114,7 @@ Result<void> ReplicationClient::wait(const std::function<bool()>& done, Deadline
     if (done()) return {};
     if (error_) return fail(*error_);
     if (run || run.error().code == ErrorCode::interrupted) return run;
-    return fail(
-        Error{ErrorCode::timeout, fmt::format("{} stopped sending data", node_.name), {}, {}, reasons::no_answer});
+    return fail(stopped_sending(node_));
 }
 
 Result<std::vector<redis::Value>> ReplicationClient::ask(const std::vector<redis::Request>& requests) {

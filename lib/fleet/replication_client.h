@@ -22,6 +22,8 @@ struct Waiting {
     Deadline now() const { return idle ? Deadline::after(*idle).earlier(end) : end; }
 };
 
+inline constexpr Millis between_acks{1'000};  // as replicas do (replicationCron)
+
 class ReplicationClient final : public net::Task {
   public:
     // The node lives as long as this.
@@ -44,6 +46,12 @@ class ReplicationClient final : public net::Task {
     Result<void> next(std::string& bytes);
     // The same, and also a timeout when nothing came until then.
     Result<void> next(std::string& bytes, Deadline until);
+    // From now on, the loop passes all bytes to `consume`, also while the caller waits for something else. `consume`
+    // must not wait. It returns the offset that is acknowledged every second; its error ends the stream.
+    using Consumer = std::function<Result<int64_t>(std::string_view)>;
+    void stream_to(Consumer consume, int64_t acknowledged);
+    // Why the connection has ended, if it has.
+    const std::optional<Error>& error() const { return error_; }
     // Says something to which there is no reply.
     void tell(const redis::Request& request);
     // When a wait that begins now is over.
@@ -54,6 +62,7 @@ class ReplicationClient final : public net::Task {
     Deadline deadline() const override;
     void advance() override;
     Result<void> move();
+    Result<void> deliver();
     Result<void> wait(const std::function<bool()>& done, Deadline until);
 
     const Node& node_;
@@ -63,6 +72,9 @@ class ReplicationClient final : public net::Task {
     std::vector<redis::Request> questions_;  // for the login
     bool streaming_ = false;
     std::optional<Error> error_;
+    Consumer consume_;
+    int64_t acknowledged_ = 0;
+    Deadline next_ack_ = Deadline::never(), silent_at_ = Deadline::never();
 };
 
 // What to ask a node before PSYNC: its view, and what tells whether it waits for one replica more.

@@ -13,8 +13,7 @@ namespace redisctl::fleet {
 
 namespace {
 
-constexpr Millis between_acks{1'000};  // as replicas do (replicationCron)
-constexpr size_t mark_size = 40;       // redis src/server.h CONFIG_RUN_ID_SIZE
+constexpr size_t mark_size = 40;  // redis src/server.h CONFIG_RUN_ID_SIZE
 constexpr std::string_view mark_word = "$EOF:";
 
 auto not_understood(const Node& node, std::string_view line) {
@@ -55,9 +54,16 @@ Result<void> check(const Node& node, const ReplicationAnswers& answers, bool rdb
     return {};
 }
 
+// The conditions of redis src/replication.c masterTryPartialResynchronization. A refused PSYNC would cost a fork.
+bool has_commands_after(const redis::NodeView& view, const std::string& replid, int64_t offset) {
+    const bool shares_history = view.replid == replid || (view.replid2 == replid && offset + 1 <= view.second_offset);
+    if (!shares_history || !view.backlog_first || !view.backlog_histlen) return false;
+    return offset + 1 >= *view.backlog_first && offset + 1 <= *view.backlog_first + *view.backlog_histlen;
+}
+
 }  // namespace
 
-Result<SnapshotStart> Snapshot::begin(SnapshotOf what) {
+Result<SnapshotStart> Snapshot::prepare(SnapshotOf what) {
     const Node& node = client_->node();
     if (node.not_running) return fail(*node.not_running);
     std::vector<redis::Request> questions = replication_questions();
@@ -81,7 +87,34 @@ Result<SnapshotStart> Snapshot::begin(SnapshotOf what) {
     TRY(check(node, answers, start.rdb_only, what));
     start.view = std::move(answers.view);
     of_master_ = start.view.role == redis::Role::master;
+    return start;
+}
 
+Result<std::optional<std::string>> Snapshot::resume(const std::string& replid, int64_t offset) {
+    TRY_ASSIGN(const SnapshotStart start, prepare(SnapshotOf::rdb_and_commands));
+    if (!has_commands_after(start.view, replid, offset)) return std::nullopt;
+    client_->psync(replid, offset + 1);
+    TRY_ASSIGN(const std::string answer, client_->line());
+    if (answer.starts_with('-')) return fail(refused_by_server(client_->node(), answer, "PSYNC"));
+    if (!answer.starts_with("+CONTINUE")) return std::nullopt;
+    return start.view.replid;
+}
+
+Result<void> Snapshot::stream_commands(const ReplicationClient::Consumer& consume, int64_t received) {
+    // A master is told 0, so that WAIT does not count redisctl as a replica.
+    const auto acknowledge = [consume, of_master = of_master_](std::string_view bytes) {
+        return consume(bytes).map([&](int64_t offset) { return of_master ? int64_t{0} : offset; });
+    };
+    if (!behind_.empty()) {
+        TRY_ASSIGN(received, consume(std::exchange(behind_, {})));
+    }
+    client_->stream_to(acknowledge, of_master_ ? 0 : received);
+    return {};
+}
+
+Result<SnapshotStart> Snapshot::begin(SnapshotOf what) {
+    const Node& node = client_->node();
+    TRY_ASSIGN(SnapshotStart start, prepare(what));
     client_->psync("?", -1);
     TRY_ASSIGN(const std::string answer, client_->line());
     if (answer.starts_with('-')) return fail(refused_by_server(node, answer, "PSYNC"));

@@ -51,7 +51,18 @@ class Snapshot {
     // is told 0, as WAIT shall count no copy of ours. Errors: those of the connection.
     Result<void> next_commands(std::string& bytes, int64_t received, Deadline until);
 
+    // Instead of begin(): asks for the commands after `offset` in the history `replid` (a partial resync). Returns the
+    // ID under which the node continues that history; nullopt if it does not have them. Errors: as of begin().
+    Result<std::optional<std::string>> resume(const std::string& replid, int64_t offset);
+
+    // Instead of next_commands(): see ReplicationClient::stream_to(). `consume` returns the offset that it has reached.
+    // Errors: those of `consume`, for the bytes that came with the RDB.
+    Result<void> stream_commands(const ReplicationClient::Consumer& consume, int64_t received);
+    const std::optional<Error>& stream_error() const { return client_->error(); }
+
   private:
+    Result<SnapshotStart> prepare(SnapshotOf what);
+
     std::unique_ptr<ReplicationClient> client_;
     bool of_master_ = false;
     std::string behind_;  // the RDB: what came with its last bytes

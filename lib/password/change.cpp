@@ -157,7 +157,8 @@ class PasswordChange {
     Result<void> ask_nodes(PasswordFacts& state) {
         const Facts& facts = state.facts;
         const std::vector<fleet::Outcome> outcomes = ask_all(
-            facts.instance.nodes, {{"ACL", "GETUSER", state.user}, {"CONFIG", "GET", "aclfile"}, {"CLIENT", "LIST"}});
+            facts.instance.nodes, {{"ACL", "GETUSER", state.user}, {"CONFIG", "GET", "aclfile"}, {"CLIENT", "LIST"},
+                                   {"CONFIG", "GET", "requirepass"}});
         const std::optional<int64_t> since = parse_rfc3339(state.since);
         for (size_t i = 0; i < outcomes.size(); i++) {
             NodeLogins node{logins_of(state, facts.instance.nodes[i], outcomes[i])};
@@ -170,6 +171,7 @@ class PasswordChange {
             }
             if (const auto& replies = outcomes[i].replies) {
                 node.has_acl_file = !redis::config_get_value((*replies)[1]).empty();
+                node.requirepass = Secret(redis::config_get_value((*replies)[3]));
                 TRY_ASSIGN(const auto clients, redis::read_client_list((*replies)[2]));
                 for (const redis::ConnectedClient& client : clients)
                     if (client.is_application() && user_or_default(client.user) == state.user &&

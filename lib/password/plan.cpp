@@ -197,17 +197,44 @@ class PlanBuilder {
         return step;
     }
 
-    // Clients that log in only briefly are in no CLIENT LIST. They show when a replica refuses them, and that replica
-    // can get the old password back from the master.
-    void try_without_old_password(const std::string& replica, Millis duration) {
-        Step& step = remove_old_password(replica, false);
+    // Clients that log in only briefly are in no CLIENT LIST. They show when a node refuses them, and that node can get
+    // the old password back from `holder`.
+    void try_without_old_password(const std::string& node, const std::string& holder, Millis duration) {
+        Step& step = remove_old_password(node, false);
         step.commits = false;
-        step.undo = {CopyUsers{.from = plan_.master, .users = {state_.user}, .to = {replica}, .only_passwords = true}};
-        step.undone = {OnePassword{replica, state_.user, false}};
-        add_step(
-            plan_, "trial",
-            fmt::format("Watch {} for failed logins, such as a proxy's health check, and stop if one occurs.", replica),
-            replica, WatchLogins{replica, state_.user, duration.count()});
+        step.before = {OnePassword{holder, state_.user, false}};
+        step.undo = {copy_passwords(holder, node)};
+        step.undone = {OnePassword{node, state_.user, false}};
+        watch_logins(node, duration);
+    }
+
+    // The only replica must have the old password again, to be the holder during the master's trial.
+    void try_master_with_only_replica(const std::string& replica, Millis duration) {
+        Step& restore = add_step(plan_, "both-passwords-" + replica,
+                                 fmt::format("Give {} the old password back, so that the next step can be undone.", replica),
+                                 replica, copy_passwords(plan_.master, replica));
+        restore.already = restore.after = {OnePassword{replica, state_.user, false}};
+        try_without_old_password(plan_.master, replica, duration);
+        Step& last = remove_old_password(replica, false);
+        last.id = "finish-" + replica;
+        last.already.emplace_back(OnePassword{plan_.master, state_.user});  // also tells it from the replica's trial
+    }
+
+    // Without a replica, requirepass keeps the old password during the trial.
+    void try_single_master(Millis duration) {
+        const std::string master = plan_.master;
+        const PasswordAt requirepass{.node = master, .setting = "requirepass"};
+        Step& trial = remove_old_password(master, false);
+        trial.commits = false;
+        std::get<SendPassword>(trial.action).to.front().commands.resize(1);
+        // The new password is added again, because the order tells which one is new.
+        trial.undo = {SendPassword{{{master, {set_user(">…")}}}, requirepass},
+                      SendPassword{{{master, {{"ACL", "SETUSER", state_.user, "<…", ">…"}}}}, new_password_}};
+        trial.undone = {OnePassword{master, state_.user, false}};
+        watch_logins(master, duration);
+        Step& last = remove_old_password(master, false);
+        last.id = "finish-" + master;
+        last.already.emplace_back(SamePassword{requirepass, new_password_});
     }
 
     void clean_secret() {
@@ -232,6 +259,16 @@ class PlanBuilder {
     }
 
   private:
+    CopyUsers copy_passwords(const std::string& from, const std::string& to) const {
+        return {.from = from, .users = {state_.user}, .to = {to}, .only_passwords = true};
+    }
+
+    void watch_logins(const std::string& node, Millis duration) {
+        add_step(plan_, node == plan_.master ? "trial-master" : "trial",
+                 fmt::format("Watch {} for failed logins, such as a proxy's health check, and stop if one occurs.", node),
+                 node, WatchLogins{node, state_.user, duration.count()});
+    }
+
     Words set_user(std::string rule) const { return {"ACL", "SETUSER", state_.user, std::move(rule)}; }
     LogsIn accepts_new(const std::string& node, bool accepted) const {
         return {node, new_password_, accepted, state_.user};
@@ -306,6 +343,31 @@ bool knows_old_password(const PasswordFacts& state, const RotateRequest& request
     const auto is_known = [](const ProcessLogins& process) { return !process.user || process.ours.has_value(); };
     return std::ranges::all_of(state.nodes, is_known) &&
            (!rotates_sentinels(state, request) || std::ranges::all_of(state.sentinels, is_known));
+}
+
+// Adds the trials, and returns the nodes that still have the old password after them. `nodes` ends with the master.
+std::vector<size_t> add_trials(PlanBuilder& builder, const PasswordFacts& state, const FinishRequest& request,
+                               const std::vector<size_t>& nodes) {
+    const NodeLogins& master = state.nodes[nodes.back()];
+    if (nodes.size() == 1) {
+        const bool keeps_old_password = state.user == "default" && master.count() == 2 &&
+                                        master.requirepass != request.password && master.user->has(master.requirepass);
+        if (keeps_old_password) {
+            builder.try_single_master(request.trial);
+            return {};
+        }
+        builder.plan().notes.emplace_back(
+            "there is no replica on which to test removing the old password, so short-lived clients that still use it, "
+            "such as health checks and cron jobs, are not detected");
+        return nodes;
+    }
+    builder.try_without_old_password(builder.name(nodes[0]), master.name, request.trial);
+    if (nodes.size() == 2) {
+        builder.try_master_with_only_replica(builder.name(nodes[0]), request.trial);
+        return {};
+    }
+    builder.try_without_old_password(master.name, builder.name(nodes[1]), request.trial);
+    return {std::next(nodes.begin()), std::prev(nodes.end())};
 }
 
 Hint finish_line(const PasswordFacts& state, const RotateRequest& request, const std::string& file) {
@@ -396,15 +458,8 @@ Plan plan_finish(const PasswordFacts& state, const FinishRequest& request) {
     std::ranges::stable_partition(nodes,
                                   [&](size_t i) { return state.facts.nodes[i].view->role != redis::Role::master; });
     const bool on_master = !nodes.empty() && builder.name(nodes.back()) == state.facts.master;
-    for (const size_t i : nodes)
-        if (i == nodes.front() && nodes.size() > 1 && on_master && request.trial > Millis(0))
-            builder.try_without_old_password(builder.name(i), request.trial);
-        else
-            builder.remove_old_password(builder.name(i), false);
-    if (on_master && nodes.size() == 1)
-        builder.plan().notes.emplace_back(
-            "there is no replica on which to test removing the old password, so short-lived clients that still use it, "
-            "such as health checks and cron jobs, are not detected");
+    if (on_master && request.trial > Millis(0)) nodes = add_trials(builder, state, request, nodes);
+    for (const size_t i : nodes) builder.remove_old_password(builder.name(i), false);
     // A Sentinel that lacks the new password was not part of the rotation.
     for (const SentinelLogins& sentinel : state.sentinels)
         if (sentinel.count() > 1 && sentinel.user->has(request.password))

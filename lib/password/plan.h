@@ -33,6 +33,7 @@ struct ProcessLogins {
 };
 struct NodeLogins : ProcessLogins {
     bool has_acl_file = false;
+    Secret requirepass = {};  // a rotation leaves the old password in this setting
     bool differs = false;                            // it refuses the password that the others accept
     std::map<std::string, int> clients_before = {};  // connections older than the second password, by client
 };
@@ -67,7 +68,7 @@ struct RotateRequest {
 struct FinishRequest {
     PasswordAt location;  // of the password to keep
     Secret password;
-    Millis trial{0};  // how long one replica goes without the old password before the others do
+    Millis trial{0};  // how long a replica, and then the master, is tested without the old password
     std::vector<std::string> overrides = {};
 };
 

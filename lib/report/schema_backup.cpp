@@ -46,9 +46,13 @@ Json with_manifest(const Members& more) {
         {"aof",
          or_null(object(
              {{"offset", integer("replication offset of the last command, in the same replication history as the RDB")},
-              {"time", text("RFC 3339; time of the last command")},
+              {"time", text("RFC 3339; time up to which the writes are stored")},
               {"commands", integer("number of commands in the AOF")},
-              {"ended", one_of({"caught-up", "duration", "interrupted", "broken"})}}))},
+              {"ended", one_of({"caught-up", "duration", "interrupted", "broken", "new-base", "open"})},
+              {"version", integer("1: one file of commands; 2: a recording in segments")},
+              {"from", text_or_null("RFC 3339; time of a recording's base")},
+              {"delays", array(object({{"from", text("start of a period whose writes have a late timestamp")},
+                                       {"to", text()}}))}}))},
         {"parts",
          array(object(
              {{"kind", one_of({"config", "sentinel", "k8s", "aof"})},
@@ -89,14 +93,14 @@ Json backup_list_item() {
 }
 
 Json backup_check_item() {
-    const Json name = one_of({"manifest", "size", "sha256", "rdb", "checksum", "keys", "part", "commands", "complete"});
+    const Json name = one_of({"manifest", "size", "sha256", "rdb", "checksum", "keys", "part", "commands", "complete", "read"});
     const Json check =
         object({{"check", name}, {"ok", boolean_or_null("null if it could not be checked")}, {"says", text()}});
     return object({{"path", text()},
                    {"id", text_or_null("null without a manifest")},
                    {"instance", text_or_null()},
                    {"namespace", text_or_null()},
-                   {"whole", boolean("true if no check failed")},
+                   {"whole", boolean_or_null("true if no check failed; null if the backup could not be read")},
                    {"checks", array(check)}});
 }
 

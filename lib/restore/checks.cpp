@@ -200,9 +200,11 @@ class RestoreJudge {
 
     void flush() {
         if (!empties()) return;
-        add("flush", target_.has_flush ? Verdict::ok : Verdict::block,
-            target_.has_flush ? "FLUSHALL is available" : "FLUSHALL is renamed or disabled", "available",
-            target_.has_flush ? "" : "use --merge, which deletes nothing");
+        if (target_.has_flush) return add("flush", Verdict::ok, "FLUSHALL is available", "available");
+        if (target_.has_scan_and_unlink)
+            return add("flush", Verdict::ok, "FLUSHALL is disabled, so SCAN and UNLINK are used", "available");
+        add("flush", Verdict::block, "FLUSHALL is renamed or disabled, and so is SCAN or UNLINK", "available",
+            "use --merge, which deletes nothing");
     }
 
     void replicas() {

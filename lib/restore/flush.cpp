@@ -6,6 +6,7 @@
 #include "redis/command_facts.h"
 #include "redis/info_fields.h"
 #include "redis/reply_error.h"
+#include "restore/unlink_keys.h"
 #include "session/info_fields.h"
 
 #include <fmt/format.h>
@@ -63,18 +64,32 @@ Result<void> find_nodes(FlushPlan& plan) {
 }
 
 // Bitnami's charts disable the command; then the server does not even know its name.
-Result<void> see_that_it_can(Context& context, const FlushPlan& plan) {
-    const fleet::Call call{plan.nodes.front().node, {redis::command_info_request(plan.command)}};
+Result<void> choose_flush_command(Context& context, FlushPlan& plan) {
+    const fleet::Call call{plan.nodes.front().node, {{"COMMAND", "INFO", plan.command.front(), "SCAN", "UNLINK"}}};
     TRY_ASSIGN(const std::vector<redis::Value> replies, context.ask({&call, 1}).front().replies);
-    const redis::Value& reply = replies.front();
-    if (reply.is_error() || reply.elements.size() != 1 || redis::is_known(reply.elements.front())) return {};
+    const std::vector<redis::Value>& commands = replies.front().elements;
+    if (commands.size() != 3 || redis::is_known(commands[0])) return {};
+    if (redis::is_known(commands[1]) && redis::is_known(commands[2])) {
+        plan.command = {"UNLINK"};
+        return {};
+    }
     return fail(
         Error{ErrorCode::refused, fmt::format("{} is not available on {}", plan.command.front(), plan.picture().master),
-              "rename-command disabled or renamed it, as Bitnami's charts do (disableCommands)",
-              "enable the command (Bitnami: --set 'master.disableCommands=null' --set 'replica.disableCommands=null') "
-              "and restart, or delete keys: " +
-                  Hint("keys", "PREFIX*", "-o", "name") + ", " + Hint("exec", "--", "UNLINK", "KEY") + "…",
-              "COMMAND_DISABLED"});
+              "rename-command disabled or renamed it, and also SCAN or UNLINK",
+              "enable the commands (in Bitnami's charts: disableCommands), and restart", "COMMAND_DISABLED"});
+}
+
+// The results are those of send_flush().
+Result<std::optional<Error>> send_unlinks(Context& context, const FlushPlan& plan, changes::TaskRun& run,
+                                          std::optional<int64_t>& flushed_at) {
+    const fleet::Node* master = plan.nodes.front().node;
+    bool has_sent = false;
+    const Result<void> deleted = unlink_keys(context, *master, {plan.database}, run, has_sent);
+    if (!deleted && !has_sent) return fail(deleted.error());
+    if (!deleted) return deleted.error();
+    const fleet::Call call{master, info_requests({"keyspace", "clients"})};
+    if (const Result<Holds> holds = read_holds(context.ask({&call, 1}).front().replies)) flushed_at = holds->offset;
+    return std::nullopt;
 }
 
 // Pipelines ROLE with the flush. A node that was demoted meanwhile rejects the flush anyway.
@@ -141,7 +156,7 @@ Result<FlushPlan> plan_flush(Context& context, std::optional<int64_t> database, 
     const std::vector<fleet::Outcome> outcomes = ask_all(context, plan);
     for (size_t i = 0; i < plan.nodes.size(); i++) plan.nodes[i].before = read_holds(outcomes[i].replies);
     TRY(plan.nodes.front().before);
-    TRY(see_that_it_can(context, plan));
+    TRY(choose_flush_command(context, plan));
     return plan;
 }
 
@@ -149,7 +164,8 @@ std::vector<changes::Task> flush_tasks(Context& context, FlushPlan& plan, std::o
     const auto flushed_at = std::make_shared<std::optional<int64_t>>();  // the master's offset after the flush
     const auto flush = [&, flushed_at](changes::TaskRun& run) -> Result<void> {
         const interrupt::Patience until_answered(2);
-        TRY_ASSIGN(unknown, send_flush(context, plan, *flushed_at));
+        const bool unlinks = plan.command.front() == "UNLINK";
+        TRY_ASSIGN(unknown, unlinks ? send_unlinks(context, plan, run, *flushed_at) : send_flush(context, plan, *flushed_at));
         run.mark_changed();
         plan.is_flushed = !unknown;
         return unknown ? fail(*unknown) : Result<void>{};

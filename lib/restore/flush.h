@@ -35,7 +35,7 @@ struct FlushPlan {
     Look seen;
     std::vector<FlushedNode> nodes;   // the master first
     std::optional<int64_t> database;  // nullopt: all
-    redis::Request command;
+    redis::Request command;  // UNLINK where the flush command is disabled
     bool is_flushed = false;
 
     const topology::Picture& picture() const { return seen.pictures.front(); }
@@ -43,8 +43,8 @@ struct FlushPlan {
     std::map<std::string, int64_t> hit() const;
 };
 
-// Errors: refused, where there is no master (NO_MASTER), --node names another node (NOT_MASTER), or the master does not
-// know the command (COMMAND_DISABLED); those of the observation and of the master.
+// Errors: refused, where there is no master (NO_MASTER), --node names another node (NOT_MASTER), or the master knows
+// neither the command nor SCAN and UNLINK (COMMAND_DISABLED); those of the observation and of the master.
 Result<FlushPlan> plan_flush(Context& context, std::optional<int64_t> database, bool in_background);
 
 // `unknown` is set if the connection broke, so that nobody knows whether the keys were deleted. All arguments must

@@ -1,5 +1,6 @@
 #include "restore/restore.h"
 
+#include "backup/catalog.h"
 #include "backup/identity.h"
 #include "base/reasons.h"
 #include "base/text.h"
@@ -32,12 +33,30 @@ Result<changes::Ended> Restore::run(const FetchBackup& fetch) {
     TRY(ready);
     changes::Plan planned = plan();
     TRY_ASSIGN(planned.checks, checks());
+    for (const Error& warning : change_.result().report.warnings) planned.notes.push_back(warning.message);
     changes::Proposal proposed = proposal();
-    proposed.about = fmt::format("{} -> {} ({})", printable(file_->path), planned.to, target_->version);
+    proposed.about = fmt::format("{} -> {} ({})", printable(result_.source), planned.to, target_->version);
     proposed.baseline = {
         {"file", file_->path}, {"functions", file_->facts.functions}, {"databases", keys_before(*file_, *target_)}};
     const std::string folder = backup::Named{file_->path, file_->manifest}.folder();
-    return change_.run(std::move(planned), proposed, tasks(sum_of(target_->keys) > 0, folder));
+    const std::vector<changes::Task> steps = tasks(sum_of(target_->keys) > 0, folder);
+    if (!safety_dir_.empty() && !resumed_at_) planned.checks.push_back(check_safety_backup());
+    return change_.run(std::move(planned), proposed, steps);
+}
+
+changes::Check Restore::check_safety_backup() const {
+    const Result<void> writable = backup::open_storage(context_, safety_dir_).and_then([&](const auto& store) {
+        return store->check_writable(safety_dir_);
+    });
+    changes::Check check{.name = "safety-backup",
+                         .verdict = changes::verdict_if(writable.has_value()),
+                         .value = printable(safety_dir_),
+                         .limit = "a writable directory"};
+    if (writable) return check;
+    check.value = writable.error().message + ": " + writable.error().cause;
+    check.hint = "name the backup by its path, and a writable directory with --dir; or keep no copy of the current data: " +
+                 Hint::again("--no-safety-backup");
+    return check;
 }
 
 Result<RestorePlace> Restore::find_master(const Look& seen) {
@@ -63,9 +82,17 @@ Result<void> Restore::load(const backup::Named& source) {
     context_.messages().progress(fmt::format("reading {}", printable(source.path)));
     TRY_ASSIGN(file_, read_restore_file(context_, source, options_.server));
     TRY_ASSIGN(target_, ask_restore_target(context_, *master_, *file_));
-    const backup::Manifest ours = backup::manifest_for(context_, seen_->found.inventory.instances.front());
+    const fleet::Instance& instance = seen_->found.inventory.instances.front();
+    const backup::Manifest ours = backup::manifest_for(context_, instance);
     file_->is_of_namesake = source.manifest && source.manifest->full_name() == ours.full_name() &&
-                            backup::compare_origin(*source.manifest, ours) == backup::Origin::other;
+                            backup::compare_origin(*source.manifest, ours) == backup::Origin::other &&
+                            !backup::is_of_earlier_installation(*source.manifest, context_, instance);
+    result_.source = source.loaded ? source.loaded->path : source.path;
+    if (source.manifest) result_.time = source.manifest->time;
+    if (source.loaded) {
+        result_.time = source.loaded->time;
+        change_.result().report.warnings = source.loaded->warnings;
+    }
     // The safety backup must not be stored unencrypted next to an encrypted backup.
     if (source.passphrase->has_key()) safety_encoding_ = {true, source.passphrase};
     result_.file = &*file_;
@@ -194,22 +221,45 @@ Result<void> check_restore_options(const RestoreOptions& options) {
     return {};
 }
 
+namespace {
+
+// The newest backup of a name may be that of another instance. Returns our newest one; else the newest of each other.
+Result<std::vector<backup::Named>> newest_of_each_namesake(const backup::Named& latest, const backup::Manifest& ours) {
+    const auto may_be_of = [](const backup::Named& one, const backup::Manifest& instance) {
+        return !one.manifest || backup::compare_origin(*one.manifest, instance) != backup::Origin::other;
+    };
+    const auto may_be_ours = [&](const backup::Named& one) { return may_be_of(one, ours); };
+    TRY_ASSIGN(const std::vector<backup::Named> found, backup::latest_and_older(latest, may_be_ours));
+    if (may_be_ours(found.back())) return std::vector{found.back()};
+    std::vector<backup::Named> newest;
+    for (const backup::Named& one : found) {
+        const auto is_newer = [&](const backup::Named& other) { return may_be_of(other, *one.manifest); };
+        if (std::ranges::none_of(newest, is_newer)) newest.push_back(one);
+    }
+    return newest;
+}
+
+}  // namespace
+
 Result<backup::Named> backup_of(const Context& context, const fleet::Instance& instance,
                                 const std::vector<backup::Named>& named) {
-    if (named.size() == 1) return named.front();
     const backup::Manifest ours = backup::manifest_for(context, instance);
     std::vector<backup::Named> fit;
-    for (const backup::Named& one : named)
-        if (one.manifest && one.manifest->full_name() == ours.full_name()) fit.push_back(one);
-    if (fit.size() > 1)
-        std::erase_if(fit, [&](const backup::Named& one) {
-            return backup::compare_origin(*one.manifest, ours) == backup::Origin::other;
-        });
-    if (fit.size() == 1) return fit.front();
+    for (const backup::Named& one : named) {
+        if (named.size() > 1 && !backup::is_named_after(one, ours)) continue;
+        TRY_ASSIGN(const std::vector<backup::Named> newest,
+                   backup::is_named_after(one, ours) ? newest_of_each_namesake(one, ours) : std::vector{one});
+        fit.insert(fit.end(), newest.begin(), newest.end());
+    }
+    if (fit.size() == 1) {
+        TRY(fit.front().readable());
+        return fit.front();
+    }
+    const std::vector<backup::Named>& candidates = fit.empty() ? named : fit;
     std::string files;
-    for (const backup::Named& one : named) files += (files.empty() ? "" : ", ") + one.path;
+    for (const backup::Named& one : candidates) files += (files.empty() ? "" : ", ") + one.path;
     return fail(ErrorCode::not_found,
-                fmt::format("{} of {} backups are from {}", fit.size(), named.size(), ours.full_name()),
+                fmt::format("0 of {} backups are from {}", candidates.size(), ours.full_name()),
                 "the files are: " + files, "specify the file");
 }
 

@@ -48,8 +48,8 @@ using FetchBackup = std::function<Result<backup::Named>(const RestorePlace& plac
 // Validates the flags alone, so that a caller can fail early. Errors: usage.
 Result<void> check_restore_options(const RestoreOptions& options);
 
-// One run of a backup may have saved several instances under one id, and each instance has a latest one. Errors:
-// not_found, with the files.
+// One run of a backup may have saved several instances under one id, and each instance has a latest one.
+// Errors: not_found, with the files; those of the storage.
 Result<backup::Named> backup_of(const Context& context, const fleet::Instance& instance,
                                 const std::vector<backup::Named>& named);
 
@@ -79,6 +79,7 @@ class Restore {
   private:
     // With --resume, after load(). Errors: refused, if there is nothing to continue.
     Result<void> find_stopped_one();
+    changes::Check check_safety_backup() const;
     void set_lines();
     Hint with_options(Hint restore) const;
     std::string going_on_text() const;
@@ -93,6 +94,7 @@ class Restore {
     void remove_record(changes::TaskRun& run);
     Result<void> save_current_data(changes::TaskRun& run);
     Result<void> delete_keys(changes::TaskRun& run);
+    Result<void> delete_keys_one_by_one(changes::TaskRun& run);
     Result<void> send_keys(changes::TaskRun& run);
     Result<void> compare(changes::TaskRun& run);
 

@@ -28,7 +28,9 @@ auto at(const Map& map, uint64_t number) {
 
 Json proof_json(const RestoreResult& result) {
     const Replayed& replayed = result.replayed;
-    Json json{{"file", result.file->path}, {"keysInFile", result.file->facts.keys()}};
+    Json json{{"file", result.source}, {"keysInFile", result.file->facts.keys()}};
+    json["backup"] = text_or_null(result.file->manifest ? result.file->manifest->id : "");
+    json["time"] = text_or_null(result.time);
     json["restored"] = replayed.keys();
     json["expired"] = replayed.expired;
     json["refused"] = replayed.refused;
@@ -69,6 +71,11 @@ std::vector<std::string> sentences_of(const RestoreResult& result) {
         if (result.file->facts.functions > 0)
             text += fmt::format("; {} of {} function libraries", replayed.functions, result.file->facts.functions);
         say(std::move(text));
+    }
+    if (result.begun && !result.time.empty()) {
+        const std::optional<backup::Manifest>& manifest = result.file->manifest;
+        const bool has_id = manifest && !manifest->id.empty();
+        say(fmt::format("the data is that of {}, from {}", result.time, printable(has_id ? "backup " + manifest->id : result.source)));
     }
     if (result.begun && result.resumed && result.resumed->behind > 0)
         say(fmt::format("resumed, skipping {} keys that were already restored", result.resumed->behind));

@@ -16,6 +16,8 @@ namespace redisctl {
 struct RestoreResult {
     const RestoreFile* file = nullptr;
     const RestoreTarget* target = nullptr;
+    std::string source;  // the file that the user named
+    std::string time;    // RFC 3339, that the data has reached; empty: unknown
     Replayed replayed;
     std::optional<Compared> compared;
     std::string safety_backup;  // its path; empty: there is none

@@ -82,7 +82,7 @@ Result<RestoreTarget> ask_restore_target(Context& context, const fleet::Node& ma
         {"CONFIG", "GET", "databases"},
         {"CONFIG", "GET", "proto-max-bulk-len"},
         {"CONFIG", "GET", "save"},
-        {"COMMAND", "INFO", "flushall"},
+        {"COMMAND", "INFO", "flushall", "scan", "unlink"},
         {"COMMAND", "INFO", "function"},
         {"FUNCTION", "LIST"},
         {"MODULE", "LIST"},
@@ -117,6 +117,8 @@ Result<RestoreTarget> ask_restore_target(Context& context, const fleet::Node& ma
     target.max_query_bytes = parse_int(redis::config_get_value(replies[1]));
     target.saves = !redis::config_get_value(replies[5]).empty();
     target.has_flush = has_command(replies[6]);
+    const std::vector<redis::Value>& known = replies[6].elements;
+    target.has_scan_and_unlink = known.size() == 3 && redis::is_known(known[1]) && redis::is_known(known[2]);
     target.has_functions = has_command(replies[7]);
     if (!replies[8].is_error()) target.functions = library_names(replies[8]);
     if (!replies[9].is_error()) target.modules = replies[9].elements.size();

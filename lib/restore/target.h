@@ -37,6 +37,7 @@ struct RestoreTarget {
     std::optional<std::vector<std::string>> functions;  // names of libraries; nullopt: it does not tell
     bool has_functions = false;                         // it knows them at all
     bool has_flush = false;
+    bool has_scan_and_unlink = false;
     std::optional<size_t> modules;     // nullopt: it does not tell
     std::optional<Error> select_said;  // to SELECT of the highest database of the file
     // To a RESTORE whose payload has a good footer of the file's version and no value. Nullopt: it would take it.

@@ -3,9 +3,11 @@
 #include "backup/backup_source.h"
 #include "base/interrupt.h"
 #include "base/reasons.h"
+#include "changes/lock/host_lock.h"
 #include "changes/runner/task_run.h"
 #include "redis/reply_error.h"
 #include "restore/restore.h"
+#include "restore/unlink_keys.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
@@ -75,7 +77,24 @@ Result<void> Restore::save_current_data(changes::TaskRun& run) {
     return run.journal() ? note_safety_backup(*run.journal(), saved.path, undo_command(saved.path)) : Result<void>{};
 }
 
+// The record comes first, so that the master never has only some of its keys without it.
+Result<void> Restore::delete_keys_one_by_one(changes::TaskRun& run) {
+    store_record(run);
+    const KeysToUnlink keys{.spared = {changes::lock_key, std::string(redis::restore_record_key)}};
+    const Result<void> deleted = unlink_keys(context_, *master_, keys, run, has_emptied_);
+    if (!deleted && !has_emptied_ && !target_->record) remove_record(run);
+    TRY(deleted);
+    if (target_->functions && !target_->functions->empty()) {
+        run.mark_changed();
+        const fleet::Call call{master_, {{"FUNCTION", "FLUSH"}}};
+        TRY_ASSIGN(const auto replies, context_.fleet().exec({&call, 1}, Deadline::after(Millis(30'000))).front().replies);
+        if (replies.front().is_error()) return fail(redis::reply_error(replies.front(), "FUNCTION"));
+    }
+    return run.journal() ? note_emptied(*run.journal()) : Result<void>{};
+}
+
 Result<void> Restore::delete_keys(changes::TaskRun& run) {
+    if (!target_->has_flush) return delete_keys_one_by_one(run);
     fleet::Call call{master_, {{"FLUSHALL", "ASYNC"}}, {}, true};
     if (target_->functions && !target_->functions->empty()) call.requests.push_back({"FUNCTION", "FLUSH"});
     const size_t flushes = call.requests.size();
@@ -179,9 +198,10 @@ std::vector<changes::Task> Restore::tasks(bool has_keys, const std::string& fold
                          .kind = changes::Task::Kind::reads,
                          .run = call(&Restore::save_current_data)});
     if (empties) {
+        const bool flushes = !target_ || target_->has_flush;
         tasks.push_back({.id = "empty",
-                         .why = "Delete all current keys (FLUSHALL).",
-                         .lines = {"FLUSHALL ASYNC"},
+                         .why = flushes ? "Delete all current keys (FLUSHALL)." : "Delete all current keys.",
+                         .lines = {flushes ? "FLUSHALL ASYNC" : "SCAN and UNLINK, in each database"},
                          .no_return = true,
                          .run = call(&Restore::delete_keys)});
         if (target_ && target_->functions && !target_->functions->empty())

@@ -27,9 +27,10 @@ Result<IniFile> read_ini(const std::string& path) {
     std::string section, parent;
     for (const std::string_view raw : split(text, '\n')) {
         const std::string_view line = trim(raw);
-        const size_t equals = line.find('=');
+        const size_t equals = line.find_first_of("=:");
         if (line.starts_with('[')) {
             section = trim(line.substr(1, line.find(']') - 1));
+            std::erase_if(section, [](char c) { return c == '"' || c == '\''; });  // [profile "my team"]
             parent.clear();
         } else if (equals != std::string_view::npos && line.front() != '#' && line.front() != ';') {
             const std::string name = lower(trim(line.substr(0, equals)));
@@ -48,6 +49,20 @@ std::string first_set(std::initializer_list<std::string> values) {
     return {};
 }
 
+// As in the AWS SDKs, plain HTTP may carry the token only to this machine, or to the agents of ECS and EKS.
+bool is_safe_for_token(std::string_view url) {
+    constexpr std::string_view plain = "http://";
+    if (url.starts_with("https://")) return true;
+    if (!url.starts_with(plain)) return false;
+    url.remove_prefix(plain.size());
+    const std::string_view authority = url.substr(0, url.find('/'));
+    if (authority.find('@') != std::string_view::npos) return false;
+    const std::string_view host = authority.substr(0, url.starts_with('[') ? url.find(']') + 1 : url.find(':'));
+    if (host.starts_with("127.")) return host.find_first_not_of("0123456789.") == std::string_view::npos;
+    return host == "localhost" || host == "[::1]" || host == "169.254.170.2" || host == "169.254.170.23" ||
+           host == "[fd00:ec2::23]";
+}
+
 class AwsConfigReader {
   public:
     explicit AwsConfigReader(const Environment& environment) : environment_(environment) {}
@@ -60,6 +75,11 @@ class AwsConfigReader {
         if (config_.region.find_first_of(":/@#? ") != std::string::npos)
             return fail(ErrorCode::usage, fmt::format("'{}' is not an AWS region", printable(config_.region)));
         config_.ca_bundle = first_set({variable("AWS_CA_BUNDLE"), profile_["ca_bundle"]});
+        config_.server_side_encryption = variable("REDISCTL_S3_SSE");
+        if (const std::string& sse = config_.server_side_encryption;
+            !sse.empty() && sse != "AES256" && sse != "aws:kms" && sse != "aws:kms:dsse")
+            return fail(ErrorCode::usage, fmt::format("REDISCTL_S3_SSE has the invalid value '{}'", printable(sse)), {},
+                        "set it to AES256, aws:kms or aws:kms:dsse");
         TRY_ASSIGN(config_.s3_endpoint, endpoint("s3", "AWS_ENDPOINT_URL_S3"));
         TRY_ASSIGN(config_.sts_endpoint, endpoint("sts", "AWS_ENDPOINT_URL_STS"));
         // Other stores rarely have a DNS name for each bucket.
@@ -101,11 +121,23 @@ class AwsConfigReader {
         if (profile_["role_arn"].empty() &&
             use_keys(profile_["aws_access_key_id"], profile_["aws_secret_access_key"], profile_["aws_session_token"]))
             return {};
+        config_.container_url = variable("AWS_CONTAINER_CREDENTIALS_FULL_URI");
+        if (!config_.container_url.empty() && profile_["role_arn"].empty()) return use_container_endpoint();
         return fail(ErrorCode::usage, "no credentials for S3 were found",
-                    "redisctl supports keys from the AWS environment variables or files, and web identity tokens; it "
-                    "does not support SSO, source_profile, credential_process or metadata services",
-                    "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; the AWS CLI prints them with: aws configure "
-                    "export-credentials --format env");
+                    "redisctl supports keys from the AWS environment variables or files, web identity tokens, and EKS "
+                    "Pod Identity; it does not support SSO, source_profile, credential_process or instance metadata",
+                    "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; the AWS CLI prints keys, which may expire, with: "
+                    "aws configure export-credentials --format env");
+    }
+
+    Result<void> use_container_endpoint() {
+        config_.key_id.clear();
+        config_.container_token_file = variable("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE");
+        config_.container_token = Secret(variable("AWS_CONTAINER_AUTHORIZATION_TOKEN"));
+        if (is_safe_for_token(config_.container_url)) return {};
+        return fail(ErrorCode::usage, "AWS_CONTAINER_CREDENTIALS_FULL_URI is not allowed",
+                    "plain HTTP is allowed only to a loopback address, or to the agent of ECS or EKS",
+                    "use an https:// URL");
     }
 
     bool use_keys(std::string id, std::string secret, std::string token) {

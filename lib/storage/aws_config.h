@@ -15,10 +15,13 @@ struct AwsConfig {
     std::string s3_endpoint, sts_endpoint;  // "https://host[:port][/path]"
     bool virtual_hosts = false;             // the bucket is part of the host name, not of the path
     std::string ca_bundle;                  // a file; empty: the system's CAs
-    // Either keys, or a web identity that STS exchanges for temporary keys.
+    std::string server_side_encryption;     // the value of x-amz-server-side-encryption; empty: not sent
+    // One of: keys; a web identity that STS exchanges for temporary keys; a container credential endpoint.
     std::string key_id;
     Secret secret_key, session_token;
     std::string token_file, role_arn, session_name;
+    std::string container_url, container_token_file;
+    Secret container_token;
 
     // Without a slash at the end.
     std::string bucket_url(const std::string& bucket) const;

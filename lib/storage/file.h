@@ -52,6 +52,7 @@ class FileWriter {
     FileWriter& operator=(const FileWriter&) = delete;
 
     Result<void> write(std::string_view bytes) { return input_(bytes); }
+    void expect_size(uint64_t bytes) { upload_->expect_size(bytes); }
     Result<Digest> finish();
     Result<void> commit() { return upload_->commit(); }
 

@@ -190,6 +190,17 @@ class LocalStorage final : public Storage {
         remove_empty_subdirectory(directory, name);
         return {};
     }
+
+    // create() makes missing directories, so the nearest existing one decides.
+    Result<void> check_writable(const std::string& directory) override {
+        std::string existing = absolute(directory);
+        while (::access(existing.c_str(), F_OK) != 0 && errno == ENOENT && existing != directory_of(existing))
+            existing = directory_of(existing);
+        if (::access(join(existing, ".").c_str(), W_OK | X_OK) == 0) return {};
+        const char* why = std::strerror(errno);
+        return fail(ErrorCode::io, fmt::format("no file can be created in {}", printable(directory)), why,
+                    "use another directory: --dir DIR");
+    }
 };
 
 }  // namespace

@@ -22,12 +22,6 @@ namespace {
 constexpr size_t upload_memory_bytes = 24u << 20, first_range_bytes = 256u << 10, range_bytes = 4u << 20;
 constexpr Millis abort_timeout{5'000};
 
-// An upload has at most 10,000 parts. Some stores want them equal in size, so they grow only after 39 GiB.
-size_t part_bytes(size_t parts_before) {
-    constexpr size_t equal_parts = 5'000, parts_per_doubling = 800;
-    return size_t{8u << 20} << (parts_before < equal_parts ? 0 : 1 + (parts_before - equal_parts) / parts_per_doubling);
-}
-
 // Also required by buckets with Object Lock. Empty if OpenSSL's policy forbids MD5.
 std::string content_md5(std::string_view bytes) {
     std::string digest(EVP_MAX_MD_SIZE, '\0');
@@ -52,14 +46,14 @@ class S3Upload final : public Upload {
 
     Result<void> write(std::string_view bytes) override {
         while (!bytes.empty()) {
-            const size_t size = part_bytes(parts_);
+            const size_t size = s3_part_bytes(expected_bytes_, parts_);
             filling_.reserve(size);
             const std::string_view taken = bytes.substr(0, size - filling_.size());
             filling_ += taken;
             bytes.remove_prefix(taken.size());
             if (filling_.size() < size) break;
             TRY(start_part());
-            while (!sending_.empty() && (sending_.size() + 1) * size > upload_memory_bytes) TRY(finish_oldest_part());
+            while (!sending_.empty() && (sending_.size() + 1) * size > memory_bytes_) TRY(finish_oldest_part());
         }
         return {};
     }
@@ -81,6 +75,9 @@ class S3Upload final : public Upload {
         is_committed_ = completed || (completed.error().reason == "NoSuchUpload" && client_->wait(probe));
         return is_committed_ ? Result<void>{} : as_write(fail(completed.error()));
     }
+
+    void expect_size(uint64_t bytes) override { expected_bytes_ = bytes; }
+    void conserve_memory() override { memory_bytes_ = 0; }
 
   private:
     Result<void> start_part() {
@@ -116,7 +113,8 @@ class S3Upload final : public Upload {
     const std::string key_, id_;
     std::string filling_;
     std::list<S3Request> sending_;
-    size_t parts_ = 0;
+    size_t parts_ = 0, memory_bytes_ = upload_memory_bytes;
+    uint64_t expected_bytes_ = 0;
     pugi::xml_document completion_;
     pugi::xml_node uploaded_ = completion_.append_child("CompleteMultipartUpload");
     bool is_committed_ = false;
@@ -179,8 +177,19 @@ class S3Storage final : public Storage {
 
     Result<std::unique_ptr<Upload>> create(const std::string& directory, const std::string& name) override {
         S3Request request{.method = "POST", .key = key_of(join(directory, name)), .query = {{"uploads", ""}}};
-        TRY_ASSIGN(const pugi::xml_document xml, client_->ask(request, "InitiateMultipartUploadResult"));
-        return std::make_unique<S3Upload>(client_, request.key, xml.first_child().child_value("UploadId"));
+        const std::string& encryption = client_->server_side_encryption();
+        if (!encryption.empty()) request.headers = {"x-amz-server-side-encryption: " + encryption};
+        Result<pugi::xml_document> xml = client_->ask(request, "InitiateMultipartUploadResult");
+        if (!xml && xml.error().reason == "AccessDenied" && encryption.empty())
+            xml.error().hint += "; if a policy requires server-side encryption, set REDISCTL_S3_SSE";
+        TRY(xml);
+        return std::make_unique<S3Upload>(client_, request.key, xml->first_child().child_value("UploadId"));
+    }
+
+    // The upload is aborted at once, so no object appears.
+    Result<void> check_writable(const std::string& directory) override {
+        TRY(create(directory, "redisctl-write-test"));
+        return {};
     }
 
     Result<void> remove(const std::string& directory, const std::string& name) override {
@@ -198,6 +207,16 @@ class S3Storage final : public Storage {
 };
 
 }  // namespace
+
+// An upload has at most 10,000 parts, and Cloudflare R2 requires all but the last to be equal. So the size is chosen
+// for twice the estimate, and grows only when the upload would otherwise run out of parts.
+size_t s3_part_bytes(uint64_t expected_bytes, size_t parts_before) {
+    constexpr size_t mebibyte = 1u << 20, equal_parts = 9'000, parts_per_doubling = 125;
+    constexpr size_t smallest = 8 * mebibyte, largest = 4096 * mebibyte;
+    const size_t size = std::max<size_t>(smallest, (2 * expected_bytes / equal_parts / mebibyte + 1) * mebibyte);
+    const size_t doublings = parts_before < equal_parts ? 0 : 1 + (parts_before - equal_parts) / parts_per_doubling;
+    return std::min(size << doublings, largest);
+}
 
 Result<std::shared_ptr<Storage>> s3_storage(const std::string& url, const Environment& environment, net::Loop* loop) {
     std::vector<std::string_view> segments = split(std::string_view(url).substr(s3_scheme.size()), '/');

@@ -1,6 +1,7 @@
 #include "storage/s3_client.h"
 
 #include "base/input_text.h"
+#include "base/json_values.h"
 #include "base/reasons.h"
 #include "base/sha256.h"
 #include "base/text.h"
@@ -13,6 +14,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <ctime>
 #include <optional>
 #include <utility>
 
@@ -23,7 +25,7 @@ namespace {
 constexpr Millis s3_connect_timeout{10'000}, first_backoff{200}, longest_backoff{10'000};
 constexpr int64_t default_attempts = 6;
 // STS grants an hour by default, and at least 15 minutes.
-constexpr std::chrono::minutes credentials_used_for{10};
+constexpr std::chrono::seconds credentials_used_for{600}, between_failed_renewals{30};
 
 std::string query_string(const std::map<std::string, std::string>& query) {
     std::vector<std::string> pairs;
@@ -31,6 +33,8 @@ std::string query_string(const std::map<std::string, std::string>& query) {
     for (const auto& [name, value] : query) pairs.push_back(name + "=" + url_escaped(value));
     return fmt::format("{}", fmt::join(pairs, "&"));
 }
+
+constexpr std::string_view expired_token = "ExpiredToken";
 
 struct HttpFailure {
     Error error;
@@ -60,12 +64,15 @@ std::optional<HttpFailure> failure_of(net::Transfer& transfer, bool is_post, con
         error.code = ErrorCode::forbidden;
         error.hint = "check the AWS credentials and their permissions";
     }
+    if (code == "RequestTimeTooSkewed") error.hint = "correct this machine's clock";
+    if (code == expired_token) error.hint = "renew the AWS credentials";
     if (status / 100 == 3 || code == "AuthorizationHeaderMalformed") {
         const std::string region = transfer.header("x-amz-bucket-region");
         error.hint = "set AWS_REGION to " + (region.empty() ? "the region of the bucket" : printable(region));
     }
     const bool is_transient = (status >= 500 && status != 501) || status == 200 || status == 408 || status == 429 ||
-                              code == "RequestTimeout" || code == "BadDigest" || code == "IDPCommunicationError";
+                              code == "RequestTimeout" || code == "BadDigest" || code == "IDPCommunicationError" ||
+                              code == "Throttling";
     return HttpFailure{std::move(error), is_transient};
 }
 
@@ -96,8 +103,70 @@ Result<net::TransferOptions> S3Client::options_for(const std::string& url) {
     return options;
 }
 
-// The token's file is read each time, because Kubernetes replaces it.
+// Keys are renewed before they expire, so the old ones still work after a failure.
 Result<void> S3Client::renew_credentials() {
+    Result<void> renewed;
+    if (!config_.container_url.empty())
+        renewed = read_container_credentials();
+    else if (!config_.token_file.empty() && !config_.role_arn.empty())
+        renewed = assume_role();
+    else
+        renewed = reload_keys();
+    if (renewed || config_.key_id.empty() || renewed.error().code == ErrorCode::interrupted) return renewed;
+    renew_at_ = Deadline::after(between_failed_renewals);
+    return {};
+}
+
+// Another program may have written new keys to the credentials file.
+Result<void> S3Client::reload_keys() {
+    TRY_ASSIGN(AwsConfig current, read_aws_config(environment_));
+    config_.key_id = std::move(current.key_id);
+    config_.secret_key = std::move(current.secret_key);
+    config_.session_token = std::move(current.session_token);
+    renew_at_ = Deadline::never();
+    return {};
+}
+
+void S3Client::use_temporary_keys(std::string id, Secret secret, Secret token, const std::string& expiration) {
+    config_.key_id = std::move(id);
+    config_.secret_key = std::move(secret);
+    config_.session_token = std::move(token);
+    std::chrono::seconds used_for = credentials_used_for;
+    if (const std::optional<int64_t> expires = parse_rfc3339(expiration))
+        used_for = std::min(used_for, std::chrono::seconds(std::max<int64_t>(1, (*expires - std::time(nullptr)) / 2)));
+    renew_at_ = Deadline::after(used_for);
+}
+
+// https://docs.aws.amazon.com/sdkref/latest/guide/feature-container-credentials.html
+Result<void> S3Client::read_container_credentials() {
+    std::string token(config_.container_token.reveal());
+    if (!config_.container_token_file.empty()) {
+        TRY_ASSIGN(token, text_of_file(config_.container_token_file));
+    }
+    token = std::string(trim(token));
+    if (token.find_first_of("\r\n") != std::string::npos)
+        return fail(ErrorCode::usage, "the container authorization token has more than one line");
+    S3Request request{.key = {}};
+    const auto get = [&]() -> Result<void> {
+        TRY_ASSIGN(net::TransferOptions options, options_for(config_.container_url));
+        options.proxy.clear();  // the endpoint is on this machine, and a proxy would see the token
+        options.authorization = token;
+        request.transfer = std::make_unique<net::Transfer>(loop_, options, nullptr);
+        return {};
+    };
+    const std::string what = "reading the container credentials";
+    if (Result<void> read = retry(request, get, what, Deadline::never()); !read)
+        return fail(std::move(read).error().with_hint("check AWS_CONTAINER_CREDENTIALS_FULL_URI and its token"));
+    const Json keys = Json::parse(request.transfer->body(), nullptr, false);
+    if (text_at(keys, "AccessKeyId").empty() || text_at(keys, "SecretAccessKey").empty())
+        return fail(ErrorCode::io, what + " failed", "the response has no credentials");
+    use_temporary_keys(text_at(keys, "AccessKeyId"), Secret(text_at(keys, "SecretAccessKey")),
+                       Secret(text_at(keys, "Token")), text_at(keys, "Expiration"));
+    return {};
+}
+
+// The token's file is read each time, because Kubernetes replaces it.
+Result<void> S3Client::assume_role() {
     TRY_ASSIGN(const std::string token, text_of_file(config_.token_file));
     S3Request request{.method = "POST", .key = {}};
     request.body = query_string({{"Action", "AssumeRoleWithWebIdentity"},
@@ -118,10 +187,8 @@ Result<void> S3Client::renew_credentials() {
     xml.load_string(request.transfer->body().c_str());
     const pugi::xml_node keys = xml.first_child().child("AssumeRoleWithWebIdentityResult").child("Credentials");
     if (!keys) return fail(ErrorCode::io, what + " failed", "the response has no credentials");
-    config_.key_id = keys.child_value("AccessKeyId");
-    config_.secret_key = Secret(keys.child_value("SecretAccessKey"));
-    config_.session_token = Secret(keys.child_value("SessionToken"));
-    renew_at_ = Deadline::after(credentials_used_for);
+    use_temporary_keys(keys.child_value("AccessKeyId"), Secret(keys.child_value("SecretAccessKey")),
+                       Secret(keys.child_value("SessionToken")), keys.child_value("Expiration"));
     return {};
 }
 
@@ -168,8 +235,16 @@ Result<void> S3Client::retry(S3Request& request, const std::function<Result<void
 
 Result<void> S3Client::wait(S3Request& request, Deadline deadline) {
     const std::string what = fmt::format("{} s3://{}/{}", request.method, bucket_, printable(request.key));
-    return retry(
-        request, [&] { return start(request); }, what, deadline);
+    const auto start_attempt = [&] { return start(request); };
+    Result<void> done = retry(request, start_attempt, what, deadline);
+    // Stores differ in their code for expired keys, so any refusal of temporary keys is a reason to renew them.
+    if (done || !request.transfer || config_.session_token.empty()) return done;
+    if (done.error().code != ErrorCode::forbidden && done.error().reason != expired_token) return done;
+    const Secret refused = config_.session_token;
+    TRY(renew_credentials());
+    if (config_.session_token == refused) return done;
+    request.transfer.reset();
+    return retry(request, start_attempt, what, deadline);
 }
 
 Result<pugi::xml_document> S3Client::ask(S3Request& request, const char* root) {

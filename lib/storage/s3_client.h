@@ -33,8 +33,10 @@ class S3Client {
     S3Client(AwsConfig config, std::string bucket, Environment environment, net::Loop* loop);
 
     const std::string& bucket() const { return bucket_; }
+    const std::string& server_side_encryption() const { return config_.server_side_encryption; }
 
-    // The request proceeds whenever the loop runs, and must not move. Errors: those of STS.
+    // The request proceeds whenever the loop runs, and must not move. Errors: those of the
+    // credential provider.
     Result<void> start(S3Request& request);
     // Starts it if necessary, and waits until it has succeeded. Transient failures are retried with backoff, up to
     // AWS_MAX_ATTEMPTS attempts. Errors: not_found, forbidden or io, with S3's code as the reason; unreachable;
@@ -46,6 +48,10 @@ class S3Client {
   private:
     Result<net::TransferOptions> options_for(const std::string& url);
     Result<void> renew_credentials();
+    Result<void> assume_role();
+    Result<void> read_container_credentials();
+    Result<void> reload_keys();
+    void use_temporary_keys(std::string id, Secret secret, Secret token, const std::string& expiration);
     Result<void> retry(S3Request& request, const std::function<Result<void>()>& start_attempt, const std::string& what,
                        Deadline deadline);
 

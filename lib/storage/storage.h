@@ -30,6 +30,11 @@ class Upload {
     virtual Result<void> finish() = 0;
     // Makes the file visible. A file of the same name is replaced.
     virtual Result<void> commit() = 0;
+
+    // Optional, before the first write. `bytes` is a rough estimate of the file's size.
+    virtual void expect_size(uint64_t /*bytes*/) {}
+    // Optional: buffer as little as possible, at the cost of speed.
+    virtual void conserve_memory() {}
 };
 
 struct Entry {
@@ -49,6 +54,9 @@ class Storage {
     virtual Result<std::unique_ptr<Upload>> create(const std::string& directory, const std::string& name) = 0;
     // A missing file is no error.
     virtual Result<void> remove(const std::string& directory, const std::string& name) = 0;
+
+    // Tests whether files can be created in `directory`, and leaves nothing behind.
+    virtual Result<void> check_writable(const std::string& directory) = 0;
 
     // Errors: also io, if the file is larger than `most_bytes`.
     Result<std::string> read_text(const std::string& path, size_t most_bytes);

@@ -151,6 +151,28 @@ class InCluster(Chart):
             self.assertIn("my-redis-2", self.log_of(job, condition))
             self.redis.ask("my-redis-2", "REPLICAOF", self.redis.ip("my-redis-0"), 6380)
 
+    def test_the_recorder(self):
+        """With the backup's Role only. It continues after its source pod is deleted, and can be read while it runs."""
+        store, url = self.enterContext(ObjectStore(NODE_IP)), f"s3://{BUCKET}/redis-recordings"
+        passphrase = Path(self.enterContext(tempfile.TemporaryDirectory())) / "passphrase"
+        passphrase.write_text("correct horse battery staple")
+        for name, values in {"redisctl-backup": {"passphrase": passphrase.read_text()}, "redisctl-s3": store.env}.items():
+            self.apply({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name}, "stringData": values})
+        rights = (MANIFESTS / "backup.yaml").read_text().rpartition("\n---\n")[0]
+        kubectl("apply", "-n", NAMESPACE, "-f", "-", text_in=rights.replace("namespace: default", f"namespace: {NAMESPACE}").replace("[redis]", "[my-redis]"))
+        self.apply(mounted((MANIFESTS / "recorder.yaml").read_text().replace("--instance=redis", "--instance=my-redis\n        - --segment=1s"), NAMESPACE))
+
+        def sources() -> list:
+            log = kubectl("logs", "-n", NAMESPACE, "deployment/redisctl-recorder", check=False)
+            return [line.rpartition(" ")[2] for line in log.splitlines() if line.startswith("redisctl: recording ")]
+
+        kubectl("delete", "pod", "-n", NAMESPACE, eventually("it records", sources, 90, 1)[0], "--grace-period=1")
+        eventually("it continues", lambda: len(sources()) > 1, 90, 1)
+        self.redis.ask("my-redis-0", "SET", "key", "recorded")
+        encrypted = "--dir", url, "--passphrase-file", passphrase
+        eventually("it is committed", lambda: "recorded" in redisctl("backup", "show", "latest", "incr", *encrypted, **store.env).stdout, 60, 1)
+        eventually("all follow", lambda: self.redis.roles() == self.redis.settled("my-redis-0"), 90, 1)
+
     def test_the_backup_cronjob(self):
         """With its own Role only. The second Job prunes the first one's backup, and one line restores what is left."""
         store, url = self.enterContext(ObjectStore(NODE_IP)), f"s3://{BUCKET}/redis"

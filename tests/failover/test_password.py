@@ -254,6 +254,20 @@ class Logins(Rotating):
             self.assertTrue(all(lets_in(node, PASSWORD) and lets_in(node, NEW) for node in nodes))
         self.change("password rotate", *FINISH, nodes=nodes)  # failed logins from before the trial do not count
 
+    def test_a_client_that_logs_in_only_to_the_master(self):
+        for replicas in range(3):
+            with self.subTest(replicas=replicas):
+                nodes = self.protected(replicas=replicas)
+                self.log_in_with(PASSWORD, nodes)
+                self.rotate(nodes)
+                self.log_in_with(NEW, nodes)
+                with Client(nodes[0], PASSWORD):
+                    change = self.change("password rotate", "--finish", "--trial", "1s", "--yes", nodes=nodes, code=8, outcome="rolled-back")
+                self.assertEqual(change.result["errors"][0]["code"], "LOGINS_FAIL", change)
+                self.assertTrue(all(lets_in(node, PASSWORD) and lets_in(node, NEW) for node in nodes))
+                self.change("password rotate", *FINISH, nodes=nodes)
+                self.assertEqual([(lets_in(node, PASSWORD), node.command("CONFIG", "GET", "requirepass")[1]) for node in nodes], [(False, NEW.encode())] * len(nodes))
+
 
 class Refused(Rotating):
     def test_what_comes_first(self):

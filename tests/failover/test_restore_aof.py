@@ -3,7 +3,6 @@ import hashlib
 import json
 import os
 import shlex
-import shutil
 import signal
 import subprocess
 import tempfile
@@ -370,13 +369,13 @@ class Broken(Aof):
                 self.assertEqual(self.keys(self.nodes[0]), 0)
 
     def test_we_are_killed(self):
-        """Its folder stays then; nobody is there to remove it."""
+        """The directory holds decrypted data."""
         running = self.begin()
         self.until_loading()
         running.send(signal.SIGKILL)
         running.finish()
-        eventually("no process is left", lambda: not self.here(), seconds=5)
-        shutil.rmtree(next(self.work.iterdir()))
+        eventually("the directory is removed", lambda: not os.listdir(self.work))
+        self.assert_nothing_left()
 
     def test_the_server_is_killed(self):
         running = self.begin()

@@ -15,6 +15,7 @@ from servers import Server
 
 DEFAULT = "/namespaces/default"
 SET, BUDGETS = f"/apis/apps/v1{DEFAULT}/statefulsets/redis", f"/apis/policy/v1{DEFAULT}/poddisruptionbudgets"
+POLICIES = f"/apis/networking.k8s.io/v1{DEFAULT}/networkpolicies"
 MAP, CLAIM, SERVICE = f"/api/v1{DEFAULT}/configmaps/redis-conf", f"/api/v1{DEFAULT}/persistentvolumeclaims/data-redis-0", f"{SERVICES}/redis"
 SERVED = {"uid": "1", "resourceVersion": "7", "managedFields": [{"manager": "helm"}], "creationTimestamp": "2026-01-01T00:00:00Z"}
 PASSWORD = "pa55-of-the-test"
@@ -57,6 +58,7 @@ class Objects(Looking):
             MAP: Answer(200, thing("v1", "ConfigMap", "redis-conf", data={"redis.conf": f"maxmemory 1gb\nrequirepass {PASSWORD}\n"})),
             CLAIM: Answer(200, thing("v1", "PersistentVolumeClaim", "data-redis-0", spec={"volumeName": "pv-1", "resources": {"requests": {"storage": "1Gi"}}}, status={"phase": "Bound"})),
             f"/apis/apps/v1{DEFAULT}/deployments": listing("Deployment", []),
+            POLICIES: listing("NetworkPolicy", []),
             BUDGETS: listing("PodDisruptionBudget", [{"metadata": {"name": "redis"}, "spec": {"selector": {"matchLabels": LABELS}}}, {"metadata": {"name": "other"}, "spec": {"selector": {"matchLabels": {"app": "other"}}}}]),
             f"{BUDGETS}/redis": Answer(200, thing("policy/v1", "PodDisruptionBudget", "redis", spec={"minAvailable": 1})),
             f"/api/v1{DEFAULT}/secrets/not-there": status(404, "NotFound", 'secrets "not-there" not found'),
@@ -93,6 +95,15 @@ class Objects(Looking):
         pod_spec = lists["statefulsets"][0]["spec"]["template"]["spec"]
         self.assertEqual((pod_spec["tolerations"], pod_spec["containers"][0]["resources"]), ([{"key": "redis"}], {"limits": {"memory": "1Gi"}}))
         self.assertEqual((item["missing"], item["context"], item["namespace"]), ([], "fake", "default"))
+
+    def test_network_policies_of_its_pods(self):
+        def policy(name: str, selected: dict, **labels: str) -> dict:
+            return {"metadata": {"name": name, "labels": labels, **SERVED}, "spec": {"podSelector": {"matchLabels": selected}}}
+
+        policies = [policy("redis", LABELS), policy("other", {"app": "other"}), policy("drill", LABELS, **{"app.kubernetes.io/managed-by": "redisctl"})]
+        saved = self.lists(self.save(self.system(**{POLICIES: listing("NetworkPolicy", policies)}))["items"][0])["networkpolicies"]
+        self.assertEqual([(one["kind"], one["metadata"]["name"]) for one in saved], [("NetworkPolicy", "redis")])
+        self.assertEqual(self.save(self.system(**{POLICIES: forbidden("networkpolicies")}))["items"][0]["missing"], [])
 
     def test_the_rights_of_the_pods_account_and_a_binding_that_is_none(self):
         rights = f"/apis/rbac.authorization.k8s.io/v1{DEFAULT}"

@@ -65,7 +65,7 @@ class Manifests(unittest.TestCase):
         account = (MANIFESTS / "account.yaml").read_text()
         self.assertIn("  kind: Role\n  name: redisctl-view\n", account)
         self.assertIn("kind: Role\nmetadata:\n  name: redisctl-view\n", (SOURCE / "docs" / "rbac.yaml").read_text())
-        for file, user in {"job.yaml": "redisctl", "cronjob.yaml": "redisctl", "guard.yaml": "redisctl-guard", "backup.yaml": "redisctl-backup-rdb"}.items():
+        for file, user in {"job.yaml": "redisctl", "cronjob.yaml": "redisctl", "guard.yaml": "redisctl-guard", "backup.yaml": "redisctl-backup-rdb", "recorder.yaml": "redisctl-backup-rdb"}.items():
             text = (MANIFESTS / file).read_text()
             self.assertIn(f"serviceAccountName: {user}\n", text)
             self.assertIn(f"image: redisctl:{self.version()}\n", text)

@@ -203,7 +203,10 @@ class Ending(Aof):
         return subprocess.Popen(list(map(str, words)), env=environment(), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
 
     def follows(self):
-        eventually("commands are taken down", lambda: list(self.folder.glob(f"*.aof/.{INCR}.part")) if self.folder.exists() else None)
+        def is_open(manifest: Path) -> bool:
+            return json.loads(manifest.read_text())["aof"]["ended"] == "open"
+
+        eventually("the base is committed", lambda: any(map(is_open, self.folder.glob("*.json"))))
 
     def end(self, process: subprocess.Popen, code: int) -> dict:
         out, err = process.communicate(timeout=20)
@@ -233,11 +236,12 @@ class Ending(Aof):
             self.follows()
             time.sleep(1)
             self.master.process.kill()
+            self.assertIn("warning", next(line for line in process.stderr if "warning" in line))
+            process.send_signal(signal.SIGINT)
             document = self.end(process, 7)
         item, error = self.only(document["items"]), self.only(document["errors"])
         self.assertEqual((item["aof"]["ended"], error["code"]), ("broken", "CLOSED"))
         self.assertIn("ended early", error["message"])
-        self.assertIn(f"the AOF is complete up to offset {item['aof']['offset']}", error["cause"])
         self.check_files(item)
         # What it had not told its writer of may have come to us.
         held, known = self.keys_of(self.loaded(item)), writing.up_to(item["aof"]["offset"])
@@ -249,9 +253,14 @@ class Ending(Aof):
         process = self.started("--for", "60s")
         self.follows()
         replica.command("REPLICAOF", "NO", "ONE")
-        document = self.end(process, 7)
-        self.assertIn("its role changed from replica to master", self.only(document["errors"])["cause"])
-        self.check_files(self.only(document["items"]))
+        replica.command("SET", "promoted", 1)
+        self.master.command("REPLICAOF", replica.host, replica.port)
+        eventually("it continues", lambda: any(int(node.info("stats")["sync_partial_ok"]) > 0 and "port=65536" in str(node.info()) for node in (replica, self.master)))
+        time.sleep(0.5)
+        process.send_signal(signal.SIGINT)
+        item = self.only(self.end(process, 0)["items"])
+        self.check_files(item)
+        self.assertEqual(self.loaded(item).command("GET", "promoted"), b"1")
 
     def test_a_reader_that_is_too_slow(self):
         """The server hangs up when too much waits for us; those of Redis 8 count that."""
@@ -265,10 +274,13 @@ class Ending(Aof):
                 client.command("SET", f"key:{i}", os.urandom(1 << 20))
         eventually("it has hung up", lambda: self.master.info()["connected_slaves"] == "0")
         process.send_signal(signal.SIGCONT)
+        eventually("a new recording begins", lambda: len(list(self.folder.glob("*.json"))) == 2)
+        process.send_signal(signal.SIGINT)
         document = self.end(process, 7)
-        item, error = self.only(document["items"]), self.only(document["errors"])
-        self.check_files(item, "8.0")
-        self.assertIn("reading too slowly", error["cause"])
+        item, later = document["items"]
+        self.assertEqual((item["aof"]["ended"], later["keys"]["db0"]["keys"]), ("broken", 40))
+        self.assertIn("ended early", self.only(document["errors"])["message"])
+        self.verify(item)
         held = self.keys_of(self.loaded(item, "8.0"), 0)
         self.assertEqual(held, {f"key:{i}" for i in range(len(held))})
         self.assertLess(len(held), 40)

@@ -1,6 +1,7 @@
 """Backups in a real S3 server, read back with an independent client. A proxy in front of it injects faults."""
 import collections
 import hashlib
+import json
 import os
 import signal
 import ssl
@@ -142,6 +143,39 @@ class Credentials(InBucket):
             proxy.fault = lambda *_: (400, [], b"<ErrorResponse><Error><Code>InvalidIdentityToken</Code></Error></ErrorResponse>")
             self.assertIn("InvalidIdentityToken", self.ask("backup", "list", "--dir", self.dir, env=env, code=74).err)
 
+    def test_container_credentials_are_renewed_when_they_expire(self):
+        """The proxy is the credential endpoint too, and answers the listing."""
+        (self.local / "token").write_text("pa55-of-the-pod\n")
+        issued = []
+
+        def answer(_method: str, path: str, _forward):
+            if path == "/v1/credentials":
+                issued.append(f"pa55-session-{len(issued)}")
+                return 200, [], json.dumps({"AccessKeyId": KEY_ID, "SecretAccessKey": SECRET_KEY, "Token": issued[-1], "Expiration": "2999-01-01T00:00:00Z"}).encode()
+            return s3_error(400, "ExpiredToken") if len(issued) == 1 else (200, [], b"<ListBucketResult/>")
+
+        with FaultyProxy(STORE, answer) as proxy:
+            self.ask("backup", "list", "--dir", self.dir, env={"AWS_ENDPOINT_URL": proxy.endpoint, "AWS_CONTAINER_CREDENTIALS_FULL_URI": f"{proxy.endpoint}/v1/credentials",
+                                                               "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE": str(self.local / "token")})
+        self.assertEqual([headers["x-amz-security-token"] or headers["Authorization"] for _, _, headers in proxy.requests],
+                         ["pa55-of-the-pod", issued[0], "pa55-of-the-pod", issued[1]])
+
+    def test_server_side_encryption_is_requested(self):
+        with FaultyProxy(STORE) as proxy:
+            self.back_up(env={**proxy.env, "REDISCTL_S3_SSE": "AES256"})
+        self.assertEqual([headers["x-amz-server-side-encryption"] for _, path, headers in proxy.requests if path.endswith("?uploads=")], ["AES256"] * 2)
+
+    def test_a_dry_run_tries_the_storage(self):
+        item = self.back_up()
+        words = "backup", "rdb", "--host", self.server.address, "--dry-run", "--dir"
+        self.ask(*words, self.dir, env=STORE.env)
+        self.assertEqual((len(STORE.names(self.dir)), STORE.unfinished_uploads(self.dir)), (2, []))
+        self.ask(*words, self.dir, env={**STORE.env, "AWS_SECRET_ACCESS_KEY": "pa55-wrong"}, code=5)
+        with FaultyProxy(STORE, lambda method, *_: method != "GET" and s3_error(403, "AccessDenied")) as proxy:
+            restore = "restore", "rdb", item["path"], "--host", self.server.address, "--replace-all", "--dry-run"
+            self.assertIn("--no-safety-backup", self.ask(*restore, env=proxy.env, code=6).said)
+            self.ask(*restore, "--no-safety-backup", env=proxy.env)
+
     def test_errors_come_before_the_server_forks(self):
         self.assertEqual(self.failed({**STORE.env, "AWS_SECRET_ACCESS_KEY": "pa55-wrong"}, 5)["code"], "SignatureDoesNotMatch")
         with FaultyProxy(STORE, lambda *_: s3_error(301, "PermanentRedirect", ("x-amz-bucket-region", "eu-north-1"))) as proxy:
@@ -162,6 +196,25 @@ class Credentials(InBucket):
 
 
 class Faults(InBucket):
+    def test_an_unreadable_backup_is_neither_damaged_nor_deleted(self):
+        full = self.back_up()
+        self.server.command("FLUSHALL")
+        self.back_up()
+        for file in full["file"], Path(full["manifest"]).name:
+            with FaultyProxy(STORE, lambda method, path, _, file=file: method == "GET" and path.endswith(file) and s3_error(403, "InvalidObjectState")) as proxy:
+                self.back_up("--retain", 2, env=proxy.env)
+                checked = self.document("backup verify", "BackupCheck", "--dir", self.dir, env=proxy.env, code=7)["items"]
+                self.assertEqual(collections.Counter(item["whole"] for item in checked), {True: 2, None: 1})
+                self.ask("restore", "rdb", full["id"], "--dir", self.dir, "--host", self.server.address, "--dry-run", env=proxy.env, code=5)
+        self.assertIn(full["file"], STORE.names(self.dir))
+
+    def test_one_backup_needs_one_manifest(self):
+        item = [self.back_up() for _ in range(4)][1]
+        for what in item["path"], item["id"], "latest":
+            with FaultyProxy(STORE) as proxy:
+                self.ask("restore", "rdb", what, "--dir", self.dir, "--host", self.server.address, "--merge", "--dry-run", env=proxy.env)
+            self.assertEqual(sum(path.endswith(".json") for _, path, _ in proxy.requests), 1, what)
+
     def test_every_request_fails_once(self):
         self.grow(9)
         attempts = collections.Counter()

@@ -233,6 +233,32 @@ class Retention(Stored):
         self.assertEqual(self.pruned("--retain", 1, findings={("BACKUP_SHRUNK", "warning")}), [])
 
 
+class DefaultInstallations(Stored):
+    def test_replace_all_without_flushall(self):
+        path = self.back_up()["path"]
+        with Server('rename-command FLUSHALL ""', "enable-debug-command yes") as target:
+            target.command("EVAL", "for db = 0, 1 do redis.call('SELECT', db) for i = 1, 2500 do redis.call('SET', i, i) end end", 0)
+            self.ask("restore", "rdb", path, "--host", target.address, "--replace-all", "--confirm", target.address)
+            self.assertEqual(target.command("DEBUG", "DIGEST"), self.digest)
+
+    def test_the_aof_of_a_server_is_verified(self):
+        with Server("appendonly yes", "appendfsync always") as server:
+            server.command("SET", "a", 1)
+            server.stop()
+            aof = server.folder / "appendonlydir"
+            for what in server.folder, aof, aof / "appendonly.aof.manifest":
+                self.document("backup verify", "BackupCheck", what)
+            commands = aof / "appendonly.aof.1.incr.aof"
+            os.truncate(commands, commands.stat().st_size - 3)
+            self.document("backup verify", "BackupCheck", aof, code=1)
+
+    def test_a_stream_that_is_no_rdb_is_refused_before_its_end(self):
+        with subprocess.Popen([REDISCTL, "backup", "verify", "-"], env=environment(), stdin=subprocess.PIPE, stdout=subprocess.DEVNULL) as process:
+            process.stdin.write(bytes(4096))
+            process.stdin.flush()
+            self.assertEqual(process.wait(30), 1)
+
+
 class Directory(Stored):
     def verified(self, *what, code: int) -> dict:
         return {item["path"]: item["whole"] for item in self.document("backup verify", "BackupCheck", *what, code=code)["items"]}

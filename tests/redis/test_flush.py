@@ -82,10 +82,18 @@ class Flush(Asking):
         self.untouched()
 
     def test_a_disabled_command_is_named(self):
-        with Server('rename-command FLUSHALL ""') as disabled:
+        with Server('rename-command FLUSHALL ""', 'rename-command SCAN ""') as disabled:
             answer = self.ask("flush", "--host", disabled.address, "--all", "--confirm", disabled.address, code=6)
             self.assertIn(f"FLUSHALL is not available on {disabled.address}", answer.err)
             self.assertIn("disableCommands", answer.err)
+
+    def test_without_the_flush_commands_keys_are_unlinked(self):
+        with Server('rename-command FLUSHALL ""', 'rename-command FLUSHDB ""') as master, Server(replica_of=master) as replica:
+            master.command("EVAL", "for db = 0, 2 do redis.call('SELECT', db) for i = 1, 2500 do redis.call('SET', '\\255' .. i, i) end end", 0)
+            replica.wait_linked()
+            for flags, left in (["--db", "1"], {"db0": 2500, "db2": 2500}), (["--all"], {}):
+                self.ask("flush", "--host", master.address, *flags, "--confirm", master.address)
+                self.assertEqual((self.keys(master), self.keys(replica)), (left, left))
 
     def test_a_replica_that_does_not_follow_is_said(self):
         # It keeps its data: nothing comes through to it any more.

@@ -105,6 +105,7 @@ class FaultyProxy(ThreadingHTTPServer):
     def __init__(self, store: ObjectStore, fault: Callable = lambda method, path, forward: None, tls: ssl.SSLContext | None = None):
         super().__init__(("127.0.0.1", 0), ProxyHandler)
         self.store, self.fault, self.role_requests, self.tokens = store, fault, [], set()
+        self.requests = []  # (method, path, headers)
         if tls:
             self.socket = tls.wrap_socket(self.socket, server_side=True)
         self.endpoint = f"{'https' if tls else 'http'}://127.0.0.1:{self.server_address[1]}"
@@ -138,6 +139,7 @@ class ProxyHandler(BaseHTTPRequestHandler):
 
     def answer(self) -> None:
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        self.server.requests.append((self.command, self.path, self.headers))
         self.server.tokens.add(self.headers.get("x-amz-security-token"))
 
         def forward() -> tuple:

@@ -126,17 +126,15 @@ TEST_CASE("only the same instance's older backups are more than are to be kept")
     CHECK(shelf->backups.size() == 4);
     CHECK(shelf->unreadable.size() == 1);
     const auto surplus = [&](const Manifest& newest, size_t count) {
-        return plan_pruning(*shelf, newest, {count}).expired;
+        return plan_pruning(*shelf, newest, {count})->expired;
     };
     const auto old = surplus(example("redis", "03"), 2);
     REQUIRE(old.size() == 1);
     CHECK(old[0].manifest.time == "2026-11-22T03:30:01Z");
     CHECK(surplus(example("redis", "03"), 3).empty());
     CHECK(surplus(example("new", "03"), 1).empty());
-    // The clock was set back, or two were made in one second: the one that was just made stays.
-    const auto others = surplus(example("redis", "01"), 1);
-    REQUIRE(others.size() == 2);
-    CHECK(others[0].manifest.time == "2026-11-22T03:30:02Z");
+    // Later backups belong to other runs.
+    CHECK(surplus(example("redis", "01"), 1).empty());
     REQUIRE(remove(*shelf, old[0]));
     CHECK(!std::filesystem::exists(old[0].path));
     CHECK(!std::filesystem::exists(old[0].manifest_path));

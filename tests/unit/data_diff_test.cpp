@@ -68,6 +68,18 @@ constexpr Tolerance tolerance{1000, 50'000};
 
 }  // namespace
 
+TEST_CASE("the expiry times of hash fields may differ by the tolerance") {
+    const auto hash = [](int64_t first, int64_t second) {
+        KeyState state;
+        state.type = "hash";
+        state.field_expiry = static_cast<uint64_t>(3 * first + second);
+        state.field_times = {{1, first}, {2, second}};
+        return state;
+    };
+    CHECK(compare(hash(5'000, 9'000), hash(5'005, 8'000), {1'000, 0}) == Verdict::equal);
+    CHECK(compare(hash(5'000, 9'000), hash(9'000, 5'000), {1'000, 0}) == Verdict::expiry);
+}
+
 TEST_CASE("data diff: each kind of difference is named") {
     CHECK(compare(key_of("set", 1), key_of("set", 1), tolerance) == Verdict::equal);
     CHECK(compare(key_of("set", 1), {}, tolerance) == Verdict::missing);

@@ -65,11 +65,12 @@ TEST_CASE("Only the newest password is kept, and only if the user's replicas log
     CHECK(verdict(*finish_checks(state, keeping("new")), "new-password") == "ok: yes");
 }
 
-TEST_CASE("The old password is removed from one replica on trial, and from the master last") {
+TEST_CASE("The old password is removed on trial from one replica, and then from the master") {
     const Plan plan = plan_finish(with_passwords(FactsWorld(), {"old", "new"}), keeping("new"));
     const std::vector<std::string> ids = step_ids(plan);
-    CHECK(std::vector(ids.begin(), ids.begin() + 4) ==
-          std::vector<std::string>{"one-password-redis-1", "trial", "one-password-redis-2", "one-password-redis-0"});
+    CHECK(std::vector(ids.begin(), ids.begin() + 5) ==
+          std::vector<std::string>{"one-password-redis-1", "trial", "one-password-redis-0", "trial-master",
+                                   "one-password-redis-2"});
     CHECK_FALSE(plan.steps.front().undo.empty());
     CHECK(commit_step(plan)->id == "one-password-redis-2");
 }

@@ -58,6 +58,8 @@ TEST_CASE("A restore is refused if the master cannot delete its keys or take a v
     RestoreCase one;
     one.target.has_flush = false;
     CHECK(one.check("flush", RestoreMode::replace_all) == "block");
+    one.target.has_scan_and_unlink = true;
+    CHECK(one.check("flush", RestoreMode::replace_all) == "ok");
     one.file.largest = 2 << 20;
     one.target.max_bulk_bytes = 1 << 20;
     CHECK(one.check("largest-value", RestoreMode::merge) == "block");

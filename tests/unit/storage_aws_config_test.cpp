@@ -1,9 +1,11 @@
 #include "storage/aws_config.h"
+#include "storage/s3.h"
 #include "storage/storage.h"
 #include "tests/support/temp_dir.h"
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <array>
 #include <map>
 #include <random>
@@ -38,6 +40,21 @@ TEST_CASE("AWS has a host for each bucket, other stores a path") {
     CHECK(aws_config_of({}, "[default]\nservices = own\n[services own]\ns3 =\n endpoint_url = https://own")
               ->bucket_url("b") == "https://own/b");
     CHECK(!aws_config_of({{"AWS_ENDPOINT_URL", "store:9000"}}));
+}
+
+TEST_CASE("profiles are read as boto3 reads them") {
+    CHECK(aws_config_of({{"AWS_PROFILE", "my team"}},
+                        "[profile \"my team\"]\naws_access_key_id: id\naws_secret_access_key: a=b")
+              ->key_id == "id");
+}
+
+TEST_CASE("the parts of an upload are equal, and there are enough of them") {
+    for (const uint64_t gibibytes : {0U, 1U, 39U, 100U, 1'000U}) {
+        const uint64_t expected = gibibytes << 30U, part = s3_part_bytes(expected, 0);
+        const uint64_t parts = std::max<uint64_t>(2 * expected, uint64_t{64} << 30U) / part + 1;
+        CHECK(parts <= 10'000);
+        CHECK(s3_part_bytes(expected, parts - 1) == part);
+    }
 }
 
 TEST_CASE("keys in variables come first, then a web identity, then the profile") {

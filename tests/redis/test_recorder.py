@@ -1,0 +1,197 @@
+"""backup aof --follow: what can be restored while it runs, after a kill, and through faults of the storage and the source."""
+import json
+import signal
+import subprocess
+import tempfile
+import threading
+import time
+from datetime import datetime
+from pathlib import Path
+
+from asking import Asking, said
+from object_store import BUCKET, FaultyProxy, ObjectStore
+from program import REDISCTL, environment
+from servers import Server, eventually
+
+DEBUG = "enable-debug-command yes"
+
+
+def seconds(text: str) -> int:
+    return int(datetime.fromisoformat(text).timestamp())
+
+
+class Recorded(Asking):
+    def setUp(self):
+        self.home = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.dir, self.env = self.home / "backups", {}
+        self.source, self.target = (self.enterContext(Server(DEBUG)) for _ in range(2))
+
+    def record(self, *flags, env: dict = None, segment: str = "300ms") -> subprocess.Popen:
+        words = [REDISCTL, "backup", "aof", "--follow", "--segment", segment, "--json", "--host", self.source.address, "--dir", self.dir, *flags]
+        with (self.home / "log").open("w") as log:
+            process = subprocess.Popen(list(map(str, words)), env=environment(**(env or self.env)), stdout=subprocess.PIPE, stderr=log, text=True)
+        self.addCleanup(process.communicate)
+        self.addCleanup(process.kill)
+        self.logged("recording ")
+        return process
+
+    def logged(self, text: str, times: int = 1) -> None:
+        eventually(f"the recorder says {text}", lambda: (self.home / "log").read_text().count(text) >= times, 40)
+
+    def stop(self, process: subprocess.Popen, code: int = 0) -> dict:
+        process.send_signal(signal.SIGINT)
+        out = process.communicate(timeout=60)[0]
+        self.assertEqual(process.returncode, code, out + (self.home / "log").read_text())
+        self.check_document(json.loads(out), "Backup")
+        return json.loads(out)
+
+    def listed(self) -> list:
+        return self.redisctl("backup", "list", "--dir", self.dir, "--json", env=self.env).document["items"]
+
+    def moment(self, server: Server = None) -> tuple[int, bytes]:
+        """Waits until the current second is committed. Returns it, and the digest of the data."""
+        digest, second = (server or self.source).command("DEBUG", "DIGEST"), int(time.time() + 0.3)
+        eventually("the second is committed", lambda: any(seconds(item["aof"]["time"]) > second for item in self.listed()), 40, 0.3)
+        return second, digest
+
+    def restore(self, *flags, code: int = 0) -> dict:
+        answer = self.ask("restore", "aof", "latest", "--dir", self.dir, *flags, "--host", self.target.address, "--replace-all", "--no-safety-backup",
+                          "--confirm", self.target.address, "--json", env=self.env, code=code)
+        return json.loads(answer.out.splitlines()[-1])
+
+    def check_moment(self, moment: tuple[int, bytes], *flags) -> dict:
+        result = self.restore("--until", moment[0], *flags)
+        self.assertEqual((self.target.command("DEBUG", "DIGEST"), seconds(result["proof"]["time"]), result["warnings"]), (moment[1], moment[0], []))
+        return result
+
+
+class Local(Recorded):
+    def test_a_running_and_a_killed_recording_are_restored(self):
+        process, moments = self.record(), []
+        with self.source.client() as client:
+            client.command("SELECT", 3)  # once, so each segment must select it again
+            for words in ("INCR", "a"), ("INCR", "a"), ("FLUSHALL",), ("INCR", "b"):
+                client.command(*words)
+                moments.append(self.moment())
+        item = self.only(self.listed())
+        self.assertEqual((item["state"], item["aof"]["ended"], item["aof"]["version"]), ("ok", "open", 2))
+        self.assertEqual(self.check_moment(moments[1])["proof"]["backup"], item["id"])
+        process.kill()
+        process.wait()
+        self.ask("backup", "verify", "--dir", self.dir)
+        self.check_moment(moments[3])
+        self.assertEqual(self.ask("backup", "show", "latest", "incr", "--dir", self.dir).out.count("INCR"), 3)
+        with Server(DEBUG, f"dir {self.dir}", f"appenddirname {Path(item['path']).parent.name}", "appendonly yes") as loaded:
+            self.assertEqual(loaded.command("DEBUG", "DIGEST"), moments[3][1])
+
+    def test_until_chooses_the_recording_or_names_the_covered_times(self):
+        process = self.record()
+        self.source.command("SET", "day", 1)
+        yesterday = self.moment()
+        first = self.only(self.stop(process)["items"])
+        uncovered = seconds(first["aof"]["time"]) + 1
+        eventually("a second is not recorded", lambda: time.time() > uncovered + 2)
+        self.record()
+        self.source.command("SET", "day", 2)
+        today = self.moment()
+        self.assertEqual(self.check_moment(yesterday)["proof"]["backup"], first["id"])
+        self.assertNotEqual(self.check_moment(today)["proof"]["backup"], first["id"])
+        error = self.only(self.restore("--until", uncovered, code=6)["errors"])
+        self.assertEqual(error["code"], "NOT_COVERED")
+        self.assertIn(f"{first['aof']['from']} to {first['aof']['time']}", said(error))
+
+    def test_a_recording_of_the_first_format_is_restored(self):
+        process = self.record(segment="1m")
+        self.source.command("SET", "a", 1)
+        moment = int(time.time() + 0.3), self.source.command("DEBUG", "DIGEST")
+        eventually("the second is over", lambda: time.time() > moment[0] + 1.2)
+        path = Path(self.only(self.stop(process)["items"])["manifest"])
+        manifest = json.loads(path.read_text())
+        path.write_text(json.dumps(manifest | {"aof": {name: manifest["aof"][name] for name in ("offset", "time", "commands", "ended")}}))
+        self.check_moment(moment)
+        path.write_text(json.dumps(manifest | {"aof": manifest["aof"] | {"version": 3}}))
+        self.assertEqual(self.only(self.restore(code=74)["errors"])["code"], "NEWER_FORMAT")
+
+    def test_new_bases_leave_no_gap_and_retention_removes_whole_recordings(self):
+        (self.home / "passphrase").write_text("pa55phrase")
+        passphrase = "--passphrase-file", self.home / "passphrase"
+        process = self.record("--new-base", "2s", "--retain", 2, "--compress", "--encrypt", *passphrase)
+        self.source.command("SET", "a", 1)
+        self.logged("deleted ")
+        self.source.command("SET", "a", 2)
+        moment = self.moment()
+        self.stop(process)
+        older, newer = self.listed()
+        self.assertLessEqual(newer["aof"]["from"], older["aof"]["time"])
+        self.assertEqual(len(list(self.dir.iterdir())), 4)
+        self.restore(*passphrase)
+        self.assertEqual(self.target.command("DEBUG", "DIGEST"), moment[1])
+
+    def test_a_restart_of_the_source_starts_a_new_recording(self):
+        process = self.record()
+        self.source.command("SET", "before", 1)
+        before = self.moment()
+        self.source.stop()
+        self.source.start()
+        self.logged(" from 127", 2)
+        self.source.command("SET", "after", 1)
+        after = self.moment()
+        self.stop(process, 7)
+        self.assertEqual([item["aof"]["ended"] for item in self.listed()], ["broken", "interrupted"])
+        self.check_moment(before)
+        self.check_moment(after)
+
+    def test_a_failover_continues_the_recording(self):
+        replica = self.enterContext(Server(DEBUG, replica_of=self.source)).wait_linked()
+        process = self.record()
+        self.source.command("INCR", "a")
+        self.moment()
+        self.source.stop()
+        replica.command("REPLICAOF", "NO", "ONE")
+        replica.command("INCR", "a")
+        self.logged(" from 127", 2)
+        moment = self.moment(replica)
+        self.stop(process)
+        self.only(self.listed())
+        self.check_moment(moment)
+
+    def test_hash_fields_with_an_expiry_are_a_warning(self):
+        self.source, self.target = (self.enterContext(Server(DEBUG, version="8.0")) for _ in range(2))
+        self.record()
+        self.source.command("HSET", "h", "a", 1)
+        self.source.command("HEXPIRE", "h", 1000, "FIELDS", 1, "a")
+        self.moment()
+        server = self.home / "server"
+        server.write_text(f'#!/bin/sh\nexec {" ".join(map(str, self.source.program))} "$@"\n')
+        server.chmod(0o755)
+        self.assertEqual([warning["code"] for warning in self.restore("--server", server)["warnings"]], ["FIELD_EXPIRY"])
+
+
+class InBucket(Recorded):
+    def test_an_outage_within_the_buffer_loses_nothing_and_a_longer_one_starts_anew(self):
+        store, outage = self.enterContext(ObjectStore()), threading.Event()
+        proxy = self.enterContext(FaultyProxy(store, lambda *_: outage.is_set() and (503, [], b"<Error><Code>SlowDown</Code></Error>")))
+        self.dir, self.env = f"s3://{BUCKET}/recorder", store.env
+        process = self.record("--buffer", "2MiB", env={**proxy.env, "AWS_MAX_ATTEMPTS": "2"})
+        self.moment()
+        outage.set()
+        self.source.command("SET", "during", 1)
+        during = int(time.time() + 0.3), self.source.command("DEBUG", "DIGEST")
+        self.logged("SlowDown")
+        eventually("the second is over", lambda: time.time() > during[0] + 1.2)
+        self.source.command("SET", "later", 1)
+        outage.clear()
+        self.moment()
+        self.only(self.listed())
+        self.check_moment(during)
+
+        outage.set()
+        for i in range(12):
+            self.source.command("SET", f"big:{i}", "x" * (1 << 20))
+        self.logged("is full")
+        outage.clear()
+        self.logged(" from 127", 2)
+        moment = self.moment()
+        self.stop(process, 7)
+        self.check_moment(moment)
+        self.ask("backup", "verify", "--dir", self.dir, env=self.env)
