@@ -14,7 +14,7 @@ configure_file(cmake/libraries.h.in generated/libraries.h @ONLY)
 redisctl_unit(core     OPTIMIZE -Os FOLDERS base output kube fleet topology restore report)
 redisctl_unit(changes  OPTIMIZE -Og FOLDERS changes session health observe failover doctor heal guard sentinels password)
 redisctl_unit(commands OPTIMIZE -Og FOLDERS commands cli)
-redisctl_unit(rollouts OPTIMIZE -Og FOLDERS upgrade migrate config drill client_config)
+redisctl_unit(rollouts OPTIMIZE -Og FOLDERS upgrade drain rebuild migrate config drill client_config)
 redisctl_unit(streams  OPTIMIZE -O2 FOLDERS net redis storage backup data_diff)
 
 set(commit_command ${CMAKE_COMMAND} -DSOURCE=${CMAKE_SOURCE_DIR} -DOUTPUT=${CMAKE_BINARY_DIR}/generated/commit.h -P ${CMAKE_SOURCE_DIR}/cmake/commit.cmake)

@@ -2,6 +2,7 @@
 # version, delete-check): redisctl-view.
 # To switch (failover, switchover, promote-replica, return-home, guard, resume, abort, label sync) redisctl-switch as well.
 # For guard --failover-after, and for failover --delete-old-pod, redisctl-fence on top of both.
+# For a guard that handles drains, or has --master-service: redisctl-drain as well. For rebuild: redisctl-rebuild as well.
 # For upgrade run and upgrade rollback redisctl-upgrade on top of both.
 # For drill redisctl-drill on top of redisctl-view and redisctl-switch.
 # For reach redisctl-view, and in the application's namespace redisctl-reach.
@@ -104,6 +105,10 @@ rules:
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
   verbs: [list]
+# Optional: the Event by which colleagues see a change.
+- apiGroups: [""]
+  resources: [events]
+  verbs: [create]
 # Only for password rotate:
 # - apiGroups: [""]
 #   resources: [secrets]
@@ -116,6 +121,33 @@ metadata:
 rules:
 # The dead master's pod, so that its process is gone before another node is promoted. To allow only the pods meant, add their names:
 # resourceNames: [my-redis-0, my-redis-1, my-redis-2].
+- apiGroups: [""]
+  resources: [pods]
+  verbs: [delete]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: redisctl-drain
+rules:
+# The budget that holds back the master's eviction. To see a drain, the guard also needs the ClusterRole in kubernetes/guard.yaml.
+- apiGroups: [policy]
+  resources: [poddisruptionbudgets]
+  verbs: [get, create, patch, delete]
+# Only for --master-service.
+- apiGroups: [""]
+  resources: [services]
+  verbs: [create]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: redisctl-rebuild
+rules:
+# An ephemeral container moves the damaged files. This permission allows running any command in the pods.
+- apiGroups: [""]
+  resources: [pods/ephemeralcontainers]
+  verbs: [patch]
 - apiGroups: [""]
   resources: [pods]
   verbs: [delete]

@@ -37,10 +37,10 @@ RecordedEvent recorded_event(const json& in) {
 
 }  // namespace
 
-std::unique_ptr<Listing<RecordedEvent>> list_events(Client& client, const std::string& ns) {
-    return list_objects<RecordedEvent>(client, resource::events, ns, [](std::string_view text) {
-        return read_page(text, "EventList", recorded_event);
-    });
+std::unique_ptr<Listing<RecordedEvent>> list_events(Client& client, const std::string& ns,
+                                                    const std::string& selector) {
+    const auto parse = [](std::string_view text) { return read_page(text, "EventList", recorded_event); };
+    return list_objects<RecordedEvent>(client, resource::events, ns, parse, selector);
 }
 
 }  // namespace redisctl::kube

@@ -29,7 +29,8 @@ struct RecordedEvent {
     int64_t count = 1;
 };
 
-// ns empty: all namespaces.
-std::unique_ptr<Listing<RecordedEvent>> list_events(Client& client, const std::string& ns);
+// ns empty: all namespaces. selector: as kubectl's -l.
+std::unique_ptr<Listing<RecordedEvent>> list_events(Client& client, const std::string& ns,
+                                                    const std::string& selector = {});
 
 }  // namespace redisctl::kube

@@ -24,7 +24,7 @@ struct SwitchFlags {
 std::vector<Option> switch_options(SwitchFlags& flags) {
     return {{"--avoid", "NODE", "Do not promote NODE; k8s-node/NAME excludes all pods on a Kubernetes node",
              &flags.options.avoid},
-            {"--from", "NODE", "Refuse unless this node is the master", &flags.options.from},
+            {"--from", "NODE", "Do nothing unless the master is NODE, or runs on k8s-node/NAME", &flags.options.from},
             {"--engine",
              "ENGINE",
              "Failover mechanism (default: automatic)",

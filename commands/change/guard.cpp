@@ -1,6 +1,7 @@
 #include "base/text.h"
 #include "commands/command.h"
 #include "commands/flags.h"
+#include "drain/evacuate.h"
 #include "guard/loop.h"
 #include "report/console.h"
 #include "report/result_view.h"
@@ -31,7 +32,7 @@ class GuardConsole final : public Console {
                             "any writes that have not reached a replica are lost",
                             instance, failover_after_));
         return ask(instance, consent, "",
-                   fmt::format("Watch {}{} and reattach pods that restart as a second master?", instance,
+                   fmt::format("Watch {}{} and keep its master safe from pod restarts and drains?", instance,
                                failover_after_.empty() ? "" : ", replace a dead master,"));
     }
 
@@ -52,6 +53,7 @@ class GuardConsole final : public Console {
 Result<ExitCode> run(Context& context, const GuardFlags& flags) {
     guard::GuardOptions options = flags.options;
     TRY(read_duration(flags.failover_after, options.failover_after));
+    TRY(drain::validate_overrides(options.overrides));
     if (context.globals().change.step)
         return fail(ErrorCode::usage, "--step cannot be used with guard", "guard runs unattended",
                     Hint("guard", "--dry-run"));
@@ -70,9 +72,15 @@ void bind_guard(Spec& spec) {
                     {"--failover-after", "DURATION",
                      "Promote a replica when the master has been down this long; only in Kubernetes without Sentinels "
                      "(default: never)",
-                     &flags->failover_after}};
+                     &flags->failover_after},
+                    {"--master-service", "NAME", "Keep this Service pointed at the Sentinels' master; create it if needed",
+                     &flags->options.master_service},
+                    {"--no-evacuate", "", "Do not hold back evictions, or switch over before a drain",
+                     &flags->options.ignores_drains},
+                    override_option(flags->options.overrides)};
     spec.examples = {"redisctl guard", "redisctl guard --instance my-redis --yes --json",
-                     "redisctl guard --interval 500ms", "redisctl guard --failover-after 30s --yes"};
+                     "redisctl guard --interval 500ms", "redisctl guard --failover-after 30s --yes",
+                     "redisctl guard --master-service redis-writes --yes"};
     spec.run = [flags](Context& context) { return run(context, *flags); };
 }
 

@@ -1,8 +1,11 @@
-// `history` lists the changes made from this machine; `report` shows one in detail.
+// `history` lists the changes in the local journals and in Kubernetes Events; `report` shows a local one in detail.
 #include "base/json_values.h"
+#include "base/reasons.h"
 #include "base/text.h"
 #include "changes/plan/plan.h"
+#include "changes/runner/change_event.h"
 #include "commands/command.h"
+#include "kube/client.h"
 #include "output/document.h"
 #include "report/result_view.h"
 #include "session/context.h"
@@ -12,7 +15,9 @@
 
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace redisctl {
@@ -21,7 +26,7 @@ namespace {
 
 using changes::Recorded;
 
-Json recorded_json(const Recorded& recorded) {
+Json recorded_json(const Recorded& recorded, const std::string& by = {}) {
     const changes::Plan& plan = recorded.plan;
     return {
         {"operation", recorded.operation},
@@ -39,20 +44,65 @@ Json recorded_json(const Recorded& recorded) {
         {"place", recorded.place ? Json{{"done", recorded.place->done}, {"of", recorded.place->of}} : Json(nullptr)},
         {"goesOnBy", changes::is_left(recorded) ? text_or_null(recorded.continue_command) : Json(nullptr)},
         {"running", recorded.running},
-        {"journal", recorded.path}};
+        {"journal", recorded.path},
+        {"by", text_or_null(by)}};
+}
+
+bool is_change_of_target(const Globals& globals, const changes::Plan& plan) {
+    const bool in_namespace = globals.ns.empty() || globals.all_namespaces || plan.ns == globals.ns;
+    const bool has_name = plan.instance == globals.instance || plan.full_name() == globals.instance;
+    return in_namespace && (globals.instance.empty() || has_name);
+}
+
+// Context::find() is not used: the history must also list instances that no longer exist.
+Result<std::vector<changes::PublishedChange>> read_cluster_history(const Context& context) {
+    constexpr Millis timeout{3'000};
+    const Globals& globals = context.globals();
+    if (globals.without_kubernetes()) return {};
+    kube::ConfigSources sources;
+    sources.env = [&](const std::string& name) { return context.environment()(name.c_str()); };
+    Result<kube::ClusterConfig> config = kube::load_config(config_flags(globals), sources);
+    if (!config && config.error().reason == reasons::no_kubeconfig) return {};
+    TRY(config);
+    const std::string ns = globals.all_namespaces ? "" : config->ns;
+    net::Loop loop;
+    kube::Client client(loop, std::move(*config), globals.request_timeout);
+    TRY(client.authenticate());
+    return changes::read_published_changes(client, ns, Deadline::after(globals.timeout.value_or(timeout)));
+}
+
+// Newest first. A journal replaces the Event of the same operation.
+std::vector<changes::PublishedChange> read_history(Context& context) {
+    std::vector<changes::PublishedChange> all;
+    std::set<std::string> local;
+    for (Recorded& recorded : changes::read_journals(context.environment(), changes::all_journals)) {
+        local.insert(recorded.operation);
+        all.push_back({std::move(recorded), {}});
+    }
+    const auto published = read_cluster_history(context);
+    if (!published) {
+        context.output().note("changes from other machines are not shown: " + printable(published.error().message));
+        return all;
+    }
+    for (const changes::PublishedChange& change : *published)
+        if (!local.contains(change.recorded.operation)) all.push_back(change);
+    std::ranges::stable_sort(all, std::greater(), [](const auto& change) { return change.recorded.started; });
+    return all;
 }
 
 Result<ExitCode> run_history(Context& context) {
     std::vector<Error> unreadable;
-    const std::string& instance = context.globals().instance;
     output::Document document("History", "");
     output::Table table{"", {{"OPERATION"}, {"STARTED"}, {"COMMAND"}, {"INSTANCE"}, {"FROM"}, {"TO"}, {"OUTCOME"}}, {}};
-    for (const Recorded& recorded : changes::read_journals(context.environment(), changes::all_journals)) {
+    const std::vector<changes::PublishedChange> history = read_history(context);
+    const bool shows_authors = std::ranges::any_of(history, [](const auto& change) { return !change.by.empty(); });
+    if (shows_authors) table.columns.push_back({"BY"});
+    for (const auto& [recorded, by] : history) {
         if (recorded.unreadable && !recorded.ended) unreadable.push_back(*recorded.unreadable);
         if (recorded.unreadable) continue;
         const changes::Plan& plan = recorded.plan;
-        if (!instance.empty() && plan.instance != instance) continue;
-        document.add_item(recorded_json(recorded));
+        if (!is_change_of_target(context.globals(), plan)) continue;
+        document.add_item(recorded_json(recorded, by));
         document.add_name(recorded.operation);
         std::string outcome = recorded.ended ? recorded.outcome : recorded.running ? "running" : "unfinished";
         const bool over = recorded.ended && !changes::is_left(recorded);
@@ -65,11 +115,11 @@ Result<ExitCode> run_history(Context& context) {
                               plan.from,
                               plan.to,
                               {outcome, over ? output::Tone::plain : output::Tone::warn}});
+        if (shows_authors) table.rows.back().emplace_back(by.empty() ? "this machine" : by);
     }
     document.add_table(std::move(table));
     for (const Error& error : unreadable) document.add_error({"", "", error});
-    document.set_if_empty(instance.empty() ? std::string("no changes have been made from this machine")
-                                           : "no changes have been made from this machine to " + printable(instance));
+    document.set_if_empty("no changes were found");
     TRY(context.output().print(document));
     return unreadable.empty() ? ExitCode::ok : ExitCode::partial;
 }
@@ -77,10 +127,8 @@ Result<ExitCode> run_history(Context& context) {
 // Returns the named operation, or else the newest one.
 Result<Recorded> recorded_one(const Context& context, const std::vector<std::string>& operation) {
     if (!operation.empty()) return changes::read_journal(changes::journal_path(context.environment(), operation[0]));
-    const std::string& instance = context.globals().instance;
     for (Recorded& recorded : changes::read_journals(context.environment(), changes::all_journals))
-        if (!recorded.unreadable && (instance.empty() || recorded.plan.instance == instance))
-            return std::move(recorded);
+        if (!recorded.unreadable && is_change_of_target(context.globals(), recorded.plan)) return std::move(recorded);
     return fail(ErrorCode::not_found, "no changes have been made from this machine");
 }
 

@@ -1,5 +1,6 @@
 #include "base/text.h"
 #include "commands/command.h"
+#include "commands/flags.h"
 #include "report/console.h"
 #include "upgrade/upgrade.h"
 
@@ -30,6 +31,7 @@ void bind_upgrade_run(Spec& spec) {
     auto options = std::make_shared<RollOptions>();
     spec.options = upgrade_options(*options);
     spec.options.insert(spec.options.begin(), {"--image", "IMAGE", "Image to run", &options->image});
+    spec.options.push_back(backup_folder_option(options->backup_directory));
     spec.examples = {"redisctl upgrade run --image docker.io/library/redis:7.2.5 --instance redis --dry-run",
                      "redisctl upgrade run --image docker.io/library/redis:7.2.5 --instance redis --wait 10m"};
     spec.run = [options](Context& context) { return run(context, *options); };

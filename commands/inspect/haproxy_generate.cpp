@@ -1,8 +1,10 @@
 #include "client_config/haproxy_generate.h"
 
 #include "base/json_values.h"
+#include "client_config/kubernetes_manifests.h"
 #include "client_config/upstream_from_instance.h"
 #include "commands/command.h"
+#include "commands/flags.h"
 #include "report/answer.h"
 #include "session/look.h"
 
@@ -18,7 +20,8 @@ namespace {
 
 struct HaproxyGenerateOptions {
     std::string write_port, read_port, bind, interval, cluster_domain, password_variable, certificates;
-    bool with_secrets = false, bind_tls = false;
+    std::string image, service_type;
+    bool with_secrets = false, bind_tls = false, manifests = false;
 };
 
 Result<void> take_port(std::string_view flag, const std::string& text, uint16_t& target) {
@@ -78,6 +81,22 @@ Result<clients::HaproxyWish> wish_of(const HaproxyGenerateOptions& options) {
     return wish;
 }
 
+Result<clients::HaproxyDeployment> deployment_of(const Context& context, const HaproxyGenerateOptions& options) {
+    clients::HaproxyDeployment deployment{"docker.io/library/haproxy:3.2", "ClusterIP"};
+    if (!options.manifests) {
+        if (options.image.empty() && options.service_type.empty()) return deployment;
+        return fail(ErrorCode::usage, "--image and --service-type need --manifests", {}, Hint::again("--manifests"));
+    }
+    TRY(require_kubernetes(context, "--manifests", Hint("haproxy generate")));
+    if (options.with_secrets)
+        return fail(ErrorCode::usage, "--with-secrets cannot be used with --manifests",
+                    "a ConfigMap must not hold a password; the Deployment reads it from a Secret",
+                    Hint("haproxy generate", "--manifests"));
+    TRY(take_word("--image", options.image, deployment.image));
+    if (!options.service_type.empty()) deployment.service_type = options.service_type;
+    return deployment;
+}
+
 Json item_of(const clients::Upstream& upstream, const clients::HaproxyWish& wish, const std::string& text) {
     Json item{{"instance", upstream.name}, {"namespace", text_or_null(upstream.ns)}};
     item["writePort"] = wish.write_port;
@@ -96,6 +115,7 @@ Json item_of(const clients::Upstream& upstream, const clients::HaproxyWish& wish
 
 Result<ExitCode> run(Context& context, const HaproxyGenerateOptions& options) {
     TRY_ASSIGN(const clients::HaproxyWish wish, wish_of(options));
+    TRY_ASSIGN(clients::HaproxyDeployment deployment, deployment_of(context, options));
     TRY_ASSIGN(const Look seen, look_at_one(context));
     const topology::Picture& picture = seen.pictures.front();
     const clients::Upstream upstream = upstream_of(context, seen, 0);
@@ -106,6 +126,12 @@ Result<ExitCode> run(Context& context, const HaproxyGenerateOptions& options) {
     output::Document document("HaproxyConfig", context.kube_context());
     add_node_errors(document, picture);
     clients::HaproxyFile file = clients::generate_haproxy(upstream, wish);
+    if (options.manifests) {
+        const fleet::Instance& instance = seen.found.inventory.instances.front();
+        for (const fleet::Node& node : instance.nodes)
+            if (deployment.password == nullptr) deployment.password = context.password_secret(node);
+        file.text = clients::haproxy_manifests(instance, upstream, wish, file.text, deployment);
+    }
     document.add_item(item_of(upstream, wish, file.text));
     for (Finding& finding : file.findings) document.add_finding(std::move(finding));
     for (const clients::UpstreamNode& node : upstream.nodes) document.add_name(clients::haproxy_server_name(node.name));
@@ -129,8 +155,15 @@ void bind_haproxy_generate(Spec& spec) {
         {"--certificates", "DIR", "Directory with ca.crt, client.pem and server.pem (default: /etc/haproxy/redis)",
          &options->certificates},
         {"--bind-tls", "", "Accept TLS from clients, using server.pem from --certificates", &options->bind_tls},
-        {"--cluster-domain", "NAME", "DNS domain of the cluster (default: cluster.local)", &options->cluster_domain}};
-    spec.examples = {"redisctl haproxy generate --instance cache",
+        {"--cluster-domain", "NAME", "DNS domain of the cluster (default: cluster.local)", &options->cluster_domain},
+        {"--manifests", "", "Print a ConfigMap, a Deployment and a Service instead", &options->manifests},
+        {"--image", "IMAGE", "Image for --manifests (default: docker.io/library/haproxy:3.2)", &options->image},
+        {"--service-type",
+         "TYPE",
+         "Service type for --manifests (default: ClusterIP)",
+         &options->service_type,
+         {"ClusterIP", "NodePort", "LoadBalancer"}}};
+    spec.examples = {"redisctl haproxy generate --instance cache", "redisctl haproxy generate --manifests",
                      "redisctl haproxy generate --host db1:6379 --write-port 7000 --read-port 7001"};
     spec.run = [options](Context& context) { return run(context, *options); };
 }

@@ -1,5 +1,6 @@
 #include "base/json_values.h"
 #include "client_config/haproxy_generate.h"
+#include "client_config/kubernetes_manifests.h"
 #include "client_config/settings.h"
 #include "client_config/upstream_from_instance.h"
 #include "commands/command.h"
@@ -18,9 +19,9 @@ namespace redisctl {
 namespace {
 
 struct UriOptions {
-    std::string library, haproxy;
+    std::string library, haproxy, service_type;
     std::optional<int64_t> database;
-    bool reads = false, outside = false, haproxy_tls = false, with_secrets = false;
+    bool reads = false, outside = false, haproxy_tls = false, with_secrets = false, manifests = false;
 };
 
 Json item_of(const clients::Upstream& upstream, const clients::SettingsWish& wish, const clients::Settings& settings) {
@@ -68,7 +69,16 @@ Result<void> read_haproxy_flags(const UriOptions& options, clients::SettingsWish
     return {};
 }
 
+Result<void> check_manifest_flags(const Context& context, const UriOptions& options) {
+    if (!options.manifests && options.service_type.empty()) return {};
+    TRY(require_kubernetes(context, "--manifests", Hint("uri")));
+    if (options.manifests && options.outside && options.library.empty()) return {};
+    return fail(ErrorCode::usage, "to print Services, use --outside and --manifests, without --library", {},
+                Hint("uri", "--outside", "--manifests"));
+}
+
 Result<ExitCode> run(Context& context, const UriOptions& options) {
+    TRY(check_manifest_flags(context, options));
     clients::SettingsWish wish;
     if (!options.library.empty()) wish.library = options.library;
     wish.with_secrets = options.with_secrets;
@@ -91,6 +101,11 @@ Result<ExitCode> run(Context& context, const UriOptions& options) {
         const clients::Upstream upstream =
             upstream_of(context, seen, i, options.outside ? From::outside : From::inside);
         clients::Settings settings = clients::client_settings(upstream, wish);
+        if (options.manifests) {
+            const std::string type = options.service_type.empty() ? "LoadBalancer" : options.service_type;
+            TRY_ASSIGN(settings.text, clients::per_pod_services(seen.found.inventory.instances[i], type));
+            settings.findings.clear();
+        }
         document.add_item(item_of(upstream, wish, settings));
         for (Finding& finding : settings.findings) document.add_finding(std::move(finding));
         for (const std::string& uri : settings.uris) document.add_name(uri);
@@ -114,6 +129,12 @@ void bind_uri(Spec& spec) {
         {"--reads", "", "Show the settings for reading from the replicas instead", &options->reads},
         {"--outside", "", "Show addresses that work outside the cluster: load balancers, node ports",
          &options->outside},
+        {"--manifests", "", "With --outside: print one Service per pod instead", &options->manifests},
+        {"--service-type",
+         "TYPE",
+         "Service type for --manifests (default: LoadBalancer)",
+         &options->service_type,
+         {"NodePort", "LoadBalancer"}},
         {"--haproxy", "HOST[:PORT]",
          "Connect through HAProxy at this address (default port: 6379, or 6380 with --reads)", &options->haproxy},
         {"--haproxy-tls", "", "Use TLS to HAProxy (for a haproxy.cfg generated with --bind-tls)",
@@ -121,7 +142,7 @@ void bind_uri(Spec& spec) {
         {"--with-secrets", "", "Show passwords instead of the variables that hold them", &options->with_secrets}};
     spec.examples = {"redisctl uri", "redisctl uri --library redis-py",
                      "redisctl uri --library ioredis --haproxy haproxy.shop.svc", "redisctl uri --reads --outside",
-                     "redisctl uri --instance cache --library env --with-secrets"};
+                     "redisctl uri --instance cache --library env --with-secrets", "redisctl uri --outside --manifests"};
     spec.run = [options](Context& context) { return run(context, *options); };
 }
 

@@ -49,6 +49,42 @@ subjects:
   name: redisctl-guard
   namespace: default
 ---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: redisctl-guard-drain
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: redisctl-drain
+subjects:
+- kind: ServiceAccount
+  name: redisctl-guard
+  namespace: default
+---
+# Lets the guard see cordons and taints.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: redisctl-nodes
+rules:
+- apiGroups: [""]
+  resources: [nodes]
+  verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: redisctl-guard-nodes
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: redisctl-nodes
+subjects:
+- kind: ServiceAccount
+  name: redisctl-guard
+  namespace: default
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata:

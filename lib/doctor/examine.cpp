@@ -1,7 +1,9 @@
 #include "doctor/examine.h"
 
 #include "doctor/failover_readiness.h"
+#include "health/crash_loop.h"
 #include "health/findings.h"
+#include "health/guard_presence.h"
 #include "health/link_findings.h"
 #include "health/lockout.h"
 #include "health/unfinished_upgrades.h"
@@ -80,6 +82,14 @@ void replace_data_findings(std::vector<Finding>& findings, std::vector<Finding> 
     add_new(findings, std::move(deep));
 }
 
+// The StatefulSet's pod template has the new image, which the hint needs.
+void explain_unfinished_upgrades(Context& context, const Facts& facts, std::vector<Finding>& findings) {
+    std::vector<Finding> explained = find_unfinished_upgrades(context, facts.instance, facts.picture);
+    const auto is_unfinished = [](const Finding& finding) { return finding.code == "UPGRADE_UNFINISHED"; };
+    if (std::ranges::any_of(explained, is_unfinished)) std::erase_if(findings, is_unfinished);
+    add_new(findings, std::move(explained));
+}
+
 void examine_instance(Context& context, const Facts& facts, std::vector<Finding>& findings) {
     add_sentinel_findings(findings, facts.sentinel_findings);
     Surroundings around = look_around(context, facts);
@@ -87,7 +97,8 @@ void examine_instance(Context& context, const Facts& facts, std::vector<Finding>
     const std::vector<health::FaultyLink> faulty = health::faulty_links(facts);
     add_new(findings, failover::find_about_condition(facts, around));
     replace_data_findings(findings, health::find_about_candidates(facts, faulty));
-    add_new(findings, find_unfinished_upgrades(context, facts.instance, facts.picture));
+    explain_unfinished_upgrades(context, facts, findings);
+    add_new(findings, health::find_abandoned_budget(context.client(), facts));
     health::explain_link_findings(facts, faulty, findings);
     add_new(findings, health::find_link_faults(facts, faulty, findings));
     add_new(findings, doctor::find_failover_obstacles(facts, findings));
@@ -115,6 +126,7 @@ Result<observe::Observation> examine(Context& context) {
     TRY(look_for_operator(context, seen.pictures, OperatorRights::reviewed));
     for (size_t i = 0; i < seen.pictures.size(); i++) {
         topology::Picture& picture = seen.pictures[i];
+        health::explain_crash_loops(context, observed.instances[i].instance, picture);
         examine_instance(context, observed.instances[i], picture.findings);
         critical_first(picture.findings);
         topology::judge(picture);
@@ -127,6 +139,7 @@ Result<observe::Observation> examine(Context& context) {
 Result<void> diagnose_trouble(Context& context, Look& seen) {
     for (size_t i = 0; i < seen.pictures.size(); i++) {
         topology::Picture& picture = seen.pictures[i];
+        health::explain_crash_loops(context, seen.found.inventory.instances[i], picture);
         if (!has_trouble_to_diagnose(picture)) continue;
         Facts facts = observe::facts_of(seen.found.inventory.instances[i], picture);
         TRY(observe::add_details(context, facts));
@@ -136,6 +149,8 @@ Result<void> diagnose_trouble(Context& context, Look& seen) {
         if (std::ranges::count(about_data, "REPLICA_DATA_DIFFERS", &Finding::code) == 0) about_data.clear();
         replace_data_findings(picture.findings, std::move(about_data));
         health::explain_link_findings(facts, faulty, picture.findings);
+        if (std::ranges::count(picture.findings, "UPGRADE_UNFINISHED", &Finding::code) > 0)
+            explain_unfinished_upgrades(context, facts, picture.findings);
         critical_first(picture.findings);
         topology::judge(picture);
     }

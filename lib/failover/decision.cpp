@@ -5,6 +5,7 @@
 #include "failover/emergency_checks.h"
 #include "topology/emergency_findings.h"
 #include "topology/surviving_data.h"
+#include "failover/node_selection.h"
 #include "topology/system.h"
 
 #include <fmt/core.h>
@@ -226,7 +227,10 @@ Result<Decision> decide(const Facts& facts, const SwitchRequest& request, const 
     if (const Error* denied = denied_everywhere(facts)) return fail(*denied);
     if (facts.picture.traits().master_outside) return refuse_bootstrap(facts);
     if (facts.master.empty()) return without_master(facts, options, progress);
-    if (!options.from.empty() && options.from != facts.master)
+    const bool has_other_master = !options.from.empty() && !selects_master(facts, options.from);
+    const bool is_wanted_master = options.promote.empty() || options.promote == facts.master;
+    if (has_other_master && is_wanted_master && mode_of(facts) == Mode::planned) return decision::NothingToDo{};
+    if (has_other_master)
         return refuse_switch("OTHER_MASTER", fmt::format("the master is {}, not {}", facts.master, options.from), "",
                              Hint("status"));
     if (options.to_home && options.promote.empty())

@@ -1,5 +1,6 @@
 #include "changes/plan/engines.h"
 #include "failover/engine_choice.h"
+#include "failover/node_selection.h"
 #include "failover/pre_checks_parts.h"
 
 #include <fmt/format.h>
@@ -30,7 +31,7 @@ void check_roles(const Pair& pair, Checks& out) {
     if (pair.options.from.empty()) return;
     Verdicts(out, "from", pair.master_name(), pair.options.from,
              "the roles have changed; see: " + Hint("replication-info"))
-        .good_if(pair.options.from == pair.master_name(), pair.master_name());
+        .good_if(selects_master(pair.facts, pair.options.from), pair.master_name());
 }
 
 // A process that was restarted between the first look and now has lost its settings, and maybe its data.

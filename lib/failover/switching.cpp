@@ -7,6 +7,7 @@
 #include "failover/candidates.h"
 #include "failover/decision.h"
 #include "failover/election.h"
+#include "failover/node_selection.h"
 #include "kube/ownership.h"
 #include "observe/observe.h"
 #include "observe/sentinels.h"
@@ -101,6 +102,7 @@ class Switch {
         if (is_part_ && facts.kubernetes) facts.kubernetes->lock_holder = std::string();
         failover::find_failed_master(facts, options_);
         responders_ = mode_of(facts) == Mode::emergency ? count_responders(facts) : 0;
+        TRY(failover::resolve_node_names(context_, facts, options_));
         if (mode_of(facts) == Mode::planned)
             observe::probe_hellos(context_.fleet(), facts, Deadline::after(Millis(3'000)));
 

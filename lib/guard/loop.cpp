@@ -8,8 +8,11 @@
 #include "changes/plan/steps.h"
 #include "changes/runner/instance_lock.h"
 #include "guard/attach.h"
+#include "guard/drain_watch.h"
 #include "guard/failover.h"
 #include "guard/guard.h"
+#include "guard/sentinel_master.h"
+#include "health/guard_presence.h"
 #include "observe/observe.h"
 #include "session/look.h"
 #include "session/views.h"
@@ -18,6 +21,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -38,6 +42,7 @@ constexpr Millis lease_read_timeout{5'000};
 constexpr Millis fast_interval{100}, fast_period{60'000};
 // A hung node must not delay the checks of the others.
 constexpr Millis node_timeout{3'000};
+constexpr Millis master_service_interval{200};
 
 class GuardLoop {
   public:
@@ -63,7 +68,9 @@ class GuardLoop {
         if (options_.failover_after) {
             TRY_ASSIGN(why, why_no_failover_by_guard(context_, one));
         }
+        beside_sentinels_ = picture.traits().home == topology::Home::none;
         if (!why) why = why_unneeded(picture);
+        if (!why) why = why_no_master_service(one.facts.instance);
         if (why) return refused(*why);
         if (observer_.is_dry_run()) return show_plan(picture);
         if (const Result<void> agreed = observer_.agree(name_, {}); !agreed) return refused(agreed.error());
@@ -76,10 +83,18 @@ class GuardLoop {
                 TRY_ASSIGN(one, observe::roles_of_one(context_));
             }
         }
-        guard_.observe(one.facts.instance, picture, routed_node(picture));
-        notify({"watch", guard_.master(), StepStatus::started, {}, {}},
+        if (beside_sentinels_)
+            elected_ = elected_master(picture.sentinels);
+        else
+            guard_.observe(one.facts.instance, picture, routed_node(picture));
+        if (!options_.ignores_drains) {
+            drains_.emplace(context_, one.facts.instance, options_.overrides,
+                            std::bind_front(&GuardLoop::notify, this));
+            drains_->on_poll(one.facts.instance, master());
+        }
+        notify({"watch", master(), StepStatus::started, {}, {}},
                fmt::format("watching {} every {} ms", picture.full_name(), options_.interval.count()));
-        report_alarms(act(one.facts.instance).alarms);
+        if (!beside_sentinels_) report_alarms(act(one.facts.instance).alarms);
         while (pause()) {
             const Result<void> held = lease_->check();
             if (held)
@@ -89,10 +104,13 @@ class GuardLoop {
             else
                 poll_failed(held.error());  // the guard never acts without its Lease
         }
+        if (drains_) drains_->stop();
         return ended(std::nullopt);
     }
 
   private:
+    const std::string& master() const { return beside_sentinels_ ? elected_ : guard_.master(); }
+
     changes::OperationResult refused(const Error& why) {
         result_.lost_bytes = 0;
         return ended(why);
@@ -103,8 +121,16 @@ class GuardLoop {
         plan.context = context_.kube_context();
         plan.master = picture.master;
         std::vector<changes::Task> steps{
-            {"watch", fmt::format("Check the nodes every {} ms.", options_.interval.count())},
-            {"attach", "If a pod restarts as a second master, make it a replica of the current master."}};
+            {"watch", fmt::format("Check the nodes every {} ms.", options_.interval.count())}};
+        if (!beside_sentinels_)
+            steps.push_back(
+                {"attach", "If a pod restarts as a second master, make it a replica of the current master."});
+        if (!options_.ignores_drains)
+            steps.push_back({"evacuate",
+                             "Hold back the master's eviction with a PodDisruptionBudget, and switch over if its "
+                             "Kubernetes node is cordoned or tainted."});
+        if (service_)
+            steps.push_back({"service", fmt::format("Point Service {} at the Sentinels' master.", service_->name())});
         if (options_.failover_after)
             steps.push_back({"failover", "If the master stays down, delete its pod and promote a replica."});
         TRY(observer_.planned({plan, steps}));
@@ -112,10 +138,20 @@ class GuardLoop {
     }
 
     std::optional<Error> why_unneeded(const topology::Picture& picture) const {
-        if (context_.in_kubernetes() && picture.traits().home != topology::Home::none) return std::nullopt;
+        const bool has_sentinels = !picture.sentinels.empty() && !picture.traits().master_outside;
+        if (context_.in_kubernetes() && (!beside_sentinels_ || has_sentinels)) return std::nullopt;
         return Error{ErrorCode::refused, fmt::format("{} does not need a guard", picture.full_name()),
                      fmt::format("its deployment type is {}, which has no fixed master pod", picture.system),
                      Hint("status"), "NO_HOME"};
+    }
+
+    std::optional<Error> why_no_master_service(const fleet::Instance& instance) {
+        if (options_.master_service.empty()) return std::nullopt;
+        if (!beside_sentinels_)
+            return Error{ErrorCode::refused, "--master-service needs Sentinels",
+                         "without them, each failover by redisctl updates the Services", Hint("guard"), "NO_SENTINELS"};
+        const Result<void> usable = service_.emplace(context_, options_.master_service).read(instance);
+        return usable ? std::nullopt : std::optional(usable.error());
     }
 
     // Only the first poll reads the Services.
@@ -129,7 +165,7 @@ class GuardLoop {
         return node;
     }
 
-    std::string guard_name() const { return "guard-" + name_; }
+    std::string guard_name() const { return health::guard_lock_name(name_); }
     std::string holder() const { return changes::holder_identity(context_.environment(), id_); }
 
     Result<void> take_lease() {
@@ -164,11 +200,49 @@ class GuardLoop {
     // False if the guard must stop.
     bool pause() {
         const Millis interval = fast_until_.passed() ? options_.interval : std::min(options_.interval, fast_interval);
-        const Result<void> slept = context_.loop().pause(Deadline::after(interval));
-        return interrupt::count() == 0 && slept;
+        const Deadline end = Deadline::after(interval);
+        // The master Service is checked more often than the pods are listed.
+        const bool follows = service_ && !found_.inventory.instances.empty();
+        for (;;) {
+            const Deadline wake = follows ? end.earlier(Deadline::after(master_service_interval)) : end;
+            if (!context_.loop().pause(wake) || interrupt::count() > 0) return false;
+            if (end.passed()) return true;
+            if (lease_->check()) follow_sentinels();
+        }
     }
 
-    // One API call and one round trip.
+    void follow_sentinels() {
+        const fleet::Instance& instance = found_.inventory.instances.front();
+        const std::string elected = ask_elected_master(context_, instance);
+        const auto node = std::ranges::find(instance.nodes, elected, &fleet::Node::name);
+        if (node == instance.nodes.end()) return;
+        report_master(std::exchange(elected_, elected));
+        if (!service_) return;
+        const Result<bool> moved = service_->point_at(instance, *node);
+        service_error_ = moved ? std::nullopt : std::optional(moved.error());
+        if (!moved.value_or(false)) return;
+        result_.report.changed = true;
+        notify({"service", elected, StepStatus::done, {}, {}},
+               fmt::format("Service {} now routes to {}", service_->name(), elected));
+    }
+
+    void poll_beside_sentinels() {
+        // Someone else may have changed the Service. point_at() reports an error that matters.
+        if (service_) (void)service_->read(found_.inventory.instances.front());
+        follow_sentinels();
+        std::vector<Judgement::Alarm> alarms;
+        if (service_error_ && service_error_->code != ErrorCode::interrupted)
+            alarms.push_back({service_->name(), *service_error_});
+        watch_drains(found_.inventory.instances.front(), alarms);
+        report_alarms(alarms);
+    }
+
+    void watch_drains(const fleet::Instance& instance, std::vector<Judgement::Alarm>& alarms) {
+        if (!drains_) return;
+        drains_->on_poll(instance, master());
+        for (Judgement::Alarm& alarm : drains_->alarms()) alarms.push_back(std::move(alarm));
+    }
+
     void poll() {
         Result<fleet::Found> found = context_.find(Context::Services::left_out);
         if (!found) return poll_failed(found.error());
@@ -176,6 +250,10 @@ class GuardLoop {
         std::erase_if(instances, [&](const fleet::Instance& one) { return one.name != name_ || one.ns != ns_; });
         if (instances.empty())
             return poll_failed({ErrorCode::not_found, fmt::format("{} has no pods", name_), {}, {}, {}});
+        if (beside_sentinels_) {
+            found_ = std::move(*found);
+            return poll_beside_sentinels();
+        }
         std::vector<Views> views(1);
         ask_views(context_, instances, views);
         const std::string before = guard_.master();
@@ -184,13 +262,14 @@ class GuardLoop {
         report_master(before);
         Judgement judgement = act(instances.front());
         if (failover_) fail_over(instances.front(), picture, views.front(), judgement);
+        watch_drains(instances.front(), judgement.alarms);
         report_alarms(judgement.alarms);
     }
 
     void report_master(const std::string& before) {
-        if (guard_.master() == before) return;
-        notify({"master", guard_.master(), StepStatus::done, {}, {}},
-               fmt::format("{} is the master now, not {}", guard_.master(), before));
+        if (master() == before) return;
+        notify({"master", master(), StepStatus::done, {}, {}},
+               fmt::format("{} is the master now, not {}", master(), before));
     }
 
     // Makes at most one change; the next poll shows its effect.
@@ -279,11 +358,12 @@ class GuardLoop {
 
     changes::OperationResult ended(const std::optional<Error>& why) {
         using enum changes::Outcome;
+        if (drains_ && drains_->has_moved_master()) result_.report.changed = true;
         if (why) result_.report.errors.push_back(*why);
         result_.report.outcome = why                      ? (result_.report.changed ? incomplete : refused)
                                  : result_.report.changed ? done
                                                           : noop;
-        result_.to = guard_.master();
+        result_.to = master();
         return std::move(result_);
     }
 
@@ -294,6 +374,12 @@ class GuardLoop {
     Guard guard_;
     std::unique_ptr<LeaseLock> lease_;  // the guard's own; the instance lock is taken for each change
     std::optional<GuardFailover> failover_;
+    std::optional<DrainWatch> drains_;
+    bool beside_sentinels_ = false;
+    fleet::Found found_;   // beside Sentinels: the pods of the last poll
+    std::string elected_;  // beside Sentinels: the last master that they agreed on
+    std::optional<MasterService> service_;
+    std::optional<Error> service_error_;
     Deadline fast_until_ = Deadline::after(Millis(0));
     changes::OperationResult result_;
     std::map<std::string, std::string> alarms_;  // by node: the alarm last reported

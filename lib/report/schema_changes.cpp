@@ -137,7 +137,8 @@ Json history_item() {
                    {"place", or_null(object({{"done", integer()}, {"of", integer()}}))},
                    {"goesOnBy", text_or_null("the command that continues the operation, if redisctl resume cannot")},
                    {"running", boolean("true if the operation's process is still running on this machine")},
-                   {"journal", text()}});
+                   {"journal", text("empty for a change that is known only from a Kubernetes Event")},
+                   {"by", text_or_null("user@host; null for a change from this machine")}});
 }
 
 }  // namespace

@@ -19,6 +19,11 @@ std::vector<FindingCode> condition_finding_codes() {
          "continue or roll back the upgrade; the `redisctl.io/upgrade` annotation records the previous state and who "
          "started the upgrade",
          {"redisctl upgrade run --image IMAGE", "redisctl upgrade rollback"}},
+        {"GUARD_GONE",
+         warning,
+         "a guard was killed, or stopped during a drain; its PodDisruptionBudget still blocks the eviction of a pod",
+         "start the guard again, or move the master away and delete the budget",
+         {"redisctl guard", "kubectl delete pdb NAME"}},
         {"MASTER_NOT_PERSISTENT",
          critical,
          "the master has no persistence: after a restart it is empty, and its replicas resync and lose their data too",

@@ -1,6 +1,7 @@
 #include "topology/missing_pods.h"
 
 #include "fleet/grouping.h"
+#include "kube/rollout.h"
 #include "topology/findings.h"
 
 #include <fmt/core.h>
@@ -51,7 +52,8 @@ PodCounts::PodCounts(const Result<std::vector<kube::StatefulSet>>& sets, const s
         if (!pod.meta.terminating) present[owning_stateful_set(pod)]++;
     for (const kube::StatefulSet& set : *sets) {
         const std::string key = set.meta.ns + "/" + set.meta.name;
-        const Count count{set.meta.name, release_key(set.meta), set.replicas, present[key]};
+        const Count count{set.meta.name, release_key(set.meta), set.replicas, present[key],
+                          set.meta.annotations.contains(kube::upgrade_annotation)};
         // Ready pods that were not listed run something other than Redis.
         const bool is_empty = count.present == 0 && set.ready_replicas == 0;
         if (is_empty && !count.release.empty()) empty_sets_[count.release].insert(key);
@@ -82,6 +84,9 @@ void PodCounts::add_to(Picture& picture, const fleet::Instance& instance) const 
     const bool is_reported = std::ranges::count(picture.findings, "OPERATOR_COUNT", &Finding::code) > 0;
     for (const std::string& key : with_empty_sets(owners)) {
         const Count& count = counts_.at(key);
+        if (count.is_upgrading)
+            out.add_undiagnosed(Severity::warning, "UPGRADE_UNFINISHED", "",
+                                fmt::format("the upgrade of StatefulSet {} is running or was interrupted", count.name));
         if (count.present >= count.desired) continue;
         if (!runs_only_sentinels(instance, key)) picture.missing_pods += count.desired - count.present;
         if (is_reported) continue;

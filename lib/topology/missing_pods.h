@@ -29,6 +29,7 @@ class PodCounts {
     struct Count {
         std::string name, release;
         int64_t desired = 0, present = 0;
+        bool is_upgrading = false;
     };
     std::set<std::string> with_empty_sets(const std::set<std::string>& owners) const;
 

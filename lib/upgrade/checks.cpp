@@ -4,6 +4,7 @@
 #include "redis/rdb_version.h"
 #include "topology/home.h"
 #include "topology/system.h"
+#include "upgrade/safeguards.h"
 
 #include <fmt/format.h>
 
@@ -101,7 +102,7 @@ void check_rdb_versions(const UpgradeQuestion& question, std::vector<Check>& che
 }  // namespace
 
 const std::vector<std::string_view>& overridable_upgrade_checks() {
-    static const std::vector<std::string_view> names{findings_check, "rdb-version"};
+    static const std::vector<std::string_view> names{findings_check, "rdb-version", backup_check};
     return names;
 }
 

@@ -11,6 +11,7 @@
 #include "upgrade/baseline.h"
 #include "upgrade/patient_switch.h"
 #include "upgrade/readiness.h"
+#include "upgrade/safeguards.h"
 
 #include <fmt/format.h>
 
@@ -161,12 +162,17 @@ class Roll {
 
     Result<void> wait_until(changes::TaskRun& run, const std::string& what,
                             const std::function<std::string()>& missing) {
+        std::optional<Error> pull_failure;
         const auto observe = [&] {
             if (const Result<void> looked = look_again(); !looked) return looked.error().message;
+            pull_failure = image_pull_failure(job_);
+            if (pull_failure) return std::string();
             attach_second_masters(run);
             return missing();
         };
-        return run.wait_until(what, job_.patience, observe, "NOT_CAUGHT_UP");
+        TRY(run.wait_until(what, job_.patience, observe, "NOT_CAUGHT_UP"));
+        if (pull_failure) return fail(*pull_failure);
+        return {};
     }
 
     // Before anybody is replaced: the controller knows the new template, and those that are through are as they should.

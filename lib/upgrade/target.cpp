@@ -23,12 +23,17 @@ Error operated_by(const kube::Owner& owner, bool keeps_image) {
                                                        "--type=merge", "-p", R"({"spec":{"redis":{"image":"IMAGE"}}})")
                                              .text()
                                        : "change the image in the owning resource: " + owner.edit();
+    const std::string edit =
+        keeps_image ? "to make the operator restart the pods, change a pod annotation: " + owner.edit() : with_image;
+    const std::string risk =
+        "\nthe operator may delete the master's pod without a switchover, which LOSES WRITES; as soon as one replica "
+        "has been replaced and is in sync, run: " +
+        Hint("switchover", "--promote", "NODE");
     return {
         ErrorCode::refused, owner.relation(),
         keeps_image ? "the operator replaces the pods itself, and could undo the switchover"
                     : "the operator replaces the pods itself, and would restore the previous image",
-        keeps_image ? "to make the operator restart the pods, change a pod annotation: " + owner.edit() : with_image,
-        "OPERATOR"};
+        edit + risk, "OPERATOR"};
 }
 
 // The one that listens where the node is asked.

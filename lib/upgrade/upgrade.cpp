@@ -17,6 +17,7 @@
 #include "upgrade/checks.h"
 #include "upgrade/result.h"
 #include "upgrade/rolling_update.h"
+#include "upgrade/safeguards.h"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -44,7 +45,9 @@ class ImageChange {
                   options_.way == UpgradeWay::forward ? "upgrade run"
                   : options_.way == UpgradeWay::back  ? "upgrade rollback"
                                                       : "restart",
-                  observer) {
+                  observer),
+          rollback_safeguard_(context, options_.backup_directory,
+                              std::ranges::count(options_.overrides, backup_check) > 0) {
         job_.patience = options_.patience;
         job_.max_lag = options_.max_lag;
     }
@@ -86,7 +89,9 @@ class ImageChange {
             if (restarts()) name_those_left(operation.report.errors, ways.on);
             describe_roll(job_, ways, operation);
         };
-        return change_.run(std::move(plan), proposal, roll_tasks(context_, facts, job_, observer_));
+        std::vector<changes::Task> tasks = roll_tasks(context_, facts, job_, observer_);
+        if (options_.way == UpgradeWay::forward) rollback_safeguard_.protect(tasks, job_);
+        return change_.run(std::move(plan), proposal, tasks);
     }
 
   private:
@@ -200,6 +205,9 @@ class ImageChange {
                    kube::review_access(*context_.client(), accesses(facts), Deadline::after(upgrade_review_in)));
         const bool replaces_all = restarts() && job_.nodes.size() == facts.instance.nodes.size();
         head.checks = upgrade_checks({facts, job_.sets, gates, record_, reviews, replaces_all});
+        if (options_.way == UpgradeWay::forward)
+            if (std::optional<Check> backup = rollback_safeguard_.check_tag(facts, options_.image))
+                head.checks.push_back(std::move(*backup));
         TRY(failover::apply_overrides(head.checks, own_overrides_, overridable_upgrade_checks()));
         // The master is replaced last, after a switch.
         if (!begun_ && !job_.nodes.empty() && job_.nodes.back() == facts.picture.master)
@@ -293,6 +301,7 @@ class ImageChange {
     RollOptions options_;
     changes::ChangeObserver& observer_;
     changes::Change change_;
+    RollbackSafeguard rollback_safeguard_;
     RollJob job_;
     std::vector<std::string> own_overrides_;
     std::optional<UpgradeRecord> record_;

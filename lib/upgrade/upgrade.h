@@ -20,6 +20,7 @@ struct RollOptions {
     UpgradeWay way = UpgradeWay::forward;
     std::string image;                   // forward
     std::string container;               // that runs Redis; empty: the one that listens on its port
+    std::string backup_directory;        // forward; empty: the current one
     std::vector<std::string> nodes;      // to restart; empty: all
     std::vector<std::string> overrides;  // names of checks, of the switch too
     Millis patience{300'000};            // for one pod to come back and catch up

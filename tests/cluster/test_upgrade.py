@@ -24,7 +24,7 @@ ACCOUNTS = {"switcher": ["redisctl-view", "redisctl-switch"], "upgrader": ["redi
 # How late this machine lets a server answer is no matter of these tests.
 LATE = ["--override", "latency"]
 # Nor that these systems keep nothing on disk, which `upgrade check` calls critical.
-ANYWAY = [*LATE, "--override", "findings"]
+ANYWAY = [*LATE, "--override", "findings", "--override", "backup"]
 
 
 def setUpModule():
@@ -187,9 +187,9 @@ class Stopped(Upgrading):
 
     def test_2_an_image_that_is_not_there(self):
         before = self.uids()
-        stopped = self.upgrade("run", "--image", NOWHERE, "--wait", "6s", *ANYWAY, code=9, outcome="incomplete")
+        stopped = self.upgrade("run", "--image", NOWHERE, *ANYWAY, code=9, outcome="incomplete")
         error = stopped.result["errors"][0]
-        self.assertEqual((error["code"], error["message"]), ("NOT_CAUGHT_UP", "plain-2 is not an in-sync replica after 6 s"))
+        self.assertEqual((error["code"], error["message"]), ("IMAGE_PULL", f"pod plain-2 cannot pull the image {NOWHERE}"))
         self.assertRegex(error["hint"], rf"upgrade run --image {NOWHERE} -n {self.redis.namespace} --instance plain.*\nredisctl upgrade rollback")
         self.assertEqual(self.images(), {"plain-0": OLD, "plain-1": OLD, "plain-2": NOWHERE})
         self.assertEqual({name: self.uids()[name] for name in ("plain-0", "plain-1")}, {name: before[name] for name in ("plain-0", "plain-1")})

@@ -304,6 +304,7 @@ class Cluster(Fake):
     def post(self, kind: str, name: str, thing: dict) -> Answer:
         if self.get(kind, thing["metadata"]["name"]):
             return status(409, "AlreadyExists", f'{kind} "{thing["metadata"]["name"]}" already exists')
+        thing["metadata"].setdefault("uid", f"uid-{self.version}")
         return Answer(201, self.store(kind, thing))
 
     def delete(self, kind: str, name: str, options: dict) -> Answer:

@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 import dying
 from changing import PASSWORD, Changing
 from cluster import NAME, POD_NAME, Cluster
+from crashing import Crashing
 from instance import NAME as MASTER_NAME
 from instance import Instance, known
 from program import Answer
@@ -174,6 +175,14 @@ def label_sync(test: Changing) -> Scenario:
     return scenario
 
 
+def rebuild(test: Changing) -> Scenario:
+    pod = f"{NAME}-2"
+    scenario = pods(test, pod, kind=Crashing)
+    scenario.servers.pop().command("SAVE")
+    scenario.cluster.damage(pod, "dump.rdb")
+    return scenario
+
+
 def upgrade_rollback(test: Changing) -> Scenario:
     scenario = pods(test, *ROLL)
     prepare(test, scenario, "upgrade run", "--image", "redis:7.0", *ROLL)
@@ -201,6 +210,7 @@ SCENARIOS = {
     "drill kill": drill(*HARMLESS, "--override", "backup"),
     "drill stop": drill(*HARMLESS, "--override", "backup"),
     "drill switch": drill(),
+    "evacuate": lambda test: pods(test, "machine-0", "--override", "guard", *CALM),
     "failover": switch,
     "flush": lambda test: hosts(test, "--all"),
     "guard": pods,
@@ -215,6 +225,7 @@ SCENARIOS = {
     "password rotate": password_rotate,
     "password sync": password_sync,
     "promote-replica": promote_replica,
+    "rebuild": rebuild,
     "restart": lambda test: pods(test, *ROLL),
     "restore all": restore("all", "--replace-all"),
     "restore aof": restore_aof,

@@ -6,6 +6,7 @@
 #include "changes/plan/same_system.h"
 #include "changes/plan/steps.h"
 #include "changes/runner/final_state.h"
+#include "changes/runner/change_event.h"
 #include "changes/runner/instance_lock.h"
 #include "changes/runner/new_findings.h"
 #include "changes/runner/plan_run.h"
@@ -153,6 +154,7 @@ Result<Ended> Change::run(Plan plan, const Proposal& proposal, const std::vector
     if (proposal.describe) proposal.describe(result_);
     if (plan.engine.empty() && parent_ == nullptr)
         observe_master_afterwards(client, before_, proposal.restarts_nodes, result_);
+    const ChangeEvent event(context_, instance_, result_);
 
     // Clear the plan on the lock before the journal ends. After a kill in between, resume finds the work done; in the
     // other order nobody could take the lock again.

@@ -1,0 +1,59 @@
+#include "kube/drain_signs.h"
+
+#include "kube/json_fields.h"
+#include "kube/list_reader.h"
+#include "kube/reads.h"
+
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <string_view>
+
+namespace redisctl::kube {
+
+namespace {
+
+// Cluster Autoscaler and Karpenter drain such a node, whatever its pods tolerate.
+bool is_autoscaler_taint(const Taint& taint) {
+    return taint.key == "ToBeDeletedByClusterAutoscaler" || taint.key.starts_with("karpenter.sh/disrupt");
+}
+
+bool is_tolerated(const Taint& taint, const std::vector<Toleration>& tolerations) {
+    return std::ranges::any_of(tolerations, [&](const Toleration& toleration) {
+        const bool has_key = toleration.key.empty() || toleration.key == taint.key;
+        const bool has_effect = toleration.effect.empty() || toleration.effect == taint.effect;
+        const bool has_value = toleration.any_value || toleration.value == taint.value;
+        return has_key && has_effect && has_value && !toleration.expires;
+    });
+}
+
+Result<std::vector<Toleration>> parse_tolerations(std::string_view text) {
+    TRY_ASSIGN(const nlohmann::json pod, read_object(text, "Pod", true));
+    std::vector<Toleration> tolerations;
+    for (const nlohmann::json& one : list_at(member(pod, "spec"), "tolerations"))
+        tolerations.push_back({text_at(one, "key"), text_at(one, "value"), text_at(one, "effect"),
+                               text_at(one, "operator") == "Exists", member(one, "tolerationSeconds").is_number()});
+    return tolerations;
+}
+
+}  // namespace
+
+std::string drain_sign(const K8sNode& node, const std::vector<Toleration>& tolerations) {
+    if (node.unschedulable) return "cordoned";
+    for (const Taint& taint : node.taints) {
+        if (taint.effect == "PreferNoSchedule" || taint.key.starts_with("node.kubernetes.io/")) continue;
+        if (is_autoscaler_taint(taint) || !is_tolerated(taint, tolerations)) return "tainted with " + taint.key;
+    }
+    return {};
+}
+
+Result<std::string> read_drain_sign(Client& client, const K8sNode& node, const std::string& ns, const std::string& pod,
+                                    Deadline deadline) {
+    const std::string untolerated = drain_sign(node, {});
+    if (untolerated.empty() || node.unschedulable) return untolerated;
+    TRY_ASSIGN(const auto tolerations,
+               await(client, read_one(client, resource::pods, ns, pod, deadline, parse_tolerations), deadline));
+    return drain_sign(node, tolerations);
+}
+
+}  // namespace redisctl::kube

@@ -1,0 +1,29 @@
+// Whether a pod is about to be evicted from its Kubernetes node, judged by the node's cordon and taints.
+// https://kubernetes.io/docs/concepts/scheduling-eviction/taint-and-toleration/
+#pragma once
+
+#include "base/result.h"
+#include "base/time.h"
+#include "kube/client.h"
+#include "kube/objects.h"
+
+#include <string>
+#include <vector>
+
+namespace redisctl::kube {
+
+struct Toleration {
+    std::string key, value, effect;  // an empty key or effect matches all
+    bool any_value = false;          // operator Exists
+    bool expires = false;            // tolerationSeconds: the pod is evicted later
+};
+
+// "cordoned" or "tainted with KEY"; empty if a pod with these tolerations may stay. A tolerated taint marks a dedicated
+// node, and the taints for a node's conditions come and go, so neither counts.
+std::string drain_sign(const K8sNode& node, const std::vector<Toleration>& tolerations);
+
+// The same for a pod, which is read only if the node has taints. Errors: those of the API.
+Result<std::string> read_drain_sign(Client& client, const K8sNode& node, const std::string& ns, const std::string& pod,
+                                    Deadline deadline);
+
+}  // namespace redisctl::kube

@@ -1,0 +1,74 @@
+#include "kube/ephemeral_container.h"
+
+#include "base/text.h"
+#include "kube/json_fields.h"
+#include "kube/list_reader.h"
+#include "kube/request.h"
+
+#include <fmt/core.h>
+#include <nlohmann/json.hpp>
+
+#include <utility>
+
+namespace redisctl::kube {
+
+namespace {
+
+Result<nlohmann::json> read_hosting_pod(Client& client, const EphemeralContainer& container, Deadline deadline) {
+    TRY_ASSIGN(const std::string text,
+               ask(client, get_question(resource::pods, container.ns, container.pod), deadline));
+    TRY_ASSIGN(nlohmann::json pod, read_object(text, "Pod", true));
+    if (meta_of(pod).uid != container.pod_uid)
+        return fail(ErrorCode::conflict, fmt::format("pod {} was replaced", container.pod));
+    return pod;
+}
+
+}  // namespace
+
+Access ephemeral_container_access(const std::string& ns, const std::string& pod) {
+    return {"patch", "", "pods/ephemeralcontainers", ns, pod};
+}
+
+Result<void> add_ephemeral_container(Client& client, const EphemeralContainer& container, Deadline deadline) {
+    using nlohmann::json;
+    TRY_ASSIGN(const json pod, read_hosting_pod(client, container, deadline));
+    const json mount{{"name", container.volume}, {"mountPath", container.mount_path}};
+    json added{{"name", container.name}, {"command", container.command}, {"volumeMounts", json::array({mount})}};
+    for (const json& model : list_at(member(pod, "spec"), "containers")) {
+        if (text_at(model, "name") != container.model) continue;
+        for (const char* field : {"image", "imagePullPolicy", "securityContext"})
+            if (model.contains(field)) added[field] = model[field];
+    }
+    const json patch{{"metadata", {{"uid", container.pod_uid}}},
+                     {"spec", {{"ephemeralContainers", json::array({added})}}}};
+    Question question{ephemeral_container_access(container.ns, container.pod),
+                      path_of(resource::pods, container.ns, container.pod) + "/ephemeralcontainers",
+                      "PATCH",
+                      dumped(patch),
+                      "application/strategic-merge-patch+json",
+                      false};
+    TRY(ask(client, std::move(question), deadline));
+    return {};
+}
+
+Result<EphemeralState> read_ephemeral_state(Client& client, const EphemeralContainer& container, Deadline deadline) {
+    TRY_ASSIGN(const nlohmann::json pod, read_hosting_pod(client, container, deadline));
+    for (const nlohmann::json& status : list_at(member(pod, "status"), "ephemeralContainerStatuses")) {
+        if (text_at(status, "name") != container.name) continue;
+        const nlohmann::json& state = member(status, "state");
+        if (const nlohmann::json& ended = member(state, "terminated"); ended.is_object())
+            return EphemeralState{integer_at(ended, "exitCode"), {}};
+        const std::string reason = text_at(member(state, "waiting"), "reason");
+        return EphemeralState{{}, fmt::format("container {}: {}", container.name, reason.empty() ? "running" : reason)};
+    }
+    return EphemeralState{{}, fmt::format("the kubelet has not started container {}", container.name)};
+}
+
+Result<std::string> read_ephemeral_log(Client& client, const EphemeralContainer& container, Deadline deadline) {
+    const std::string path =
+        fmt::format("{}/log?tailLines=20&container={}", path_of(resource::pods, container.ns, container.pod),
+                    url_escaped(container.name));
+    return ask(client, {{"get", "", "pods/log", container.ns, container.pod}, path}, deadline);
+}
+
+}  // namespace redisctl::kube

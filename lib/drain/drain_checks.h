@@ -1,0 +1,34 @@
+// Whether an instance survives the drain of a Kubernetes node once its master has left that node. Pure.
+#pragma once
+
+#include "base/result.h"
+#include "changes/plan/check.h"
+#include "health/facts.h"
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace redisctl::drain {
+
+namespace check_names {
+inline constexpr const char* master = "master";
+inline constexpr const char* replica_elsewhere = "replica-elsewhere";
+inline constexpr const char* remaining_replicas = "remaining-replicas";
+inline constexpr const char* remaining_sentinels = "remaining-sentinels";
+inline constexpr const char* guard = "guard";
+}  // namespace check_names
+
+// All of them can be overridden.
+const std::vector<std::string_view>& drain_check_names();
+
+bool has_pod_on(const fleet::Instance& instance, const std::string& k8s_node);
+bool has_master_on(const failover::Facts& facts, const std::string& k8s_node);
+
+// Whether the master runs on the Kubernetes node, and has a connected replica on another one.
+bool can_move_master(const failover::Facts& facts, const std::string& k8s_node);
+
+std::vector<changes::Check> drain_checks(const failover::Facts& facts, const std::string& k8s_node,
+                                         const Result<bool>& guard_runs);
+
+}  // namespace redisctl::drain

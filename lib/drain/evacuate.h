@@ -1,0 +1,34 @@
+// Makes the drain of a Kubernetes node safe for one instance: checks what would remain, and moves the master away with
+// a planned switch.
+#pragma once
+
+#include "base/result.h"
+#include "changes/runner/change.h"
+#include "changes/runner/observer.h"
+#include "failover/switch_options.h"
+#include "session/context.h"
+
+#include <functional>
+#include <string>
+#include <vector>
+
+namespace redisctl::drain {
+
+struct EvacuateOptions {
+    std::string k8s_node;
+    std::vector<std::string> overrides = {};  // of the drain checks and of the switch's checks
+};
+
+// Errors: usage, for a name that --override does not accept.
+Result<void> validate_overrides(const std::vector<std::string>& overrides);
+
+// Calls switch_master(). A switch names its connections after its operation, so each call needs a new context, and an
+// observer that runs that context's loop at a prompt.
+using MoveMaster = std::function<Result<changes::Ended>(failover::SwitchOptions)>;
+
+// The outcome is done or noop only if the drain is safe now. The context must target one instance.
+// Errors: those of the observation and of `move_master`.
+Result<changes::Ended> evacuate(Context& context, const EvacuateOptions& options, changes::ChangeObserver& observer,
+                                const MoveMaster& move_master);
+
+}  // namespace redisctl::drain

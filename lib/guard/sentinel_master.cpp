@@ -1,0 +1,150 @@
+#include "guard/sentinel_master.h"
+
+#include "changes/lock/lease_lock.h"
+#include "fleet/grouping.h"
+#include "kube/changes.h"
+#include "kube/json_fields.h"
+#include "kube/own_objects.h"
+#include "kube/reads.h"
+#include "session/look.h"
+#include "session/views.h"
+#include "topology/role_labels.h"
+#include "topology/services.h"
+
+#include <fmt/core.h>
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <compare>
+#include <cstdint>
+#include <map>
+#include <vector>
+
+namespace redisctl::guard {
+
+namespace {
+
+constexpr Millis sentinel_poll_timeout{400}, master_service_timeout{2'000};
+
+std::string why_not_master_service(const kube::Service& service, const fleet::Instance& instance) {
+    if (service.cluster_ip == "None") return "it is headless";
+    if (topology::sentinel_port(service, instance)) return "it also routes to the Sentinels";
+    if (!topology::role_label(service.selector).empty()) return "it selects pods by their role label";
+    const auto is_selected = [&](const fleet::Node& node) { return fleet::selects(service.selector, node.labels); };
+    if (std::ranges::any_of(instance.nodes, is_selected)) return {};
+
+    // The selected pod may be absent for a moment.
+    const std::string_view pod = topology::pinned_pod(service);
+    const auto is_sibling = [&](const fleet::Node& node) {
+        return node.pod.starts_with(pod.substr(0, pod.rfind('-') + 1));
+    };
+    const bool is_ours = kube::label(service.meta, "app.kubernetes.io/managed-by") == "redisctl" &&
+                         kube::label(service.meta, "redisctl.io/instance") == instance.name;
+    if (is_ours || (!pod.empty() && std::ranges::any_of(instance.nodes, is_sibling))) return {};
+    return "it selects no pod of " + instance.name;
+}
+
+std::string master_service_object(const std::string& name, const fleet::Instance& instance, const fleet::Node& master,
+                                  const kube::Labels& selector) {
+    const nlohmann::json labels{{"app.kubernetes.io/managed-by", "redisctl"}, {"redisctl.io/instance", instance.name}};
+    const nlohmann::json port{{"name", "redis"}, {"port", master.address.port}};
+    return kube::dumped({{"apiVersion", "v1"},
+                         {"kind", "Service"},
+                         {"metadata", {{"name", name}, {"labels", labels}}},
+                         {"spec", {{"selector", selector}, {"ports", nlohmann::json::array({port})}}}});
+}
+
+}  // namespace
+
+std::string elected_master(std::span<const topology::SentinelPicture> sentinels) {
+    struct Support {
+        int64_t epoch = 0, votes = 0;
+        auto operator<=>(const Support&) const = default;
+    };
+    std::map<std::string, Support> by_node;
+    size_t voters = 0;
+    for (const topology::SentinelPicture& sentinel : sentinels) {
+        if (!sentinel.master || sentinel.master_node.empty()) continue;
+        Support& support = by_node[sentinel.master_node];
+        support.epoch = std::max(support.epoch, sentinel.master->config_epoch.value_or(0));
+        support.votes++;
+        voters++;
+    }
+    if (2 * voters <= sentinels.size()) return {};
+    const auto support_of = [](const auto& entry) { return entry.second; };
+    const auto best = std::ranges::max_element(by_node, {}, support_of);
+    return std::ranges::count(by_node, best->second, support_of) == 1 ? best->first : std::string();
+}
+
+std::string ask_elected_master(Context& context, const fleet::Instance& instance) {
+    const std::string name = context.globals().master_name.empty() ? "mymaster" : context.globals().master_name;
+    std::vector<fleet::Call> calls;
+    calls.reserve(instance.sentinels.size());
+    for (const fleet::Node& sentinel : instance.sentinels) calls.push_back(sentinel_call(sentinel, name));
+    Views views;
+    views.nodes.assign(instance.nodes.size(), fail(ErrorCode::unreachable, "it was not asked"));
+    for (const fleet::Outcome& outcome : context.fleet().exec(calls, Deadline::after(sentinel_poll_timeout)))
+        views.sentinels.push_back(sentinel_view(outcome, name));
+    std::string master = elected_master(picture_of(context, instance, views).sentinels);
+    if (!master.empty()) return master;
+
+    // Slow connections need more time, and announced addresses are resolved by what the nodes report.
+    std::vector<fleet::Instance> instances{instance};
+    std::vector<Views> all(1);
+    ask_views(context, instances, all);
+    return elected_master(picture_of(context, instance, all.front()).sentinels);
+}
+
+Result<void> MasterService::read(const fleet::Instance& instance) {
+    const Result<kube::Service> service = kube::read_now(*context_.client(), Deadline::after(master_service_timeout),
+                                                         kube::read_service, instance.ns, name_);
+    if (!service && service.error().code == ErrorCode::not_found) {
+        selector_.reset();
+        return {};
+    }
+    TRY(service);
+    if (const std::string why = why_not_master_service(*service, instance); !why.empty())
+        return fail(Error{ErrorCode::refused, fmt::format("Service {} cannot be the master Service", name_), why,
+                          Hint::again("--master-service", instance.name + "-writes"), "WRONG_SERVICE"});
+    selector_ = service->selector;
+    return {};
+}
+
+// A switch by redisctl moves the Service itself, and would fail on a selector that changes under it.
+bool MasterService::is_ready_for(const fleet::Instance& instance, const fleet::Node& master) {
+    const Deadline deadline = Deadline::after(master_service_timeout);
+    const fleet::Call call{&master, {{"INFO", "replication"}}};
+    const auto replies = context_.fleet().exec({&call, 1}, deadline).front().replies;
+    if (!replies || redis::parse_info(replies->front().text)["role"] != "master") return false;
+    const auto lock = changes::LeaseLock::peek(*context_.client(), instance.ns, instance.name, deadline);
+    return !lock || lock->holder.empty() || lock->note.empty();
+}
+
+Result<bool> MasterService::point_at(const fleet::Instance& instance, const fleet::Node& master) {
+    const std::string pod_name_key(kube::pod_name_label);
+    const auto is_pointed = [&] {
+        return selector_ && selector_->contains(pod_name_key) && fleet::selects(*selector_, master.labels);
+    };
+    if (is_pointed() || !is_ready_for(instance, master)) return false;
+    if (!master.labels.contains(pod_name_key))
+        return fail(ErrorCode::refused, fmt::format("Service {} cannot select {}", name_, master.pod),
+                    "the pod does not belong to a StatefulSet");
+    TRY(read(instance));
+    if (is_pointed()) return false;
+
+    kube::Client& client = *context_.client();
+    const Deadline deadline = Deadline::after(master_service_timeout);
+    const kube::Labels selector{{pod_name_key, master.pod}};
+    if (selector_) {
+        const std::vector<kube::PatchOp> patch{{"test", "/spec/selector", kube::json_object(*selector_)},
+                                               {"replace", "/spec/selector", kube::json_object(selector)}};
+        TRY(kube::guarded_patch(client, kube::resource::services, instance.ns, name_, patch, deadline));
+    } else {
+        TRY(kube::create_object(client, kube::resource::services, instance.ns, name_,
+                                master_service_object(name_, instance, master, selector), deadline));
+    }
+    selector_ = selector;
+    return true;
+}
+
+}  // namespace redisctl::guard

@@ -1,0 +1,26 @@
+// Brings back a pod that cannot start because of a damaged AOF or RDB. No original file is deleted.
+#pragma once
+
+#include "base/result.h"
+#include "base/time.h"
+#include "changes/runner/change.h"
+#include "changes/runner/observer.h"
+#include "session/context.h"
+
+#include <string>
+#include <vector>
+
+namespace redisctl::rebuild {
+
+struct RebuildOptions {
+    std::string node;
+    bool repair = false;              // repair a copy of the AOF instead of syncing from the master
+    std::string data_directory = {};  // empty: detect it
+    std::vector<std::string> overrides = {};
+    Millis timeout{600'000};  // for each wait; the kubelet pauses up to 5 minutes between restarts
+};
+
+// A refusal is in the result. Errors: usage; not_found, for an unknown node; those of the observation and the output.
+Result<changes::Ended> rebuild_pod(Context& context, const RebuildOptions& options, changes::ChangeObserver& observer);
+
+}  // namespace redisctl::rebuild

@@ -1,0 +1,126 @@
+#include "upgrade/safeguards.h"
+
+#include "backup/catalog.h"
+#include "backup/identity.h"
+#include "base/text.h"
+#include "upgrade/gates.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <ctime>
+#include <utility>
+
+namespace redisctl {
+
+namespace {
+
+constexpr std::chrono::hours rollback_backup_age{24};
+
+// Waiting reasons of a container (kubernetes pkg/kubelet/images/types.go).
+constexpr std::array<std::string_view, 4> image_pull_reasons{"ErrImagePull", "ImagePullBackOff", "InvalidImageName",
+                                                             "ErrImageNeverPull"};
+
+redis::Release running_release(const topology::NodePicture& node) {
+    return {node.view->server, node.view->version};
+}
+
+}  // namespace
+
+std::optional<redis::Release> release_in_tag(std::string_view image) {
+    image = image.substr(0, image.find('@'));
+    image.remove_prefix(image.rfind('/') + 1);
+    const size_t colon = image.find(':');
+    if (colon == std::string_view::npos) return std::nullopt;
+    std::string_view version = image.substr(colon + 1);
+    if (version.starts_with('v')) version.remove_prefix(1);
+    version = version.substr(0, version.find_first_not_of("0123456789."));
+
+    const std::string_view name = image.substr(0, colon);
+    if (name != "redis" && name != "valkey") return std::nullopt;
+    const redis::Release release{name, version};
+    return redis::rdb_version_of(release) ? std::optional(release) : std::nullopt;
+}
+
+RollbackSafeguard::RollbackSafeguard(Context& context, std::string directory, bool is_waived)
+    : context_(context), directory_(std::move(directory)), is_waived_(is_waived) {}
+
+changes::Check RollbackSafeguard::check(const fleet::Instance& instance, const topology::Picture& picture,
+                                        const redis::Release& from, const redis::Release& to) const {
+    const Result<backup::Catalog> catalog = backup::read_catalog(context_, directory_);
+    const backup::CatalogEntry* newest =
+        catalog ? backup::newest_with_data(*catalog, backup::manifest_for(context_, instance)) : nullptr;
+    changes::Check result = backup_gate(picture, directory_.empty() ? "." : directory_, newest,
+                                        static_cast<int64_t>(std::time(nullptr)), rollback_backup_age);
+    if (!catalog) result.value = catalog.error().message;
+    result.limit += fmt::format(", because the upgrade cannot be rolled back: {} {} cannot load the data of {} {}",
+                                from.server, from.version, to.server, to.version);
+    result.overridable = true;
+    // The plan shows warnings, so the user also learns of it when there is a backup.
+    if (result.is_ok()) result.verdict = changes::Verdict::warn;
+    if (result.verdict == changes::Verdict::warn) result.hint.clear();
+    return result;
+}
+
+std::optional<changes::Check> RollbackSafeguard::check_tag(const failover::Facts& facts,
+                                                           const std::string& image) const {
+    const topology::NodePicture* master = facts.picture.node(facts.picture.master);
+    const std::optional<redis::Release> release = release_in_tag(image);
+    if (master == nullptr || !master->view || !release) return std::nullopt;
+    if (redis::can_load(running_release(*master), *release) != false) return std::nullopt;
+    return check(facts.instance, facts.picture, running_release(*master), *release);
+}
+
+Result<void> RollbackSafeguard::check_replaced_pods(const RollJob& job) const {
+    if (!job.seen) return {};
+    const topology::Picture& picture = job.seen->pictures.front();
+    const topology::NodePicture* master = picture.node(picture.master);
+    if (master == nullptr || !master->view) return {};
+    const auto is_newer = [&](const topology::NodePicture& node) {
+        return node.view && redis::can_load(running_release(*master), running_release(node)) != true;
+    };
+    const auto newer = std::ranges::find_if(picture.nodes, is_newer);
+    if (newer == picture.nodes.end()) return {};
+
+    const changes::Check backup =
+        check(job.seen->found.inventory.instances.front(), picture, running_release(*master), running_release(*newer));
+    if (!changes::refuses(backup)) return {};
+    return fail(Error{ErrorCode::refused, "the upgrade needs a backup before the master moves",
+                      fmt::format("{}, required: {}", backup.value, backup.limit),
+                      fmt::format("make a backup: {}\nthen continue: {}\nor continue without one: {}", backup.hint,
+                                  context_.line_with({}), context_.line_with({"--override", backup_check})),
+                      "IRREVERSIBLE"});
+}
+
+void RollbackSafeguard::protect(std::vector<changes::Task>& tasks, const RollJob& job) const {
+    if (is_waived_) return;
+    for (changes::Task& task : tasks) {
+        if (task.id != "switch" && !task.id.starts_with("replace-")) continue;
+        task.run = [this, &job, run_task = std::move(task.run)](changes::TaskRun& run) -> Result<void> {
+            TRY(check_replaced_pods(job));
+            return run_task(run);
+        };
+    }
+}
+
+std::optional<Error> image_pull_failure(const RollJob& job) {
+    for (const kube::Pod* pod : job.seen->found.inventory.instances.front().pods) {
+        const auto set = std::ranges::find_if(
+            job.sets, [&](const UpgradedSet& one) { return one.rollout.set.meta.name == set_of(*pod); });
+        if (set == job.sets.end() || !is_upgraded(job.sets, *pod)) continue;
+        for (const kube::ContainerStatus& status : pod->statuses) {
+            if (status.name != set->container) continue;
+            if (std::ranges::count(image_pull_reasons, status.waiting_reason) == 0) continue;
+            return Error{ErrorCode::conflict,
+                         fmt::format("pod {} cannot pull the image {}", pod->meta.name, printable(set->image)),
+                         fmt::format("container {} is in {}", status.name, status.waiting_reason),
+                         {},
+                         "IMAGE_PULL"};
+        }
+    }
+    return std::nullopt;
+}
+
+}  // namespace redisctl

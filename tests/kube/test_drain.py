@@ -1,0 +1,162 @@
+"""`evacuate`, the guard during a drain, and the Event of a change. Each pod is on its own Kubernetes node, and has a real server."""
+import json
+import signal
+
+from changing import PASSWORD, Changing
+from cluster import NAME, POD_NAME, refused
+from instance import NAME as MASTER_NAME
+from servers import eventually
+from switching import FIRST, SECOND, THIRD, Switching
+from workloads import Workloads
+
+CALM = ["--override", "latency"]
+BUDGET = f"redisctl-guard-{NAME}"
+
+
+def set_node(cluster, name, **spec):
+    cluster.change("nodes", name, lambda node: node["spec"].update(spec))
+
+
+def held_pods(cluster):
+    budget = cluster.get("poddisruptionbudgets", BUDGET)
+    return budget and budget["spec"]["selector"]["matchExpressions"][0]["values"]
+
+
+class Draining(Switching):
+    def evacuate(self, *arguments, code=0, outcome="done"):
+        return self.finished(self.begin("evacuate", *arguments, *CALM), code, outcome)
+
+    def guard(self):
+        running = self.begin("guard", "--interval", "200ms", *CALM)
+        running.until_event("watch", "started")
+        return running
+
+
+class Evacuate(Draining):
+    def test_the_master_leaves_and_later_returns_home(self):
+        self.write()
+        self.assert_says(self.evacuate("machine-0", code=6, outcome="refused"), "CHECK_FAILED", NAME, "guard of", "redisctl guard")
+        master = self.evacuate("machine-0", "--override", "guard").result["to"]
+        self.check_state(master)
+        self.write()
+        self.evacuate(f"node/machine-{master[-1]}")
+        self.check_state(FIRST)
+
+    def test_nothing_to_do_and_unknown_names(self):
+        self.cluster.store("nodes", {"metadata": {"name": "empty"}, "spec": {}})
+        for name in "machine-2", "empty":
+            self.evacuate(name, outcome="noop")
+            self.finished(self.begin("switchover", "--from", f"k8s-node/{name}", "--avoid", "k8s-node/empty"), 0, "noop")
+        for words in ["evacuate", "typo"], ["switchover", "--from", "typo"], ["switchover", "--avoid", "k8s-node/typo"]:
+            self.assertEqual(self.begin(*words).finish().code, 3, words)
+        self.check_state(FIRST)
+
+    def test_no_replica_elsewhere(self):
+        for pod in SECOND, THIRD:
+            self.cluster.change("pods", pod, lambda one: one["spec"].update(nodeName="machine-0"))
+        self.assert_says(self.evacuate("machine-0", code=6, outcome="refused"), "CHECK_FAILED", NAME, "replica-elsewhere")
+
+    def test_a_second_master_is_not_safe(self):
+        self.server(SECOND).command("REPLICAOF", "NO", "ONE")
+        self.assert_says(self.evacuate("machine-2", code=6, outcome="refused"), "CHECK_FAILED", NAME, "2 masters", "heal")
+
+    def test_all_instances(self):
+        single, = self.system(password=PASSWORD, replicas=0)
+        pod = self.cluster.pod_of(0, single)
+        pod["metadata"] = {"name": "single-0", "uid": "uid-of-single", "labels": {"app.kubernetes.io/name": "redis", "app.kubernetes.io/instance": "single"}}
+        self.cluster.store("pods", pod)
+        self.write()
+        answer = self.begin("evacuate", "machine-0", "-A", "--override", "guard", *CALM).finish()
+        total = json.loads(answer.out.splitlines()[-1])
+        self.assertEqual((answer.code, len(total["errors"])), (9, 1), answer)
+        self.assertIn("default/single", total["errors"][0]["message"])
+        self.check_state(SECOND)
+
+
+class Guard(Draining):
+    def test_a_cordon_moves_the_master_and_the_budget(self):
+        guard = self.guard()
+        self.assertEqual(held_pods(self.cluster), [FIRST])
+        self.write()
+        set_node(self.cluster, "machine-1", taints=[{"key": "ToBeDeletedByClusterAutoscaler", "effect": "NoSchedule"}])
+        set_node(self.cluster, "machine-0", unschedulable=True)
+        guard.until_event("evacuate", "done", THIRD)
+        eventually("the old master may be evicted", lambda: held_pods(self.cluster) == [THIRD])
+        self.check_state(THIRD)
+        guard.send(signal.SIGTERM)
+        self.finished(guard)
+        self.assertIsNone(held_pods(self.cluster))
+
+    def test_a_blocked_drain_has_a_visible_reason(self):
+        guard = self.guard()
+        for number in 2, 1, 0:
+            set_node(self.cluster, f"machine-{number}", unschedulable=True)
+        guard.until_event("alarm", "failed", "k8s-node/machine-0")
+        self.assertIn("RedisctlEvacuationFailed", [event["reason"] for event in self.cluster.all("events")])
+        guard.send(signal.SIGTERM)
+        self.finished(guard, 0, "noop")
+        self.assertEqual(held_pods(self.cluster), [FIRST])
+        findings = self.start("doctor", "--kubeconfig", self.config, "--via", "port-forward").finish().document["findings"]
+        self.assertIn("GUARD_GONE", [finding["code"] for finding in findings])
+
+    def test_without_the_permission_it_blocks_nothing(self):
+        self.cluster.on("GET", "/nodes/", refused(403, "Forbidden"), for_ever=True)
+        guard = self.guard()
+        guard.send(signal.SIGTERM)
+        self.assertEqual((self.finished(guard, 0, "noop").steps("failed"), held_pods(self.cluster)), ([], None))
+
+
+class BesideSentinels(Changing):
+    def setUp(self):
+        super().setUp()
+        self.group = self.start_instance(f"masterauth {PASSWORD}", password=PASSWORD)
+        self.cluster = self.enterContext(Workloads([self.group.master, *self.group.replicas]))
+        self.cluster.add_sentinels(self.group.sentinels)
+        self.target = ["--kubeconfig", self.cluster.kubeconfig(), "--via", "port-forward", "--yes", *CALM]
+
+    def test_the_quorum_would_be_lost(self):
+        change = self.change("evacuate", "machine-0", *self.target, code=6, outcome="refused")
+        self.assert_says(change, "CHECK_FAILED", NAME, "remaining-sentinels")
+
+    def test_the_guard_evacuates(self):
+        nodes = [self.group.master, *self.group.replicas]
+        guard = self.start("guard", *self.target)
+        guard.until_event("watch", "started", FIRST)
+        writer = self.writing(nodes, writers=1)
+        set_node(self.cluster, "machine-0", unschedulable=True)
+        master = guard.until_event("evacuate", "done", seconds=40)["node"]
+        self.assert_nothing_lost(writer, self.cluster.servers[master])
+        eventually("the budget follows", lambda: held_pods(self.cluster) == [master])
+
+    def test_the_service_follows_their_failover(self):
+        guard = self.start("guard", "--master-service", "writes", *self.target)
+        guard.until_event("service", "done", FIRST)
+        self.group.master.freeze()
+
+        def follows():
+            port = int(self.group.sentinels[0].command("SENTINEL", "GET-MASTER-ADDR-BY-NAME", MASTER_NAME)[1])
+            pod = self.cluster.get("services", "writes")["spec"]["selector"][POD_NAME]
+            return pod != FIRST and self.cluster.servers[pod].port == port
+
+        eventually("the Service selects the new master", follows, 60)
+        self.assertEqual(self.journals(), {}, "the guard promoted nothing")
+
+
+class History(Draining):
+    def history(self, *arguments):
+        answer = self.start("history", "--kubeconfig", self.config, *arguments, env={"XDG_STATE_HOME": str(self.state / "colleague")}).finish()
+        self.fits(answer.document, "History", answer)
+        return answer.document["items"]
+
+    def test_a_colleague_sees_the_change(self):
+        change = self.done(self.switch())
+        item, = self.history("--instance", NAME)
+        self.assertEqual((item["operation"], item["from"], item["to"], item["outcome"]), (change.operation, FIRST, SECOND, "done"))
+        self.assertEqual(self.history("--instance", "other"), [])
+        own = self.start("history", "--kubeconfig", self.config).finish().document["items"]
+        self.assertEqual([one["by"] for one in own], [None])
+        self.assertEqual(self.start("history", "-n", "other").finish().document["items"], [])
+
+    def test_a_forbidden_event_fails_no_change(self):
+        self.cluster.on("POST", "/events", refused(403, "Forbidden"), for_ever=True)
+        self.assertEqual(self.done(self.switch()).result["warnings"], [])

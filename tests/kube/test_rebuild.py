@@ -1,0 +1,74 @@
+"""`rebuild`, and what `status` says about a crash loop, with real servers that fail on really damaged files."""
+from changing import PASSWORD, Changing
+from cluster import NAME
+from crashing import Crashing
+from servers import eventually
+from switching import FIRST, THIRD
+
+AOF = "appendonlydir/*.incr.aof"
+WITH_AOF = ("appendonly yes", "appendfsync always")
+KEYS = 200
+
+
+class Rebuild(Changing):
+    def make(self, *options, replicas=2):
+        self.servers = self.system(f"masterauth {PASSWORD}", *options, password=PASSWORD, replicas=replicas)
+        for server in self.servers:
+            self.wait_for_rewrite(server)
+        with self.servers[0].client() as client:
+            for number in range(KEYS):
+                client.command("SET", f"key:{number}", number)
+        for replica in self.servers[1:]:
+            replica.wait_linked()
+        self.cluster = self.enterContext(Crashing(self.servers))
+        self.target = ["--kubeconfig", self.cluster.kubeconfig(), "--via", "port-forward"]
+
+    @staticmethod
+    def wait_for_rewrite(server):
+        eventually("the AOF is written", lambda: server.info("persistence")["aof_rewrite_in_progress"] == "0")
+
+    def rebuild(self, *arguments, **expected):
+        return self.change("rebuild", *arguments, *self.target, "--wait", "30s", "--yes", **expected)
+
+    def kept(self, server):
+        return [file.read_bytes() for file in server.folder.glob("redisctl-damaged-*/**/*") if file.is_file()]
+
+    def test_a_replica_with_a_damaged_aof(self):
+        self.make(*WITH_AOF)
+        damaged = self.cluster.damage(THIRD, AOF)
+        findings = self.start("status", *self.target).finish().document["findings"]
+        finding, = (one for one in findings if one["code"] == "NODE_NOT_RUNNING")
+        self.assertIn("reading the append only file", finding["message"])
+        self.assertIn(f"redisctl rebuild {THIRD}", finding["hint"])
+        self.rebuild(THIRD)
+        self.assertEqual(self.servers[2].command("DBSIZE"), KEYS)
+        self.assertIn(damaged, self.kept(self.servers[2]))
+
+    def test_a_replica_with_a_damaged_rdb(self):
+        self.make()
+        self.servers[2].command("SAVE")
+        damaged = self.cluster.damage(THIRD, "dump.rdb")
+        self.rebuild(THIRD)
+        self.assertEqual((self.servers[2].command("DBSIZE"), self.kept(self.servers[2])), (KEYS, [damaged]))
+
+    def test_the_master_may_hold_the_newest_copy(self):
+        self.make(*WITH_AOF)
+        self.cluster.damage(FIRST, AOF)
+        refused = self.rebuild(FIRST, code=6, outcome="refused")
+        self.assert_says(refused, "CHECK_FAILED", "other-copy", hint=r"(?s)failover --accept-data-loss.*--repair")
+        refused = self.rebuild(FIRST, "--repair", "--confirm", NAME, code=6, outcome="refused")
+        self.assert_says(refused, "CHECK_FAILED", "replica-data")
+        self.assertEqual((self.kept(self.servers[0]), self.cluster.deleted), ([], []))
+
+    def test_the_only_copy_is_repaired(self):
+        self.make(*WITH_AOF, replicas=0)
+        damaged = self.cluster.damage(FIRST, AOF)
+        self.assert_says(self.rebuild(FIRST, code=6, outcome="refused"), "CHECK_FAILED", "other-copy", hint="--repair")
+        self.rebuild(FIRST, "--repair", code=6, outcome="refused")
+        self.rebuild(FIRST, "--repair", "--confirm", NAME)
+        self.assertAlmostEqual(self.servers[0].command("DBSIZE"), KEYS / 2, delta=10)
+        self.assertEqual(self.kept(self.servers[0]), [damaged])
+
+    def test_a_running_pod_is_left_alone(self):
+        self.make()
+        self.assert_says(self.rebuild(THIRD, code=6, outcome="refused"), "NOT_CRASHING", THIRD)

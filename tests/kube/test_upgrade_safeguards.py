@@ -1,0 +1,67 @@
+"""An upgrade that cannot be rolled back, an image that cannot be pulled, and a changed pod template."""
+import json
+
+import versions
+from cluster import NAME
+from switching import FIRST, SECOND, THIRD, Switching
+from workloads import Workloads
+
+ANYWAY = ["--override", "latency", "--override", "findings"]
+
+
+class Registry(Workloads):
+    """The tag "newer" holds Redis 8.0, and "typo" does not exist."""
+
+    def recreate(self, name):
+        if self.image().endswith(":newer"):
+            self.servers[name].program = versions.program("8.0")
+        super().recreate(name)
+
+    def pod_of(self, ordinal, server):
+        pod = super().pod_of(ordinal, server)
+        if self.get("statefulsets", NAME) and self.image().endswith(":typo"):
+            pod["status"]["phase"] = "Pending"
+            pod["status"]["conditions"][0]["status"] = "False"
+            pod["status"]["containerStatuses"][0].update(ready=False, state={"waiting": {"reason": "ErrImagePull"}})
+        return pod
+
+
+class Safeguards(Switching):
+    def setUp(self):
+        super().setUp()
+        self.cluster = self.enterContext(Registry(self.servers))
+        self.config = self.cluster.kubeconfig()
+        self.target = ["--kubeconfig", self.config, "--via", "port-forward"]
+
+    def upgrade(self, image, *arguments):
+        return self.begin("upgrade run", "--image", image, "--dir", self.state, *ANYWAY, *arguments)
+
+    def test_a_newer_tag_needs_a_backup_first(self):
+        self.assert_says(self.finished(self.upgrade("redis:8.0.2"), 6, "refused"), "CHECK_FAILED", "backup", "cannot be rolled back", "backup rdb")
+        self.assertEqual(self.start("backup rdb", *self.target, "--dir", self.state).finish().code, 0)
+        self.assertEqual(self.upgrade("redis:8.0.2", "--dry-run").finish().code, 0)
+
+    def test_a_newer_version_stops_it_before_the_master_moves(self):
+        versions.program("8.0")
+        self.assert_says(self.finished(self.upgrade("redis:newer"), 9, "incomplete"), "IRREVERSIBLE", "backup", hint="--override backup")
+        self.assertEqual((self.cluster.deleted, self.server(FIRST).info()["role"]), ([THIRD], "master"))
+
+    def test_a_wrong_tag_does_not_wait(self):
+        self.assert_says(self.finished(self.upgrade("redis:typo", "--wait", "1h"), 9, "incomplete"), "IMAGE_PULL", "redis:typo", hint="upgrade rollback")
+        findings = self.start("status", *self.target).finish().document["findings"]
+        finding, = (one for one in findings if one["code"] == "UPGRADE_UNFINISHED")
+        self.assertIn("upgrade rollback", finding["hint"])
+        self.assertEqual(self.begin("upgrade rollback", *ANYWAY).finish().code, 0)
+
+    def test_a_changed_template_rolls_out_with_the_master_last(self):
+        def change(workload):
+            workload["spec"]["updateStrategy"] = {"type": "OnDelete"}
+            workload["spec"]["template"]["spec"]["containers"][0]["image"] = "redis:changed"
+
+        self.cluster.change("statefulsets", NAME, change)
+        self.cluster.update_status()
+        self.write()
+        answer = self.begin("restart", *ANYWAY).finish()
+        self.assertEqual((answer.code, json.loads(answer.out.splitlines()[-1])["outcome"]), (0, "done"), answer)
+        self.assertEqual((self.cluster.deleted, self.cluster.get("statefulsets", NAME)["status"]["updatedReplicas"]), ([THIRD, SECOND, FIRST], 3))
+        self.check_state(FIRST)
