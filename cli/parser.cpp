@@ -12,6 +12,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <array>
 #include <initializer_list>
 #include <iterator>
 #include <optional>
@@ -34,6 +35,11 @@ std::string did_you_mean(const std::optional<std::string>& word) {
 }
 
 std::optional<std::string> nearest_command(const std::string& word, const Commands& commands) {
+    // The command with the nearest spelling would do something else.
+    constexpr std::array<std::pair<std::string_view, std::string_view>, 3> synonyms{
+        {{"switch", "switchover"}, {"rollback", "upgrade rollback"}, {"undo", "abort"}}};
+    for (const auto& [synonym, name] : synonyms)
+        if (word == synonym && find_command(commands, name) != nullptr) return std::string(name);
     std::vector<std::string> names;
     for (const Command* command : commands) {
         names.emplace_back(command->name);
@@ -333,6 +339,32 @@ Result<Invocation> parse_named(const Command& command, std::span<const char* con
     return parsed;
 }
 
+// Subcommands of Redis's SENTINEL, which runbooks quote, and what they stand for.
+struct SentinelSpelling {
+    std::string_view word, command;
+    const char* argument = nullptr;
+};
+constexpr std::array sentinel_spellings{SentinelSpelling{"master", "sentinel", "masters"},
+                                        SentinelSpelling{"slaves", "sentinel", "replicas"},
+                                        SentinelSpelling{"replicas", "sentinel", "replicas"},
+                                        SentinelSpelling{"sentinels", "sentinel", "sentinels"},
+                                        SentinelSpelling{"ckquorum", "sentinel check"},
+                                        SentinelSpelling{"get-master-addr-by-name", "master-info"},
+                                        SentinelSpelling{"failover", "failover"}};
+
+// As in redis-cli, the master's name may follow the subcommand, which is args[at].
+Result<Invocation> parse_sentinel_spelling(const SentinelSpelling& spelling, std::vector<const char*> args, size_t at,
+                                           const Commands& commands, const Environment& environment) {
+    const bool has_name = at + 1 < args.size() && args[at + 1][0] != '-';
+    const auto word = has_name ? args.insert(args.begin() + static_cast<std::ptrdiff_t>(at) + 1, "--master-name") - 1
+                               : args.begin() + static_cast<std::ptrdiff_t>(at);
+    if (spelling.argument != nullptr)
+        *word = spelling.argument;
+    else
+        args.erase(word);
+    return parse_named(*find_command(commands, spelling.command), args, commands, environment);
+}
+
 // Behind the first word of a family, which stood at `at`: its second word, perhaps behind flags. Without one it is the
 // command of the first word alone; where there is none (`bare` is nullptr), help is asked for.
 Result<Invocation> parse_member(const Command* bare, Family family, std::vector<const char*> args, size_t at,
@@ -352,6 +384,10 @@ Result<Invocation> parse_member(const Command* bare, Family family, std::vector<
             args.erase(args.begin() + static_cast<std::ptrdiff_t>(at + behind->taken) - 1);
             return parse_named(*command, args, commands, environment);
         }
+        const auto* spelling =
+            std::ranges::find(sentinel_spellings, lower(behind->words.back().name), &SentinelSpelling::word);
+        if (family.name == "sentinel" && spelling != sentinel_spellings.end())
+            return parse_sentinel_spelling(*spelling, std::move(args), at + behind->taken - 1, commands, environment);
         if (!bare) return unknown_command(name, commands);
     }
     if (bare) return parse_named(*bare, args, commands, environment);

@@ -1,79 +1,80 @@
-# What redisctl needs. To look (replication-info, master-info, replica-lag, role, ping, pods, status, services, sentinel, doctor, wait, watch, logs, events, info,
-# version, delete-check): redisctl-view.
-# To switch (failover, switchover, promote-replica, return-home, guard, resume, abort, label sync) redisctl-switch as well.
-# For guard --failover-after, and for failover --delete-old-pod, redisctl-fence on top of both.
-# For a guard that handles drains, or has --master-service: redisctl-drain as well. For rebuild: redisctl-rebuild as well.
-# For upgrade run and upgrade rollback redisctl-upgrade on top of both.
-# For drill redisctl-drill on top of redisctl-view and redisctl-switch.
-# For reach redisctl-view, and in the application's namespace redisctl-reach.
-# For upgrade manifests redisctl-view, and `patch` of what the manifests hold: a dry run needs the permission of the change.
-# For snapshot create, snapshot list and snapshot restore redisctl-snapshot as well.
-# To open a shell (shell): redisctl-shell as well. Whoever has it can do all that the containers can.
-# To save Kubernetes objects (backup k8s, backup all), and for config origin, which reads ConfigMaps, redisctl-backup as well; backup rdb, backup aof and backup config need redisctl-view only.
+# The Roles that redisctl needs. Every command needs redisctl-view. Add these for:
+#
+#   redisctl-switch     failover, switchover, promote-replica, return-home, evacuate, heal, guard, resume, abort, label sync
+#   redisctl-fence      guard --failover-after, failover --delete-old-pod (with redisctl-switch)
+#   redisctl-drain      a guard that handles drains, guard --master-service (with redisctl-switch)
+#   redisctl-rebuild    rebuild (with redisctl-switch)
+#   redisctl-upgrade    upgrade run, upgrade rollback, restart, scale (with redisctl-switch)
+#   redisctl-drill      drill (with redisctl-switch)
+#   redisctl-backup     backup k8s, backup all, config origin
+#   redisctl-snapshot   snapshot create, snapshot list, snapshot restore
+#   redisctl-shell      shell, which can do anything that the containers can
+#   redisctl-reach      reach; bind it in the application's namespace
+#
+# upgrade manifests also needs `patch` on the objects in the manifests, because Kubernetes requires it for a dry run.
 #
 #   kubectl apply -n NAMESPACE -f docs/rbac.yaml
 #   kubectl create rolebinding redisctl-view -n NAMESPACE --role=redisctl-view --serviceaccount=NAMESPACE:ACCOUNT
 #   kubectl create rolebinding redisctl-switch -n NAMESPACE --role=redisctl-switch --serviceaccount=NAMESPACE:ACCOUNT
 #
-# Nothing in redisctl-view changes anything. For -A, make the same rules a ClusterRole and bind it with a ClusterRoleBinding.
+# redisctl-view cannot change Kubernetes objects, but it can read every Secret in the namespace. With the Redis password,
+# it can change or delete all data. For an account that cannot, use kubernetes/read-only.yaml.
+# For -A, put the same rules in a ClusterRole, and bind it with a ClusterRoleBinding.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: redisctl-view
 rules:
-# Every command finds its instances among the pods; `pods` needs nothing more. `watch` is for watch, which without it sees a
-# label at its next look only.
+# To find the instances. Without the `watch` verb, redisctl watch notices a changed label only at its next poll.
 - apiGroups: [""]
   resources: [pods]
   verbs: [get, list, watch]
-# Every command that asks a Redis or a Sentinel. `get` is what the WebSocket asks for; from Kubernetes 1.35 on the API server
-# asks for `create` as well. Not needed with `--via direct`.
+# To connect to Redis and Sentinel. Kubernetes 1.35 and later also require `create`. Not needed with --via direct.
 - apiGroups: [""]
   resources: [pods/portforward]
   verbs: [get, create]
-# The password of each instance, read by the name that its pod gives, never listed. To allow only the Secrets meant, add their
-# names: resourceNames: [my-redis]. Not needed with --password-file, --password-stdin or without passwords.
+# To read the password from the Secret that the pod references. To restrict this, add resourceNames: [my-redis].
+# Not needed with --password-file or --password-stdin, or if Redis has no password.
 - apiGroups: [""]
   resources: [secrets]
   verbs: [get]
-# The start scripts of an unknown chart without Sentinels, to see whether a restart makes pod 0 the master again.
+# To read the start scripts of an unknown chart, which show whether a restart makes pod 0 the master again.
 - apiGroups: [""]
   resources: [configmaps]
   verbs: [get]
-# Where each Service leads, as one more witness of who is master: replication-info, master-info, status.
+# To check which pods each Service routes to.
 - apiGroups: [""]
   resources: [services]
   verbs: [list]
 - apiGroups: [discovery.k8s.io]
   resources: [endpointslices]
   verbs: [list, watch]
-# The owner of the pods: how many there should be, and the name they have in certificates (TLS).
+# To read the expected number of pods, and their DNS names for TLS.
 - apiGroups: [apps]
   resources: [statefulsets]
   verbs: [get, list]
-# Of the Spotahome operator's RedisFailover: bootstrap mode, how many pods there should be, and the password's Secret where its pods
-# do not name it. Whether the operator itself runs `status` looks up among the Deployments of all namespaces, which only a ClusterRole
-# can allow (apps/deployments: list); without it that is unknown. The same holds for logs --operator, and for the zones in
-# status --mermaid (nodes: get).
+# For the Spotahome operator: to read the bootstrap mode, the expected number of pods, and the name of the password's Secret.
+# Optional ClusterRole rules: `list` on deployments lets status check the operator, and enables logs --operator;
+# `get` on nodes adds zones to status --mermaid.
 - apiGroups: [databases.spotahome.com]
   resources: [redisfailovers]
   verbs: [get]
-# Only for delete-check: which volumes go with what owns them. Their reclaim policy stands in no namespace, so that only a ClusterRole
-# can allow it (persistentvolumes: get); without it that is unknown. For delete-check crd these lists are of all namespaces.
+# Only for delete-check: to find the volumes that a deletion would remove. Reading their reclaim policy needs a ClusterRole
+# with `get` on persistentvolumes. delete-check crd needs these two rules in all namespaces.
 - apiGroups: [""]
   resources: [persistentvolumeclaims]
   verbs: [list]
 - apiGroups: [databases.spotahome.com]
   resources: [redisfailovers]
   verbs: [list]
-# Logs and events; status and doctor read the log of a broken link. `watch` is for events -f, which without it asks every 2 s.
+# For logs and events, and to diagnose a broken link. Without the `watch` verb, events -f polls every 2 s.
 - apiGroups: [""]
   resources: [pods/log]
   verbs: [get]
 - apiGroups: [""]
   resources: [events]
   verbs: [list, watch]
-# Who may connect to whom: doctor. Without it doctor says that it does not know.
+# Lets doctor check whether a NetworkPolicy blocks replication. Optional.
 - apiGroups: [networking.k8s.io]
   resources: [networkpolicies]
   verbs: [list]
@@ -83,25 +84,24 @@ kind: Role
 metadata:
   name: redisctl-switch
 rules:
-# The lock: one change at a time, one guard at a time. A name cannot be given for `create`.
+# The Lease that prevents concurrent changes. Kubernetes cannot restrict `create` by name.
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
   verbs: [get, create, update]
-# Leading the Services to the new master, and the note on them that it is away from home. To allow only the Services meant, add
-# their names: resourceNames: [my-redis, my-redis-master]. Not needed for guard, nor with --keep-services.
+# To point the Services at the new master, and to record their original selectors in an annotation.
+# To restrict this, add resourceNames: [my-redis, my-redis-master]. Not needed with --keep-services.
 - apiGroups: [""]
   resources: [services]
   verbs: [get, patch]
-# Seeing that they lead there.
+# To wait until the Services route to the new master.
 - apiGroups: [discovery.k8s.io]
   resources: [endpointslices]
   verbs: [list, watch]
-# Only where a label of the pods (isMaster, redis-role …) says who is the master.
+# Only if a pod label, such as isMaster or redis-role, marks the master.
 - apiGroups: [""]
   resources: [pods]
   verbs: [get, patch]
-# Is somebody draining a machine? Without it the check says that it does not know, and the switch is made all the same. The same
-# holds for `get` of nodes, which only a ClusterRole can allow.
+# To warn about a drain that is in progress. Optional, as is a ClusterRole with `get` on nodes for the same check.
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
   verbs: [list]
@@ -119,7 +119,7 @@ kind: Role
 metadata:
   name: redisctl-fence
 rules:
-# The dead master's pod, so that its process is gone before another node is promoted. To allow only the pods meant, add their names:
+# To delete the dead master's pod before another node is promoted. To restrict this, add
 # resourceNames: [my-redis-0, my-redis-1, my-redis-2].
 - apiGroups: [""]
   resources: [pods]
@@ -157,19 +157,18 @@ kind: Role
 metadata:
   name: redisctl-upgrade
 rules:
-# The image in the pod template, and that Kubernetes replaces no pod by itself meanwhile. To allow only the StatefulSets meant, add
-# their names: resourceNames: [my-redis].
+# To set the image, and to pause Kubernetes' own rollout during an upgrade. To restrict this, add resourceNames: [my-redis].
 - apiGroups: [apps]
   resources: [statefulsets]
   verbs: [get, patch]
-# Only for scale: the Sentinels' Deployment, and whether an autoscaler would revert the number.
+# Only for scale: to read the Sentinels' Deployment, and to detect an autoscaler that would revert the change.
 - apiGroups: [apps]
   resources: [deployments]
   verbs: [get]
 - apiGroups: [autoscaling]
   resources: [horizontalpodautoscalers]
   verbs: [list]
-# One pod at a time, and only the one that was looked at (by its uid).
+# To replace the pods, one at a time.
 - apiGroups: [""]
   resources: [pods]
   verbs: [delete]
@@ -183,7 +182,7 @@ rules:
 - apiGroups: [""]
   resources: [pods]
   verbs: [delete]
-# Only for drill isolate: the NetworkPolicy, and the Job that owns it and tries it first.
+# Only for drill isolate: the NetworkPolicy that isolates the master, and the Job that tests and later removes it.
 - apiGroups: [networking.k8s.io]
   resources: [networkpolicies]
   verbs: [list, create, patch, delete]
@@ -197,7 +196,7 @@ metadata:
   name: redisctl-backup
 rules:
 # Under another operator, add `get` for its custom resources.
-# Each object is read by its name; PodDisruptionBudgets are looked for by the pods that they select.
+# Objects are read by name. PodDisruptionBudgets are listed, to find those that select the pods.
 - apiGroups: [""]
   resources: [services, configmaps, secrets, persistentvolumeclaims, serviceaccounts]
   verbs: [get]
@@ -232,20 +231,20 @@ rules:
 - apiGroups: [snapshot.storage.k8s.io]
   resources: [volumesnapshots]
   verbs: [get, list, create]
-# Which volume it is of. The volume's driver and the classes stand in no namespace, so that only a ClusterRole can allow them
-# (persistentvolumes: get; snapshot.storage.k8s.io/volumesnapshotclasses: list); without them the claim names the driver, and --class the class.
+# To find the volume. Choosing the snapshot class automatically needs a ClusterRole with `get` on persistentvolumes and
+# `list` on volumesnapshotclasses. Without one, pass --class.
 - apiGroups: [""]
   resources: [persistentvolumeclaims]
   verbs: [get]
-# Only for snapshot restore: the temporary server, its volume and its settings, removed again. Names cannot be given: each is made for one run.
+# Only for snapshot restore: a temporary pod with its PVC and Secret. Their names differ in each run.
 - apiGroups: [""]
   resources: [pods, persistentvolumeclaims, secrets]
   verbs: [get, create, delete]
-# Only for snapshot restore: the lock, one change at a time. A name cannot be given for `create`.
+# Only for snapshot restore: the Lease that prevents concurrent changes.
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
   verbs: [get, create, update]
-# Only for snapshot restore: why it does not come up.
+# Only for snapshot restore: to show why the temporary pod does not start.
 - apiGroups: [""]
   resources: [pods/log]
   verbs: [get]
@@ -255,8 +254,7 @@ kind: Role
 metadata:
   name: redisctl-shell
 rules:
-# `get` is what the WebSocket asks for; from Kubernetes 1.35 on the API server asks for `create` as well. To allow only the pods meant,
-# add their names: resourceNames: [my-redis-0].
+# Kubernetes 1.35 and later also require `create`. To restrict this, add resourceNames: [my-redis-0].
 - apiGroups: [""]
   resources: [pods/exec]
   verbs: [get, create]
@@ -266,7 +264,7 @@ kind: Role
 metadata:
   name: redisctl-reach
 rules:
-# One Job with a client in it, which Kubernetes removes by itself if redisctl cannot. The Secret has the password that it tries.
+# A temporary Job that connects as a client, and a Secret with its password. Kubernetes removes both if redisctl is killed.
 - apiGroups: [batch]
   resources: [jobs]
   verbs: [get, create, delete]

@@ -2,8 +2,7 @@
 #include "base/text.h"
 #include "commands/command.h"
 #include "commands/flags.h"
-#include "redis/reply_error.h"
-#include "redis/sensitive.h"
+#include "redis/statistics.h"
 #include "report/node_rows.h"
 #include "session/ask_each.h"
 
@@ -26,35 +25,14 @@ struct SlowlogOptions {
     bool by_command = false;
 };
 
-// One entry of SLOWLOG GET: id, time, duration, arguments, and from 4.0 on the client's address and name.
-struct Slow {
+struct Slow : redis::SlowCommand {
     std::string node;
-    int64_t id = 0, time = 0, micros = 0;
-    redis::Request command;
-    std::string client, client_name;
 };
 
 Result<std::vector<Slow>> read(const redis::Value& reply, const std::string& node) {
-    if (reply.is_error()) return fail(redis::reply_error(reply, "SLOWLOG"));
-    TRY_ASSIGN(const auto* entries, reply.as_array());
+    TRY_ASSIGN(std::vector<redis::SlowCommand> entries, redis::read_slow_log(reply));
     std::vector<Slow> all;
-    for (const redis::Value& entry : *entries) {
-        TRY_ASSIGN(const auto* parts, entry.as_array());
-        if (parts->size() < 4)
-            return fail(ErrorCode::protocol, "an entry in the reply to SLOWLOG GET has fewer than 4 elements");
-        Slow slow{node, 0, 0, 0, {}, {}, {}};
-        TRY_ASSIGN(slow.id, parts->at(0).as_integer());
-        TRY_ASSIGN(slow.time, parts->at(1).as_integer());
-        TRY_ASSIGN(slow.micros, parts->at(2).as_integer());
-        TRY_ASSIGN(const auto* words, parts->at(3).as_array());
-        for (const redis::Value& word : *words) slow.command.push_back(word.text);
-        slow.command = redis::without_secrets(std::move(slow.command));
-        if (parts->size() > 5) {
-            slow.client = parts->at(4).text;
-            slow.client_name = parts->at(5).text;
-        }
-        all.push_back(std::move(slow));
-    }
+    for (redis::SlowCommand& entry : entries) all.push_back({std::move(entry), node});
     return all;
 }
 

@@ -75,7 +75,7 @@ void add_findings(output::Document& document, const Deletion& deletion, const st
 output::Table table_of(const Deletion& deletion) {
     using output::Tone;
     output::Table table{
-        deletion.command,
+        "nothing was deleted; this is what would happen after:\n" + deletion.command,
         {{"PVC"}, {"POD"}, {"SIZE"}, {"VOLUME", output::Show::wide_only}, {"POLICY"}, {"DATA"}, {"WHY"}},
         {}};
     for (const DoomedVolume& one : deletion.volumes) {

@@ -1,7 +1,9 @@
 #include "base/json_values.h"
 #include "commands/command.h"
+#include "commands/status/status_tables.h"
 #include "doctor/examine.h"
 #include "migrate/explanation.h"
+#include "observe/trends.h"
 #include "report/answer.h"
 #include "report/node_columns.h"
 #include "session/look.h"
@@ -73,14 +75,17 @@ void add_item(output::Document& document, const topology::Picture& picture, bool
         item["areas"].push_back({{"area", area.name}, {"verdict", area.verdict()}, {"findings", area.count}});
         table.rows.push_back({std::string(area.name), verdict_cell(area), std::to_string(area.count)});
     }
+    document.add_verdict(verdict_line(picture));
     document.add_item(std::move(item));
     document.add_table(std::move(table));
     document.add_name(picture.full_name());
 }
 
 Result<ExitCode> run_doctor(Context& context) {
+    context.reads_stalls = true;
     TRY_ASSIGN(observe::Observation examined, examine(context));
     Look& seen = examined.roles;
+    TRY(observe::add_trends(context, seen));
     migrate::explain_migrations(context, seen);
     const std::vector<fleet::Instance>& instances = seen.found.inventory.instances;
     output::Document document = begin_document("Doctor", context, seen);

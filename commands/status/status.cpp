@@ -5,6 +5,7 @@
 #include "commands/status/status_tables.h"
 #include "doctor/examine.h"
 #include "migrate/explanation.h"
+#include "observe/trends.h"
 #include "report/answer.h"
 #include "report/instance_fields.h"
 #include "session/left_changes.h"
@@ -29,10 +30,12 @@ struct NamedInstances {
 };
 
 Result<Look> observe_status(Context& context) {
+    context.reads_stalls = true;
     TRY_ASSIGN(Look seen, look(context, LookFor::routes));
     TRY(look_for_operator(context, seen.pictures));
     TRY(diagnose_trouble(context, seen));
     add_lost_data_findings(context, seen);
+    TRY(observe::add_trends(context, seen));
     add_left_changes(context, seen);
     migrate::explain_migrations(context, seen);
     return seen;

@@ -1,7 +1,9 @@
 #include "commands/status/status_tables.h"
 
 #include "base/text.h"
+#include "redis/statistics.h"
 #include "report/node_columns.h"
+#include "topology/causes.h"
 #include "topology/lag.h"
 
 #include <fmt/core.h>
@@ -27,13 +29,12 @@ std::string sentence(const topology::Picture& picture) {
     }
     if (picture.nodes.empty()) return "only Sentinels were found or selected";
     if (silent == picture.nodes.size()) return "no node answered";
-    // Among the worst findings, prefer an instance-wide one: "no node is a master", not a link that broke as a result.
-    const auto weight = [](const Finding& finding) { return std::pair(finding.severity, finding.node.empty()); };
-    const auto worst = std::ranges::max_element(picture.findings, {}, weight);
+    const std::vector<Finding> findings = topology::summarize_findings(picture);
+    const auto worst = findings.begin();
     std::string followers =
         fmt::format("{} is the master, with {} of {} replicas connected", picture.master, linked, replicas);
-    if (worst != picture.findings.end() && worst->severity != Severity::info) {
-        const auto others = std::count_if(picture.findings.begin(), picture.findings.end(),
+    if (worst != findings.end() && worst->severity != Severity::info) {
+        const auto others = std::count_if(findings.begin(), findings.end(),
                                           [](const Finding& finding) { return finding.severity != Severity::info; }) -
                             1;
         const std::string rest = linked < replicas && !picture.master.empty() ? "; " + followers : std::string();
@@ -70,13 +71,22 @@ void add_tree_rows(output::Table& table, const std::vector<NodeColumn>& columns,
     for (const topology::NodePicture& node : picture.nodes) draw(draw, &node, "", "");
 }
 
+// The first step for the finding that the verdict quotes, as a line of a heading.
+std::string first_hint(const topology::Picture& picture) {
+    const std::vector<Finding> findings = topology::summarize_findings(picture);
+    if (findings.empty() || findings.front().severity == Severity::info) return {};
+    const std::string_view hint = trim(findings.front().hint);
+    return hint.empty() ? "" : fmt::format("  hint: {}\n", hint.substr(0, hint.find('\n')));
+}
+
 output::Table node_table(const topology::Picture& picture, std::string_view context) {
     const std::string where = context.empty() ? "" : fmt::format("context {}, ", context);
     static const std::vector<NodeColumn> columns =
         node_columns({"NODE", "ROLE", "LINK", "LAG", "ACKED", "VERSION", "+LABEL", "+ADDRESS", "+K8S-NODE"});
-    output::Table table = table_of(fmt::format("{} {}: {}\n{}system {}", upper(topology::health_name(picture.health)),
-                                               picture.full_name(), sentence(picture), where, picture.system),
-                                   columns);
+    output::Table table =
+        table_of(fmt::format("{} {}: {}\n{}{}system {}", upper(topology::health_name(picture.health)),
+                             picture.full_name(), sentence(picture), first_hint(picture), where, picture.system),
+                 columns);
     table.tone = tone_of(picture.health);
     add_tree_rows(table, columns, picture);
     return table;
@@ -127,6 +137,24 @@ output::Table service_table(const topology::Picture& picture) {
     return table;
 }
 
+// The master's usage, and its maxmemory if it has one.
+output::Cell memory_cell(const topology::Picture& picture) {
+    const topology::NodePicture* master = picture.node(picture.master);
+    if (master == nullptr || !master->view || !master->view->statistics) return {};
+    const redis::InfoFields& info = master->view->statistics->info;
+    const std::optional<int64_t> used = redis::count_of(info, "used_memory");
+    const int64_t limit = redis::count_of(info, "maxmemory").value_or(0);
+    if (!used) return {};
+    return limit == 0 ? human_bytes(*used) : fmt::format("{}/{}", human_bytes(*used), human_bytes(limit));
+}
+
+std::optional<int64_t> total_restarts(const topology::Picture& picture) {
+    std::optional<int64_t> total;
+    for (const topology::NodePicture& node : picture.nodes)
+        if (node.restarts) total = total.value_or(0) + *node.restarts;
+    return total;
+}
+
 // An instance that does not answer may have any problem.
 constexpr std::array by_urgency{topology::Health::critical, topology::Health::unknown, topology::Health::degraded,
                                 topology::Health::healthy};
@@ -146,7 +174,9 @@ output::Table overview_table(const std::vector<topology::Picture>& pictures, con
                          {"MASTER"},
                          {"REPLICAS"},
                          output::numbers("LAG"),
-                         {"SYSTEM", output::Show::if_room}},
+                         {"SYSTEM", output::Show::if_room},
+                         output::numbers("MEMORY", output::Show::if_room),
+                         output::numbers("RESTARTS", output::Show::if_room)},
                         {}};
     for (const topology::Picture* picture : order) {
         size_t replicas = 0, linked = 0;
@@ -167,7 +197,9 @@ output::Table overview_table(const std::vector<topology::Picture>& pictures, con
                               picture->master,
                               fmt::format("{}/{}", linked, replicas),
                               last ? node_column("LAG").cell(*last) : output::Cell(),
-                              picture->system});
+                              picture->system,
+                              memory_cell(*picture),
+                              total_restarts(*picture)});
     }
     return table;
 }
@@ -176,6 +208,14 @@ output::Table overview_table(const std::vector<topology::Picture>& pictures, con
 
 std::string verdict(const topology::Picture& picture) {
     return fmt::format("{}: {}", topology::health_name(picture.health), sentence(picture));
+}
+
+output::Cell verdict_line(const topology::Picture& picture) {
+    const std::vector<Finding> findings = topology::summarize_findings(picture);
+    const auto problems = std::ssize(findings) - std::ranges::count(findings, Severity::info, &Finding::severity);
+    return {fmt::format("{} {}: {}", upper(topology::health_name(picture.health)), picture.full_name(),
+                        problems == 0 ? sentence(picture) : counted(problems, "problem")),
+            tone_of(picture.health)};
 }
 
 std::vector<output::Table> status_tables(const std::vector<topology::Picture>& pictures, std::string_view context,

@@ -18,4 +18,7 @@ std::string verdict(const topology::Picture& picture);
 std::vector<output::Table> status_tables(const std::vector<topology::Picture>& pictures, std::string_view context,
                                          const std::vector<std::string>& names = {});
 
+// The first line of `doctor`: "DEGRADED default/redis: 2 problems".
+output::Cell verdict_line(const topology::Picture& picture);
+
 }  // namespace redisctl

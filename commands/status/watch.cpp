@@ -2,10 +2,13 @@
 #include "base/text.h"
 #include "base/time.h"
 #include "commands/command.h"
+#include "commands/inspect/raw_terminal.h"
+#include "commands/status/live_screen.h"
 #include "commands/status/status_tables.h"
 #include "commands/status/watch_sources.h"
 #include "commands/status/watch_timeline.h"
 #include "output/live.h"
+#include "output/render.h"
 #include "output/spark.h"
 #include "report/answer.h"
 #include "session/look.h"
@@ -52,6 +55,7 @@ class LiveView {
         look_again();
         if (!seen_) return fail(seen_.error());
         sources_.emplace(context_, options_.interval);
+        if (live_) screen_.emplace(context_.output(), context_.loop());
         while (true) {
             TRY(take_in());
             if (live_) TRY(draw());
@@ -61,10 +65,15 @@ class LiveView {
             look_again();
             if (interrupt::count() > 0) break;
         }
+        // The alternate screen disappears, so the timeline is repeated for the scrollback.
+        screen_.reset();
+        for (const std::string& line : timeline_.lines()) TRY(context_.output().write(line + '\n'));
         return answered_ ? ExitCode::ok : shown(*first_);
     }
 
   private:
+    bool wants_to_quit() const { return screen_ && screen_->wants_to_quit(); }
+
     void look_again() {
         began_ = SteadyClock::now();
         seen_ = look(context_);
@@ -144,11 +153,11 @@ class LiveView {
     Result<bool> listen() {
         const Deadline next = Deadline::after(options_.interval).earlier(end_);
         const Deadline soonest = Deadline::after(watch_breath).earlier(next);
-        while (!context_.output().closed() && !end_.passed()) {
+        while (!context_.output().closed() && !end_.passed() && !wants_to_quit()) {
             const Deadline until = look_wanted_ ? soonest : next;
             if (until.passed()) return true;
             const Result<void> waited =
-                context_.loop().run([&] { return sources_->has_news() || until.passed(); }, until);
+                context_.loop().run([&] { return sources_->has_news() || until.passed() || wants_to_quit(); }, until);
             if (!waited && waited.error().code == ErrorCode::interrupted) return false;
             WatchSources::Heard heard = sources_->take();
             look_wanted_ = look_wanted_ || heard.look;
@@ -159,23 +168,44 @@ class LiveView {
         return false;
     }
 
-    // The whole screen, and below it what changed last.
+    std::string status_text() const {
+        const output::Settings& settings = context_.output().settings();
+        if (!seen_) return output::error_text(seen_.error(), settings.out);
+        output::Document document = begin_document("Status", context_, *seen_);
+        for (output::Table& table : status_tables(seen_->pictures, context_.kube_context()))
+            document.add_table(std::move(table));
+        if (seen_->pictures.size() == 1)
+            if (output::Table lags = lag_table(seen_->pictures.front()); !lags.rows.empty())
+                document.add_table(std::move(lags));
+        const std::string findings = output::render_findings(document.summary(), settings.out);
+        return output::render(document, settings.format, settings.headers, settings.out) +
+               (findings.empty() ? "" : "\n" + findings);
+    }
+
+    // The status, and below it what changed last. The alternate screen cannot scroll, so both are cut to fit.
     Result<void> draw() {
         TRY(context_.output().clear_screen());
-        if (seen_) {
-            output::Document document = begin_document("Status", context_, *seen_);
-            for (output::Table& table : status_tables(seen_->pictures, context_.kube_context()))
-                document.add_table(std::move(table));
-            if (seen_->pictures.size() == 1)
-                if (output::Table lags = lag_table(seen_->pictures.front()); !lags.rows.empty())
-                    document.add_table(std::move(lags));
-            TRY(context_.output().print(document));
-        } else {
-            context_.output().error(seen_.error());
-        }
-        std::string below = output::rhythm(options_.interval);
-        for (const std::string& line : timeline_.lines()) below += line + '\n';
-        return context_.output().write(below);
+        const output::Settings& settings = context_.output().settings();
+        const std::optional<TerminalSize> size = terminal_size(settings.out_fd);
+        constexpr size_t footer_rows = 3, unlimited = 1'000;
+        const size_t rows = size ? std::max<size_t>(size->rows, footer_rows + 1) - footer_rows : unlimited;
+        std::string events;
+        for (const std::string& line : timeline_.lines())
+            events += output::paragraph(line, output::Tone::plain, settings.out);
+        const std::string status = status_text();
+        const auto status_rows = static_cast<size_t>(std::ranges::count(status, '\n'));
+        const auto all_event_rows = static_cast<size_t>(std::ranges::count(events, '\n'));
+        const size_t event_rows = std::min(all_event_rows, std::max(rows / 4, rows - std::min(rows, status_rows)));
+        return context_.output().write(status.substr(0, after_lines(status, rows - event_rows)) +
+                                       output::rhythm(options_.interval, "q") +
+                                       events.substr(after_lines(events, all_event_rows - event_rows)));
+    }
+
+    // The position after the first `count` lines.
+    static size_t after_lines(const std::string& text, size_t count) {
+        size_t at = 0;
+        for (; count > 0 && at < text.size(); count--) at = std::min(text.find('\n', at), text.size() - 1) + 1;
+        return at;
     }
 
     Context& context_;
@@ -183,6 +213,7 @@ class LiveView {
     const bool live_;
     WatchTimeline timeline_;
     std::optional<WatchSources> sources_;
+    std::optional<LiveScreen> screen_;
     Deadline end_ = Deadline::never();
     Result<Look> seen_;  // by the last look, which began then
     TimePoint began_;
@@ -201,7 +232,7 @@ void bind_watch(Spec& spec) {
     auto options = std::make_shared<WatchOptions>();
     spec.options = {
         {"--interval", "DURATION", "Polling interval when no event arrives (default: 1s)", &options->interval},
-        {"--duration", "DURATION", "Stop after this long (default: until Ctrl-C)", &options->duration}};
+        {"--duration", "DURATION", "Stop after this long (default: until q or Ctrl-C)", &options->duration}};
     spec.examples = {"redisctl watch", "redisctl watch --instance redis --interval 200ms",
                      "redisctl watch --duration 5m --json"};
     spec.run = [options](Context& context) { return LiveView(context, *options).run(); };

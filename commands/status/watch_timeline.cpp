@@ -61,6 +61,11 @@ std::string line_of(const std::string& time, const WatchNews& news, std::optiona
     return line;
 }
 
+// A subscription that has started, and the settings that an operator sends to the Sentinels in every pass.
+bool is_routine(const WatchNews& news) {
+    return (news.event == "events" && news.from.empty() && news.to == "yes") || news.channel == "+set";
+}
+
 Json phases_json(const SwitchClock::Settled* settled) {
     if (settled == nullptr) return nullptr;
     Json out = Json::object();
@@ -108,6 +113,7 @@ Result<void> WatchTimeline::tell_one(const WatchNews& news, std::optional<Millis
     }
     const std::string time = time_of(news.at, from_epoch_);
     if (live_) {
+        if (is_routine(news)) return {};
         lines_.push_back(line_of(time, news, held, since, settled));
         if (lines_.size() > events_shown) lines_.pop_front();
         return {};

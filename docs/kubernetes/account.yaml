@@ -1,5 +1,5 @@
-# The account of the Job and of the CronJob beside this file: it may look, and nothing else. The Role is in ../rbac.yaml. In another
-# namespace than default, name it as the subject's too: a subject does not follow `-n`.
+# The ServiceAccount for job.yaml and cronjob.yaml. Its Role, from ../rbac.yaml, can read the Redis password; read-only.yaml
+# has an account that cannot. Outside the default namespace, also change the subject below: -n does not affect it.
 #
 #   kubectl apply -n default -f docs/rbac.yaml -f docs/kubernetes/account.yaml
 apiVersion: v1

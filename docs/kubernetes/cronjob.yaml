@@ -1,8 +1,8 @@
-# Every five minutes: is every replica there, and close enough to its master? A failed Job is what to alert on.
+# Checks every five minutes that no replica is missing or lagging. Alert on a failed Job.
 #
 #   kubectl apply -n default -f docs/kubernetes/cronjob.yaml
 #
-# The image is made by packaging/Dockerfile; push it to a registry of yours and name it here.
+# Build the image from packaging/Dockerfile, push it to your registry, and set `image` below.
 apiVersion: batch/v1
 kind: CronJob
 metadata:

@@ -1,10 +1,10 @@
-# Every Monday at ten, for staging: the master's pod is killed, and the Job fails where clients were away for too long, or lost writes.
-# Its log has the report. Who applies this has allowed it: the first container does that anew for each drill.
+# For staging: kills the master's pod every Monday at 10:00. The Job fails if the downtime is too long or writes are lost, and
+# its log has the report. Applying this file permits the drills: the init container runs `drill allow` before each one.
 #
 #   kubectl apply -n staging -f docs/rbac.yaml -f docs/kubernetes/drill.yaml
 #
-# The account may look, take the lock and delete pods (../rbac.yaml). The image is made by packaging/Dockerfile; push it to a registry of yours
-# and name it here. On a volume at /state the reports are kept, and each drill is compared with the last one.
+# The account can read, fail over and delete pods (../rbac.yaml). Build the image from packaging/Dockerfile, push it to your
+# registry, and set `image` below. To keep the reports and compare each drill with the last, mount a persistent volume at /state.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

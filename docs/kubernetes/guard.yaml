@@ -1,10 +1,10 @@
-# A guard that replaces a dead master, for charts without Sentinel: ../guard.md#replace-a-dead-master says what it may lose. One for
-# each instance. In another namespace than default, name it as the subjects' too.
+# Replaces a dead master automatically, for charts without Sentinel. This can lose writes: see ../guard.md#replace-a-dead-master.
+# Run one guard per instance. Outside the default namespace, also change the subjects below.
 #
 #   kubectl apply -n default -f docs/rbac.yaml -f docs/kubernetes/guard.yaml
 #   kubectl logs -n default deployment/redisctl-guard -f
 #
-# The image is made by packaging/Dockerfile; push it to a registry of yours and name it here.
+# Build the image from packaging/Dockerfile, push it to your registry, and set `image` below.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -123,6 +123,6 @@ spec:
         - name: state
           mountPath: /state
       volumes:
-      # Journals, and writes that only a second master had. A PersistentVolumeClaim keeps them when the pod is deleted.
+      # Holds the journals, and the writes saved from a demoted master. Use a PersistentVolumeClaim to keep them.
       - name: state
         emptyDir: {}

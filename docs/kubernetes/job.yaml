@@ -1,9 +1,9 @@
-# One look at every Redis of the namespace; the Job fails where doctor finds something critical, and its log says what.
+# Runs doctor once on every instance in the namespace. The Job fails on a critical finding, which its log shows.
 #
 #   kubectl apply -n default -f docs/kubernetes/job.yaml
 #   kubectl wait -n default --for=condition=complete --timeout=60s job/redisctl-doctor; kubectl logs -n default job/redisctl-doctor
 #
-# The image is made by packaging/Dockerfile; push it to a registry of yours and name it here.
+# Build the image from packaging/Dockerfile, push it to your registry, and set `image` below.
 apiVersion: batch/v1
 kind: Job
 metadata:

@@ -387,7 +387,13 @@ HaproxyVerdict check_haproxy(const std::vector<HaproxyBackend>& backends, const 
         verdict.backends.push_back(std::move(judged));
     }
     for (const HaproxyJudged& judged : verdict.backends) Judge(judged, upstream, verdict).judge();
-    if (verdict.backends.empty())
+    for (const HaproxyBackend& backend : backends)
+        if (backend.used && expects_role_of_sentinels(backend))
+            verdict.problems.push_back(
+                {"HAPROXY_CHECK_FAILS", Severity::critical, backend.servers.front().line, backend.name, "",
+                 fmt::format("the health check of {} {} can never succeed", backend.kind, backend.name),
+                 "it expects a master or a replica, but 26379 is the Sentinels' port", "use the port of Redis, 6379"});
+    if (verdict.backends.empty() && verdict.problems.empty())
         verdict.problems.push_back(
             {"HAPROXY_NO_BACKEND", Severity::critical, backends.empty() ? 1 : backends.front().line, "", "",
              "the file has no Redis backend", "no backend has either a server on a Redis port or a Redis health check",

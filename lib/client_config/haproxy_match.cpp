@@ -30,6 +30,18 @@ bool speaks_redis(const HaproxyStep& step) {
 
 }  // namespace
 
+bool expects_role_of_sentinels(const HaproxyBackend& backend) {
+    const auto is_sentinel = [](const HaproxyServer& server) {
+        return server.check && server.check_port.value_or(server.port.value_or(0)) == kSentinelPort &&
+               server.port == kSentinelPort;
+    };
+    const auto expects_role = [](const HaproxyStep& step) {
+        return step.kind == HaproxyStep::Kind::expect && !step.negated && step.text.starts_with("role:");
+    };
+    return !backend.servers.empty() && std::ranges::all_of(backend.servers, is_sentinel) &&
+           std::ranges::any_of(backend.steps, expects_role);
+}
+
 bool leads_to_redis(const HaproxyBackend& backend, const std::optional<Upstream>& upstream) {
     const auto is_sentinel = [](const HaproxyServer& server) { return server.port == kSentinelPort; };
     if (std::ranges::all_of(backend.servers, is_sentinel) || std::ranges::any_of(backend.steps, asks_sentinels))

@@ -25,4 +25,7 @@ bool is_dns_name(std::string_view host);
 // "10.0.0.1:6379"
 std::string address_text(const HaproxyServer& server);
 
+// Whether the health check waits for a replication role, but all servers have the Sentinels' port.
+bool expects_role_of_sentinels(const HaproxyBackend& backend);
+
 }  // namespace redisctl::clients

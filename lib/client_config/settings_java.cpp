@@ -117,18 +117,26 @@ std::string lettuce_reads(const Access& access) {
 std::string jedis_text(const Access& access) {
     std::string out = jedis_config("config", access.password, access.user, access.tls, access.database);
     if (access.way != Way::sentinel)
-        return out + fmt::format("UnifiedJedis jedis = new JedisPooled(new HostAndPort({}, {}), config);\n",
-                                 literal(access.writes.host), access.writes.port);
+        return out + fmt::format(
+                         "UnifiedJedis jedis = RedisClient.builder()\n    .hostAndPort(new HostAndPort({}, {}))\n"
+                         "    .clientConfig(config)\n    .build();\n",
+                         literal(access.writes.host), access.writes.port);
     out += jedis_config("sentinelConfig", access.sentinel_password, "", access.sentinel_tls, std::nullopt);
-    return out + fmt::format("UnifiedJedis jedis = new JedisSentineled({}, config, Set.of({}), sentinelConfig);\n",
-                             literal(access.master_name), address_list(access.sentinels, "new HostAndPort({}, {})"));
+    return out + fmt::format(
+                     "UnifiedJedis jedis = RedisSentinelClient.builder()\n    .masterName({})\n"
+                     "    .sentinels(Set.of({}))\n    .sentinelClientConfig(sentinelConfig)\n"
+                     "    .clientConfig(config)\n    .build();\n",
+                     literal(access.master_name), address_list(access.sentinels, "new HostAndPort({}, {})"));
 }
 
 std::string jedis_reads(const Access& access) {
     std::string before;
     const std::string place = any_replica(access, "new HostAndPort({}, {})", before);
     return jedis_config("config", access.password, access.user, access.tls, access.database) + before +
-           fmt::format("UnifiedJedis reads = new JedisPooled({}, config);\n", place);
+           fmt::format(
+               "UnifiedJedis reads = RedisClient.builder()\n    .hostAndPort({})\n"
+               "    .clientConfig(config)\n    .build();\n",
+               place);
 }
 
 }  // namespace redisctl::clients

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "health/facts.h"
+#include "topology/capacity.h"
 #include "topology/findings.h"
 #include "topology/lag.h"
 #include "topology/system.h"
@@ -32,7 +33,10 @@ class Examination {
 
     std::vector<Finding> run() {
         for (size_t i = 0; i < facts_.nodes.size(); i++) {
-            if (!facts_.nodes[i].view) continue;
+            if (!facts_.nodes[i].view) {
+                about_late_silence(i);
+                continue;
+            }
             about_persistence(i);
             about_memory(i);
             about_refusals(i);
@@ -55,6 +59,19 @@ class Examination {
     std::string text(size_t i, std::string_view key) const { return redis::text_of(facts_.nodes[i].info, key); }
     std::optional<int64_t> count(size_t i, std::string_view key) const {
         return redis::count_of(facts_.nodes[i].info, key);
+    }
+
+    // No other finding reports a node that answered the first round.
+    void about_late_silence(size_t i) {
+        if (!facts_.picture.nodes[i].view) return;
+        out_.add(Severity::info, "CONDITION_UNKNOWN", name(i),
+                 fmt::format("the details of {} could not be read ({}), so they were not checked", name(i),
+                             facts_.nodes[i].view.error().message),
+                 out_.command("latency"));
+    }
+
+    std::string memory_hint(size_t i) const {
+        return topology::more_memory_hint(out_, facts_.picture, facts_.picture.nodes[i]);
     }
 
     void about_persistence(size_t i) {
@@ -128,17 +145,17 @@ class Examination {
         if (limit > 0 && !policy.empty() && policy != "noeviction") {
             const int64_t evicted = count(i, "evicted_keys").value_or(0);
             if (is_master(i))
-                out_.add(evicted > 0 ? Severity::warning : Severity::info, "EVICTS_KEYS", name(i),
+                out_.add(Severity::info, "EVICTS_KEYS", name(i),
                          evicted > 0 ? fmt::format("{} evicted {} keys ({})", name(i), evicted, policy)
                                      : fmt::format("{} evicts keys when maxmemory is reached ({}): fine for a cache, "
                                                    "but data loss for a data store",
                                                    name(i), policy),
-                         out_.command("info", "memory"));
+                         evicted > 0 ? "to keep more keys: " + memory_hint(i) : "");
         } else if (limit > 0 && used && static_cast<double>(*used) > nearly_full * static_cast<double>(limit)) {
             out_.add(Severity::warning, "MEMORY_NEARLY_FULL", name(i),
                      fmt::format("{} uses {} of its maxmemory {}: when it is full, writes are refused (OOM)", name(i),
                                  human_bytes(*used), human_bytes(limit)),
-                     out_.command("info", "memory"));
+                     memory_hint(i));
         }
         const std::optional<int64_t> allowed = memory_limit(i);
         if (!allowed || !resident) return;
@@ -194,7 +211,7 @@ class Examination {
                 out_.add(times.severity(), "WRITES_REFUSED", name(i),
                          fmt::format("{} refused {} with {} {}: {}", name(i), counted(times.now, "write"), word,
                                      times.since(), why),
-                         out_.command("info", "errorstats"));
+                         std::string_view(word) == "OOM" ? memory_hint(i) : "");
     }
 
     void about_replica(size_t i) {
@@ -231,21 +248,25 @@ class Examination {
         if (!master || !facts_.nodes[*master].view || facts_.nodes.size() < 2) return;
         const std::optional<int64_t> rate = write_rate(facts_.nodes[*master]);
         const std::optional<int64_t> size = facts_.nodes[*master].view->backlog_size;
-        if (rate && size && *rate > 0 && *size / *rate < least_backlog_seconds)
-            out_.add(Severity::warning, "BACKLOG_SHORT", name(*master),
-                     fmt::format("the backlog of {} ({}) holds {} s of writes at the current rate: a replica that is "
-                                 "disconnected for longer needs a full resync",
-                                 name(*master), human_bytes(*size), *size / *rate),
-                     out_.command("info", "replication"));
         const int64_t full = count(*master, "sync_full").value_or(0);
         const Count failed{count(*master, "sync_partial_err").value_or(0),
                            redis::count_of(facts_.nodes[*master].info_before, "sync_partial_err").value_or(0)};
+        const Hint enlarge = out_.command("config set", "repl-backlog-size",
+                                          topology::larger_backlog(*facts_.nodes[*master].view, rate.value_or(0)));
+        // A node that becomes a replica fails its first partial resync with any backlog.
+        const bool has_done_harm = failed.now >= std::ssize(facts_.nodes);
+        if (rate && size && *rate > 0 && *size / *rate < least_backlog_seconds)
+            out_.add(has_done_harm ? Severity::warning : Severity::info, "BACKLOG_SHORT", name(*master),
+                     fmt::format("the backlog of {} ({}) holds {} s of writes at the current rate: a replica that is "
+                                 "disconnected for longer needs a full resync",
+                                 name(*master), human_bytes(*size), *size / *rate),
+                     enlarge);
         if (failed.now > 0)
             out_.add(failed.severity(), "FULL_COPIES", name(*master),
                      fmt::format("{} has served {} full resyncs since startup: a partial resync failed {}, because the "
                                  "backlog was too small or the replica had a different history",
                                  name(*master), full, counted(failed.now, "time")),
-                     out_.command("info", "stats"));
+                     has_done_harm ? enlarge.text() : "");
     }
 
     const Facts& facts_;

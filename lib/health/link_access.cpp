@@ -265,6 +265,8 @@ std::optional<LinkFault> permission_fault(const InspectedLink& at) {
     std::vector<std::string_view> needed = link.is_replication()         ? replica_commands
                                            : link.to.sentinel != nullptr ? peer_commands
                                                                          : monitoring_commands;
+    // Sentinels also exchange their hello messages through the servers.
+    if (link.to.sentinel != nullptr && !link.is_in_trouble()) std::erase(needed, "publish");
     // Valkey then sends the RDB file on a second connection, which asks for it with SYNC.
     constexpr const char* dual_channel = "dual-channel-replication-enabled";
     if (at.from.setting(dual_channel) == "yes" && at.to.setting(dual_channel) == "yes") needed.emplace_back("sync");

@@ -3,6 +3,7 @@
 #include "health/fixes.h"
 #include "health/link_layers.h"
 #include "redis/log_text.h"
+#include "topology/addresses.h"
 
 #include <fmt/format.h>
 
@@ -64,14 +65,12 @@ constexpr std::array link_settings{
     "repl-diskless-sync-delay", "dbfilename"};
 
 // A replica that cannot create its temporary file drops each full resync before the transfer starts (redis
-// src/replication.c syncWithMaster). Its own statistics do not count that, so this is only a lead.
+// src/replication.c syncWithMaster). Its own statistics do not count that, so only the hint mentions it.
 void add_directory_lead(const InspectedLink& at, LinkFault& fault) {
     const redis::NodeView& replica = *at.link.from.redis->view;
     const std::string mode = at.from.setting("repl-diskless-load"), directory = printable(at.from.setting("dir"));
     const bool uses_disk = mode == "disabled" || (mode == "on-empty-db" && redis::count_keys(at.from.info) > 0);
     if (!uses_disk || directory.empty() || replica.sync_in_progress == true || replica.loading == true) return;
-    fault.why += fmt::format("; {} is not receiving an RDB, so its directory {} may not be writable",
-                             at.link.from.name(), directory);
     fault.fix += fmt::format("\nif the log shows \"Opening the temp file\": make {} writable on {}", directory,
                              at.link.from.name());
 }
@@ -121,6 +120,12 @@ std::optional<LinkFault> unreachable_target_fault(const failover::Facts& facts, 
         return std::nullopt;
     if (link.to.redis != nullptr && (!link.to.redis->error || !topology::is_gone(*link.to.redis->error)))
         return std::nullopt;
+    // On the master's machine, its loopback address and its refused public address look like two nodes.
+    const Inspection* inspection = facts.inspection_of(master->name);
+    const bool is_same_port = master->view->tcp_port == link.port && !topology::is_loopback(link.host);
+    const bool is_local = topology::is_loopback(facts.instance.nodes[*facts.index_of(master->name)].address.host);
+    if (is_same_port && is_local && inspection != nullptr)
+        if (auto fault = loopback_bind_fault(facts, master->name, *inspection, link.host + " 127.0.0.1")) return fault;
     return LinkFault{Layer::address, link.from.name(), "replicaof",
                      fmt::format("it is configured with replicaof {} {}, but the master is {}", printable(link.host),
                                  link.port, master->name),

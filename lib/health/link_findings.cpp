@@ -42,6 +42,18 @@ bool explain_lockout(const failover::Facts& facts, const std::vector<LinkFault>&
     return finding.code.starts_with("NODE_");
 }
 
+// The address that refuses connections belongs to a running master.
+bool explain_unbound_address(const std::vector<FaultyLink>& faulty, Finding& finding) {
+    if (finding.code != "NODE_UNREACHABLE") return false;
+    for (const auto& [link, fault] : faulty) {
+        if (fault.setting != "bind" || link.to.node == nullptr || link.to.name() != finding.node) continue;
+        finding.message += "; " + fault.why;
+        finding.hint = fault.fix;
+        return true;
+    }
+    return false;
+}
+
 // The log of the process that the finding is about, or else of a Sentinel.
 std::string log_to_read(const failover::Facts& facts, const Finding& finding) {
     const topology::Findings hints(facts.instance, facts.picture);
@@ -78,7 +90,7 @@ void explain_link_findings(const failover::Facts& facts, const std::vector<Fault
                            std::vector<Finding>& findings) {
     const std::vector<LinkFault> locked_out = lockouts(facts);
     for (Finding& finding : findings) {
-        if (explain_lockout(facts, locked_out, finding)) continue;
+        if (explain_unbound_address(faulty, finding) || explain_lockout(facts, locked_out, finding)) continue;
         const bool own = is_about_own_link(finding), of_sentinels = follows_from_sentinel_links(finding);
         const bool asks_for_diagnosis = finding.needs_diagnosis;
         if (!own && !of_sentinels && !asks_for_diagnosis) continue;

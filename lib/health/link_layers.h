@@ -25,6 +25,10 @@ std::optional<LinkFault> version_fault(const InspectedLink& at);
 std::optional<LinkFault> disk_fault(const InspectedLink& at);
 std::optional<LinkFault> timing_fault(const InspectedLink& at);
 
+// If the node listens only on loopback addresses. The fix sets `bind` to `addresses`.
+std::optional<LinkFault> loopback_bind_fault(const failover::Facts& facts, const std::string& node,
+                                             const Inspection& inspection, const std::string& addresses);
+
 // True if the master has started more full resyncs than it has replicas.
 bool repeats_full_resyncs(const InspectedLink& at);
 

@@ -35,6 +35,24 @@ std::optional<LinkFault> output_buffer_fault(const InspectedLink& at) {
                fmt::format("replica {0}mb {0}mb 60", larger))};
 }
 
+// A long save is harmless while data flows. Here the link has stayed down for longer than two attempts take.
+std::optional<LinkFault> resync_timeout_fault(const InspectedLink& at) {
+    if (!at.link.is_replication() || !at.link.is_in_trouble() || !repeats_full_resyncs(at)) return std::nullopt;
+    const redis::NodeView& replica = *at.link.from.redis->view;
+    const std::optional<int64_t> timeout = at.from.number("repl-timeout");
+    const int64_t save = std::max(at.to.counter("rdb_last_bgsave_time_sec").value_or(0),
+                                  at.to.counter("rdb_current_bgsave_time_sec").value_or(0));
+    const int64_t down = replica.link_down_seconds.value_or(replica.uptime_seconds.value_or(0));
+    const int64_t delay = at.to.number("repl-diskless-sync-delay").value_or(0);
+    const bool receives_data = replica.loading == true || at.from.counter("master_sync_last_io_seconds_ago") == 0;
+    if (!timeout || save < *timeout || down <= 2 * save + delay || receives_data) return std::nullopt;
+    constexpr int64_t default_timeout = 60;
+    return LinkFault{Layer::timing, at.link.from.name(), "repl-timeout",
+                     fmt::format("{} has started {} full resyncs, and its RDB takes longer than repl-timeout ({} s)",
+                                 at.link.to.name(), *at.to.counter("sync_full"), *timeout),
+                     at.hints.command("config set", "repl-timeout", std::max(default_timeout, 4 * save))};
+}
+
 }  // namespace
 
 bool repeats_full_resyncs(const InspectedLink& at) {
@@ -115,7 +133,7 @@ std::optional<LinkFault> timing_fault(const InspectedLink& at) {
                 "{}\na save in progress still uses the old delay; to abort it, send SIGUSR1 to the child process of {}",
                 set_on(at.hints, *at.link.to.node, "rdb-key-save-delay", "0"), at.link.to.name())};
     const auto timeout = at.from.number("repl-timeout"), period = at.to.number("repl-ping-replica-period");
-    if (!timeout || !period || *timeout > *period) return std::nullopt;
+    if (!timeout || !period || *timeout > *period) return resync_timeout_fault(at);
     const bool period_is_long = *period > default_period && *timeout > default_period;
     const LinkEnd& end = period_is_long ? at.link.to : at.link.from;
     const std::string setting = period_is_long ? "repl-ping-replica-period" : "repl-timeout";

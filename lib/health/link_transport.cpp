@@ -96,14 +96,7 @@ std::optional<LinkFault> local_only_fault(const InspectedLink& at) {
     const std::string& host = link.host.empty() ? link.to.node->address.host : link.host;
     if (topology::is_loopback(host) || (!link.is_broken() && link.state != LinkState::standby)) return std::nullopt;
     const std::string bind = at.to.setting("bind");
-    const auto is_local = [](std::string_view address) {
-        return topology::is_loopback(address.substr(address.starts_with('-')));
-    };
-    if (!bind.empty() && std::ranges::all_of(split(bind, ' '), is_local))
-        return LinkFault{
-            Layer::address, link.to.name(), "bind",
-            fmt::format("{} listens only on its loopback interface (bind {})", link.to.name(), printable(bind)),
-            set_in_file(at.facts, link.to.name(), {"bind * -::*"})};
+    if (auto fault = loopback_bind_fault(at.facts, link.to.name(), at.to, "* -::*")) return fault;
     // Before 7.0, any bind directive turns protected mode off.
     const redis::AclUser* anybody = at.to.user("default");
     const bool applies = bind.empty() || failover::at_least(redis::text_of(at.to.info, "redis_version"), "7.0") == true;
@@ -136,6 +129,18 @@ std::vector<std::string> tls_protocols(const Inspection& inspection) {
 }
 
 }  // namespace
+
+std::optional<LinkFault> loopback_bind_fault(const failover::Facts& facts, const std::string& node,
+                                             const Inspection& inspection, const std::string& addresses) {
+    const std::string bind = inspection.setting("bind");
+    const auto is_local = [](std::string_view address) {
+        return topology::is_loopback(address.substr(address.starts_with('-')));
+    };
+    if (bind.empty() || !std::ranges::all_of(split(bind, ' '), is_local)) return std::nullopt;
+    return LinkFault{Layer::address, node, "bind",
+                     fmt::format("{} listens only on its loopback interface (bind {})", node, printable(bind)),
+                     set_in_file(facts, node, {"bind " + addresses})};
+}
 
 std::optional<LinkFault> address_fault(const InspectedLink& at) {
     if (auto fault = announce_fault(at)) return fault;

@@ -47,8 +47,14 @@ void Document::add_item(Json item) {
 }
 
 void Document::add_finding(Finding finding) {
-    (*json_)["findings"].push_back(to_json(finding));
-    findings_.push_back(std::move(finding));
+    const std::vector<Finding> one{std::move(finding)};
+    add_findings(one, one);
+}
+
+void Document::add_findings(const std::vector<Finding>& all, const std::vector<Finding>& summary) {
+    for (const Finding& finding : all) (*json_)["findings"].push_back(to_json(finding));
+    findings_.insert(findings_.end(), all.begin(), all.end());
+    summary_.insert(summary_.end(), summary.begin(), summary.end());
 }
 
 void Document::add_error(ErrorItem item) {

@@ -37,6 +37,10 @@ class Document {
 
     void add_item(nlohmann::ordered_json item);
     void add_finding(Finding finding);
+    // Structured output and -v have `all`; otherwise people see `summary`.
+    void add_findings(const std::vector<Finding>& all, const std::vector<Finding>& summary);
+    // Text output then has this line first, the findings next, and the tables last.
+    void add_verdict(Cell line) { verdicts_.push_back(std::move(line)); }
     void add_error(ErrorItem item);
     // Somebody answered, and what others did not is among the findings: people are not told it again as errors.
     void tell_errors_once() { tells_errors_once_ = true; }
@@ -52,6 +56,8 @@ class Document {
 
     const nlohmann::ordered_json& json() const { return *json_; }
     const std::vector<Finding>& findings() const { return findings_; }
+    const std::vector<Finding>& summary() const { return summary_; }
+    const std::vector<Cell>& verdicts() const { return verdicts_; }
     const std::vector<ErrorItem>& errors() const { return errors_; }
     bool tells_errors_once() const { return tells_errors_once_; }
     const std::vector<Table>& tables() const { return tables_; }
@@ -61,7 +67,8 @@ class Document {
 
   private:
     std::unique_ptr<nlohmann::ordered_json> json_;
-    std::vector<Finding> findings_;
+    std::vector<Finding> findings_, summary_;
+    std::vector<Cell> verdicts_;
     std::vector<ErrorItem> errors_;
     std::vector<Table> tables_;
     std::vector<std::string> names_;

@@ -33,8 +33,17 @@ Result<void> Output::print(Document& document) {
 
     bool beside = settings_.headers == Headers::shown && settings_.format != Format::name &&
                   !is_template(settings_.format) && document.text().empty();
-    std::string findings = render_findings(document.findings(), beside ? settings_.out : settings_.err);
-    if (beside && !findings.empty()) text += (text.empty() ? "" : "\n") + findings;
+    const bool is_verbose = settings_.verbosity == Verbosity::verbose;
+    const std::string findings =
+        render_findings(is_verbose ? document.findings() : document.summary(), beside ? settings_.out : settings_.err);
+    if (beside && !document.verdicts().empty()) {
+        std::string verdicts;
+        for (const Cell& line : document.verdicts())
+            verdicts += paragraph(printable(line.text), line.tone, settings_.out);
+        text = verdicts + findings + "\n" + text;
+    } else if (beside && !findings.empty()) {
+        text += (text.empty() ? "" : "\n") + findings;
+    }
     TRY(write(text));
     if (!beside) say(findings);
     std::set<std::string> hints;

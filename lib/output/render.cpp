@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "output/json_text.h"
+#include "output/wrapping.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -85,12 +86,8 @@ std::string render_findings(const std::vector<Finding>& findings, const Terminal
             out += printable(finding.code) + "\n  " + paragraph(text, Tone::plain, terminal, 2);
         else
             out += padded(printable(finding.code), code_width) + "  " + text + '\n';
-        std::string_view before = "  hint: ";
-        if (finding.hint.empty()) continue;
-        for (std::string_view line : split(finding.hint, '\n')) {
-            out += paint(std::string(before) + printable(line), Tone::dim, terminal) + '\n';
-            before = "        ";
-        }
+        if (!finding.hint.empty()) out += labelled_lines("  hint: ", finding.hint, Tone::dim, terminal);
+        for (const std::string& line : finding.folded) out += labelled_lines("  ", line, Tone::dim, terminal);
     }
     return out;
 }

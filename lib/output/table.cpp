@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "base/unicode.h"
+#include "output/wrapping.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -17,6 +18,7 @@ namespace redisctl::output {
 namespace {
 
 constexpr size_t column_gap = 3, min_sentence_width = 24;
+constexpr std::string_view hint_label = "  hint: ";
 
 struct Field {
     const Column* column;
@@ -194,7 +196,9 @@ std::string render_table(const Table& table, Detail detail, Headers headers, con
     Tone tone = table.tone;
     if (headers == Headers::shown && !table.heading.empty())
         for (const std::string_view line : split(table.heading, '\n'))
-            out += paragraph(printable(line), std::exchange(tone, Tone::plain), terminal);
+            out += line.starts_with(hint_label)
+                       ? labelled_lines(hint_label, line.substr(hint_label.size()), Tone::plain, terminal)
+                       : paragraph(printable(line), std::exchange(tone, Tone::plain), terminal);
     if (terminal.tty && terminal.columns > 0 && detail == Detail::normal && headers == Headers::shown)
         return out + draw_fitted(fields, terminal);
     return out + draw(std::move(fields), std::numeric_limits<size_t>::max(), headers, terminal);

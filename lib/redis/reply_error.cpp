@@ -136,6 +136,9 @@ std::string hide_arguments(std::string_view text, std::string_view command) {
 
 Error reply_error(const Value& reply, std::string_view command) {
     auto small = lower(command);
+    if (starts_with_word(small, "sentinel") && reply.text.starts_with("ERR unknown command"))
+        return Error{ErrorCode::server, fmt::format("the node does not recognize {}: it is not a Sentinel", command),
+                     quotable(reply.text), "to query the Sentinels: " + Hint("sentinel"), "UNKNOWN_COMMAND"};
     for (const auto& situation : situations) {
         if (!starts_with_word(reply.text, situation.begins)) continue;
         if (!situation.about.empty() && !denies_access_to(reply.text, situation.about)) continue;

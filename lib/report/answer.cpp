@@ -1,6 +1,7 @@
 #include "report/answer.h"
 
 #include "output/output.h"
+#include "topology/causes.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
@@ -20,7 +21,7 @@ output::Document begin_document(std::string_view kind, const Context& context, c
         add_node_errors(document, picture);
         for (const topology::SentinelPicture& sentinel : picture.sentinels)
             if (sentinel.error) document.add_error({picture.full_name(), sentinel.name, *sentinel.error});
-        for (const Finding& finding : picture.findings) document.add_finding(finding);
+        document.add_findings(picture.findings, topology::summarize_findings(picture));
     }
     if (count_answers(look).yes > 0) document.tell_errors_once();
     if (look.found.services_error)

@@ -3,11 +3,14 @@
 #include "base/json_values.h"
 #include "base/text.h"
 #include "output/document.h"
+#include "output/wrapping.h"
 #include "report/result_view.h"
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
+#include <array>
 #include <optional>
 #include <utility>
 
@@ -79,42 +82,76 @@ std::optional<Table> keys_table(const Json& baseline) {
     return table;
 }
 
-std::string text_of_listed(std::span<const changes::Task> steps, PlanDetail detail) {
+std::string plan_lines(std::string_view label, std::string_view text, const output::Terminal& terminal) {
+    return output::labelled_lines(label, text, Tone::plain, terminal);
+}
+
+std::string numbered(int number, std::string_view id, std::string_view text, const output::Terminal& terminal) {
+    return plan_lines(fmt::format("{:>3}. ", number), fmt::format("{}: {}", id, text), terminal);
+}
+
+std::string text_of_listed(std::span<const changes::Task> steps, PlanDetail detail, const output::Terminal& terminal) {
     std::string text;
     int number = 0;
     for (const changes::Task& step : steps) {
-        text += fmt::format("{:>3}. {}: {}\n", ++number, step.id, step.why);
+        text += numbered(++number, step.id, step.why, terminal);
         if (detail == PlanDetail::summary) continue;
-        for (const std::string& line : step.lines) text += fmt::format("       do    {}\n", printable(line));
+        for (const std::string& line : step.lines) text += plan_lines("       do    ", printable(line), terminal);
     }
     return text;
 }
 
-std::string text_of_steps(const Plan& plan, PlanDetail detail) {
+std::string text_of_steps(const Plan& plan, PlanDetail detail, const output::Terminal& terminal) {
     std::string text;
     int number = 0;
-    std::string commit;
     for (const Step& step : plan.steps) {
-        text += fmt::format("{:>3}. {}: {}\n", ++number, step.id, step.why);
-        if (step.commits) commit = step.id;
+        text += numbered(++number, step.id, step.why, terminal);
         if (detail == PlanDetail::summary) continue;
         for (const auto& condition : step.before)
-            text += fmt::format("       if    {}\n", changes::sentence_of(condition));
-        for (const std::string& line : changes::lines_of(step.action)) text += fmt::format("       do    {}\n", line);
+            text += plan_lines("       if    ", changes::sentence_of(condition), terminal);
+        for (const std::string& line : changes::lines_of(step.action))
+            text += plan_lines("       do    ", line, terminal);
         for (const auto& condition : step.after)
-            text += fmt::format("       until {}\n", changes::sentence_of(condition));
+            text += plan_lines("       until ", changes::sentence_of(condition), terminal);
         for (const auto& action : step.undo)
-            for (const std::string& line : changes::lines_of(action)) text += fmt::format("       undo  {}\n", line);
+            for (const std::string& line : changes::lines_of(action))
+                text += plan_lines("       undo  ", line, terminal);
     }
-    if (!commit.empty() && !plan.master.empty())
-        text += fmt::format("step {} and later steps cannot be undone: state discarded by a {} cannot be restored\n",
-                            commit, plan.command.starts_with("password") ? "server" : "Sentinel");
-    else if (!commit.empty())
-        text += fmt::format(
-            "a failure up to and including step {} is rolled back; after that step, reverting requires another "
-            "failover\n",
-            commit);
     return text;
+}
+
+// A switch has too many steps for a screen, so their IDs are grouped around the point of no return.
+std::string text_of_phases(const Plan& plan, const output::Terminal& terminal) {
+    enum Phase : size_t { prepare, change_master, redirect, verify };
+    constexpr std::array names{"prepare", "switch", "redirect", "verify"};
+    std::array<std::vector<std::string_view>, names.size()> ids;
+    Phase phase = prepare;
+    for (const Step& step : plan.steps) {
+        if (phase == prepare && (step.opens_window || step.commits)) phase = change_master;
+        const bool only_checks = std::holds_alternative<changes::Wait>(step.action) || step.id.starts_with("write");
+        ids.at(phase == redirect && only_checks ? verify : phase).push_back(step.id);
+        if (step.commits) phase = redirect;
+    }
+    std::string text;
+    int number = 0;
+    for (size_t i = 0; i < names.size(); i++)
+        if (!ids.at(i).empty())
+            text += numbered(++number, names.at(i), fmt::to_string(fmt::join(ids.at(i), ", ")), terminal);
+    return text;
+}
+
+std::string point_of_no_return(const Plan& plan, bool is_brief) {
+    std::string commit;
+    for (const Step& step : plan.steps)
+        if (step.commits) commit = step.id;
+    if (commit.empty()) return {};
+    if (is_brief) return fmt::format("a failure up to {} is rolled back; -v shows all checks and commands", commit);
+    if (!plan.master.empty())
+        return fmt::format("step {} and later steps cannot be undone: state discarded by a {} cannot be restored",
+                           commit, plan.command.starts_with("password") ? "server" : "Sentinel");
+    return fmt::format(
+        "a failure up to and including step {} is rolled back; after that step, reverting requires another failover",
+        commit);
 }
 
 std::string hints_of_checks(const Plan& plan, const output::Terminal& terminal) {
@@ -123,14 +160,13 @@ std::string hints_of_checks(const Plan& plan, const output::Terminal& terminal) 
         std::string hint = check.verdict == Verdict::ok ? "" : check.hint;
         if (changes::refuses(check) && check.overridable)
             hint += (hint.empty() ? "" : "\n") + Hint::again("--override", check.name);
-        if (hint.empty()) continue;
-        std::string before = fmt::format("  {}: ", check.name);
-        for (const std::string_view line : split(hint, '\n')) {
-            text += before + output::paragraph(printable(line), output::Tone::plain, terminal, before.size());
-            before.assign(before.size(), ' ');
-        }
+        if (!hint.empty()) text += plan_lines(fmt::format("  {}: ", check.name), hint, terminal);
     }
     return text;
+}
+
+bool is_verbose(const output::Output& output) {
+    return output.settings().verbosity == output::Verbosity::verbose;
 }
 
 Result<void> print_table(output::Output& output, Table table) {
@@ -140,15 +176,25 @@ Result<void> print_table(output::Output& output, Table table) {
     return output.print(document);
 }
 
-Result<void> print_plan(output::Output& output, const changes::ShownPlan& shown, PlanDetail detail) {
+Result<void> print_plan(output::Output& output, const changes::ShownPlan& shown, bool only_plan) {
     const Plan& plan = shown.plan;
-    TRY(output.write(plan_heading(shown) + "\n"));
+    const output::Terminal& terminal = output.settings().out;
+    const bool is_brief = !plan.engine.empty() && shown.steps.empty() && !is_verbose(output);
+    const bool shows_commands = !is_brief && (only_plan || is_verbose(output));
+    const PlanDetail detail = shows_commands ? PlanDetail::everything : PlanDetail::summary;
+    TRY(output.write(plan_lines("", plan_heading(shown), terminal)));
     if (std::optional<Table> keys = keys_table(shown.baseline)) TRY(print_table(output, std::move(*keys)));
     TRY(show_checks(output, plan));
-    if (detail == PlanDetail::everything && !plan.candidates.empty()) TRY(print_table(output, candidate_table(plan)));
+    if (shows_commands && !plan.candidates.empty()) TRY(print_table(output, candidate_table(plan)));
     std::string text = "\n";
-    text += shown.steps.empty() ? text_of_steps(plan, detail) : text_of_listed(shown.steps, detail);
-    for (const std::string& note : plan.notes) text += fmt::format("note: {}\n", note);
+    if (!shown.steps.empty()) {
+        text += text_of_listed(shown.steps, detail, terminal);
+    } else {
+        text += is_brief ? text_of_phases(plan, terminal) : text_of_steps(plan, detail, terminal);
+        if (const std::string limit = point_of_no_return(plan, is_brief); !limit.empty())
+            text += plan_lines("", limit, terminal);
+    }
+    for (const std::string& note : plan.notes) text += plan_lines("note: ", note, terminal);
     return output.write(text);
 }
 
@@ -161,7 +207,7 @@ std::string place_text(const std::string& full_name, const std::string& kube_con
 
 Result<void> show_checks(output::Output& output, const Plan& plan) {
     if (plan.checks.empty()) return {};
-    const bool all = output.settings().format == output::Format::wide;
+    const bool all = output.settings().format == output::Format::wide || is_verbose(output);
     Table table{"", {{"CHECK"}, {"VERDICT"}, {"NODE"}, {"VALUE"}, {"LIMIT"}}, {}};
     size_t good = 0;
     for (const Check& check : plan.checks) {
@@ -185,7 +231,7 @@ Result<void> show_plan(output::Output& output, const changes::ShownPlan& plan, b
     if (output::is_document(format))
         return only_plan ? print_document(output, changes::plan_document(plan)) : Result<void>{};
     if (format == output::Format::name) return {};
-    return print_plan(output, plan, only_plan ? PlanDetail::everything : PlanDetail::summary);
+    return print_plan(output, plan, only_plan);
 }
 
 }  // namespace redisctl

@@ -66,6 +66,9 @@ class Context {
                                          std::vector<topology::Answers>&);
     JoinSystems join_systems = nullptr;
 
+    // Whether look() also asks for the slow log and the latency events, in the same round trip.
+    bool reads_stalls = false;
+
     // Before find(): a second system, which look() joins with the target.
     // Nothing is given in it where both are plain hosts (add_hosts).
     void add_system(fleet::OtherSystem other);

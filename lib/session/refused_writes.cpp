@@ -66,10 +66,14 @@ void ask_for_refused_writes(Context& context, const std::vector<fleet::Instance>
         instances, views, {{"MULTI"}, {"SET", "redisctl:probe:paused", "1"}, {"DISCARD"}},
         [&](const redis::NodeView& view) { return view.refuses_writes.empty() && (view.may_be_paused || everyone); });
     if (asked.calls.empty()) return;
+    // A slow master delays reads too, and a paused one does not.
+    for (size_t i = 0; i < asked.views.size(); i++) asked.calls.push_back({asked.calls[i].node, {{"PING"}}});
     outcomes = context.fleet().exec(asked.calls, Deadline::after(held_after));
-    for (size_t i = 0; i < outcomes.size(); i++)
-        if (!outcomes[i].replies && outcomes[i].replies.error().code == ErrorCode::timeout)
-            asked.views[i]->refuses_writes = "PAUSED";
+    for (size_t i = 0; i < asked.views.size(); i++) {
+        const auto& write = outcomes[i].replies;
+        const bool is_held = !write && write.error().code == ErrorCode::timeout;
+        if (is_held && outcomes[asked.views.size() + i].replies) asked.views[i]->refuses_writes = "PAUSED";
+    }
 }
 
 }  // namespace redisctl

@@ -5,11 +5,14 @@
 #include "redis/node_view.h"
 #include "redis/reply_error.h"
 #include "redis/sentinel_view.h"
+#include "redis/statistics.h"
 
 #include <fmt/core.h>
 
 #include <algorithm>
 #include <iterator>
+#include <memory>
+#include <span>
 
 namespace redisctl {
 
@@ -31,9 +34,10 @@ void see_full_memory(const redis::InfoFields& info, redis::NodeView& view) {
 // The whole INFO in place of its section persistence: it has the memory too.
 constexpr size_t whole_info = 2;
 
-std::vector<redis::Request> questions_to_node() {
+std::vector<redis::Request> questions_to_node(const Context& context) {
     std::vector<redis::Request> questions = redis::node_view_requests();
     questions[whole_info] = {"INFO"};
+    if (context.reads_stalls) std::ranges::move(redis::stall_requests(), std::back_inserter(questions));
     return questions;
 }
 
@@ -46,12 +50,16 @@ void see_waiting_clients(const redis::InfoFields& info, redis::NodeView& view) {
 
 Result<redis::NodeView> node_view(const fleet::Outcome& outcome, const fleet::Node& node) {
     TRY(outcome.replies);
-    TRY_ASSIGN(redis::NodeView view, redis::parse_node_view(*outcome.replies));
-    if (view.role == redis::Role::master)
-        if (const auto info = redis::read_info((*outcome.replies)[whole_info], "all")) {
-            see_full_memory(*info, view);
-            see_waiting_clients(*info, view);
-        }
+    const std::span replies(*outcome.replies);
+    const auto about_view = replies.first(std::min(replies.size(), redis::node_view_requests().size()));
+    TRY_ASSIGN(redis::NodeView view, redis::parse_node_view({about_view.begin(), about_view.end()}));
+    redis::Statistics statistics{SteadyClock::now(), redis::parse_info(replies[whole_info].text)};
+    redis::read_stalls(replies.subspan(about_view.size()), statistics);
+    if (view.role == redis::Role::master) {
+        see_full_memory(statistics.info, view);
+        see_waiting_clients(statistics.info, view);
+    }
+    view.statistics = std::make_shared<const redis::Statistics>(std::move(statistics));
     if (view.role != redis::Role::sentinel) return view;
     std::string hint = node.pod.empty() ? Hint::again("--sentinel", node.name).text() : std::string();
     return fail(Error{ErrorCode::protocol,
@@ -155,7 +163,7 @@ void ask_views(Context& context, std::vector<fleet::Instance>& instances, std::v
     std::vector<fleet::Call> calls;
     for (size_t i = 0; i < instances.size(); i++) {
         for (size_t n = views[i].nodes.size(); n < instances[i].nodes.size(); n++)
-            calls.push_back({&instances[i].nodes[n], questions_to_node()});
+            calls.push_back({&instances[i].nodes[n], questions_to_node(context)});
         for (size_t n = views[i].sentinels.size(); n < instances[i].sentinels.size(); n++)
             calls.push_back(sentinel_call(instances[i].sentinels[n], expected));
     }
@@ -180,7 +188,7 @@ void refresh_views(Context& context, const std::vector<fleet::Instance>& instanc
     std::vector<fleet::Call> calls;
     for (size_t i = 0; i < instances.size(); i++) {
         for (size_t n = 0; n < views[i].nodes.size(); n++)
-            if (views[i].nodes[n]) calls.push_back({&instances[i].nodes[n], questions_to_node()});
+            if (views[i].nodes[n]) calls.push_back({&instances[i].nodes[n], questions_to_node(context)});
         for (size_t n = 0; n < views[i].sentinels.size(); n++)
             if (views[i].sentinels[n]) calls.push_back(sentinel_call(instances[i].sentinels[n], expected));
     }

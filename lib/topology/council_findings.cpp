@@ -66,12 +66,7 @@ class Judgement {
         const auto& sentinel = picture_.sentinels[i];
         const auto& member = council_.members[i];
         if (!sentinel.view) return;
-        if (sentinel.view->tilt == true)
-            out_.add(Severity::warning, "SENTINEL_TILT", sentinel.name,
-                     fmt::format("Sentinel {} is in TILT mode (its clock jumped or its machine stalled) and will not "
-                                 "start a failover for 30 s",
-                                 sentinel.name),
-                     out_.command("sentinel check"));
+        if (sentinel.view->tilt == true) add_tilt(out_, sentinel);
         if (!sentinel.master) {
             out_.add(Severity::warning, "SENTINEL_WATCHES_NOTHING", sentinel.name,
                      fmt::format("Sentinel {} is not monitoring this instance's master", sentinel.name), sync());
@@ -350,6 +345,14 @@ class Judgement {
 };
 
 }  // namespace
+
+void add_tilt(Findings& out, const SentinelPicture& sentinel) {
+    out.add(Severity::warning, "SENTINEL_TILT", sentinel.name,
+            fmt::format("Sentinel {} is in TILT mode (its clock jumped or its machine stalled) and will not start a "
+                        "failover for 30 s",
+                        sentinel.name),
+            out.command("sentinel check"));
+}
 
 std::vector<Finding> find_about_council(const fleet::Instance& instance, const Picture& picture, const Council& council,
                                         const Whose& whose) {

@@ -57,6 +57,9 @@ void find_about_master(Findings& out, const fleet::Instance& instance, const Pic
 // About Sentinels and Services.
 void find_about_surroundings(Findings& out, const fleet::Instance& instance, const Picture& picture);
 
+// SENTINEL_TILT.
+void add_tilt(Findings& out, const SentinelPicture& sentinel);
+
 // Its master heard from it a moment ago, so it is running.
 bool heard_by_master(const fleet::Node& node, const Picture& picture);
 

@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -30,6 +31,13 @@ Seen begin(const fleet::Node& node, const Result<View>& answer) {
     else
         seen.error = answer.error();
     return seen;
+}
+
+std::map<std::string, int64_t> restarts_by_pod(const fleet::Instance& instance) {
+    std::map<std::string, int64_t> restarts;
+    for (const kube::Pod* pod : instance.pods)
+        for (const kube::ContainerStatus& container : pod->statuses) restarts[pod->meta.name] += container.restarts;
+    return restarts;
 }
 
 // Does all of it follow one master outside, and get its data? A migration makes it so.
@@ -84,9 +92,11 @@ Picture join(const fleet::Instance& instance, const Answers& answers, const std:
     picture.ignored = ignored;
     picture.name = instance.name;
     picture.ns = instance.ns;
+    std::map<std::string, int64_t> restarts = restarts_by_pod(instance);
     for (size_t i = 0; i < instance.nodes.size(); i++) {
         picture.nodes.push_back(begin<NodePicture>(instance.nodes[i], answers.nodes[i]));
         picture.nodes.back().role_label = role_label(instance.nodes[i].labels);
+        if (!instance.nodes[i].pod.empty()) picture.nodes.back().restarts = restarts[instance.nodes[i].pod];
     }
     for (size_t i = 0; i < instance.sentinels.size(); i++)
         picture.sentinels.push_back(begin<SentinelPicture>(instance.sentinels[i], answers.sentinels[i]));

@@ -104,11 +104,15 @@ void about_home(Findings& out, const fleet::Instance& instance, const Picture& p
     if (picture.traits().home == Home::none || !instance.sentinels.empty() || node.pod.empty() ||
         node.pod == home_pod(instance, picture.system))
         return;
+    const std::string home = home_pod(instance, picture.system);
+    const bool is_home_down =
+        std::ranges::any_of(picture.nodes, [&](const NodePicture& other) { return other.pod == home && !other.view; });
+    const std::string condition = is_home_down ? fmt::format("once {} is running again: ", home) : "";
     out.add(Severity::critical, "HOME_DRIFT", node.name,
             fmt::format("{} is the master, but not the chart's initial master pod: restarting any pod can undo the "
                         "failover and lose all writes made since then",
                         node.name),
-            out.command("return-home"));
+            condition + out.command("return-home"));
 }
 
 }  // namespace

@@ -1,4 +1,5 @@
 #include "base/reasons.h"
+#include "topology/capacity.h"
 #include "topology/data_difference.h"
 #include "topology/emergency_findings.h"
 #include "topology/findings.h"
@@ -95,8 +96,8 @@ void about_writes(Findings& out, const fleet::Node& asked, const NodePicture& no
         why = "its memory is full, and it cannot evict any key";
         // A pod's server tells the memory of its machine, not the limit of its container.
         fix = asked.pod.empty() && node.view->larger_maxmemory > 0
-                  ? out.command("config set", "maxmemory", node.view->larger_maxmemory, "--node", node.name)
-                  : out.command("info", "memory");
+                  ? set_maxmemory(out, picture, node, node.view->larger_maxmemory)
+                  : out.command("bigkeys");
     } else if (node.view->wanted_replicas >= redis::fencing_minimum) {
         why = "an interrupted operation left writes blocked";
         fix = out.command("heal");
@@ -147,10 +148,11 @@ void about_history(Findings& out, const NodePicture& node, const NodePicture& to
     const auto& master = *top.view;
     bool known = !view.replid.empty() && !master.replid.empty();
     if (known && view.link_up == false && !same_history(view, master)) {
+        const bool is_empty = view.data && view.data->databases.empty();
         out.add(Severity::warning, "REPLICA_ON_OTHER_HISTORY", node.name,
                 fmt::format("{0} and {1} have different replication histories: when {0} reconnects, it does a full "
-                            "resync and loses its own writes",
-                            node.name, top.name),
+                            "resync{2}",
+                            node.name, top.name, is_empty ? "" : " and loses its own writes"),
                 out.command("replication-info"));
     } else if (view.link_up == true && !node.lag_bytes) {
         out.add(Severity::warning, "LAG_UNKNOWN", node.name,

@@ -41,6 +41,7 @@ struct NodePicture {
     std::optional<int64_t> offset;       // master_repl_offset of a master, the applied offset of a replica
     std::optional<int64_t> lag_bytes;    // replica on the same history, from the same look; else nullopt
     std::optional<int64_t> lag_seconds;  // since the master last heard this replica's acknowledgement
+    std::optional<int64_t> restarts;     // of all containers of its pod; nullopt without Kubernetes
 
     // Both are false if it did not answer.
     bool is_master() const { return view && view->role == redis::Role::master; }

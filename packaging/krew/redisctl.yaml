@@ -1,5 +1,5 @@
-# Manifest of the kubectl plugin for krew: a template. Before it is of use, a release has to be published somewhere, and here
-# come for each platform RELEASE_URL (of the tarball that packaging/release builds) and RELEASE_SHA256 (from SHA256SUMS).
+# A template of the krew manifest. Publish the tarball that packaging/release builds, and then replace RELEASE_URL with its
+# address, and RELEASE_SHA256 with its checksum from SHA256SUMS.
 # Try it with: kubectl krew install --manifest=redisctl.yaml --archive=redisctl-VERSION-linux-amd64.tar.gz
 apiVersion: krew.googlecontainertools.github.com/v1alpha2
 kind: Plugin

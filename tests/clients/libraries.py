@@ -1,4 +1,5 @@
 """The client libraries at pinned versions, installed into the test cache, and the commands that run an application on each."""
+import re
 import shutil
 import subprocess
 import sys
@@ -12,6 +13,7 @@ from onenode.cache import kept
 APPS = Path(__file__).resolve().parent / "apps"
 VERSIONS = {"redis-py": "8.2.1", "celery": "5.7.0", "go-redis": "9.24.1", "lettuce": "7.9.0.RELEASE", "ioredis": "6.2.0"}
 KOMBU = "5.7.0"  # Celery's Redis transport
+JEDIS = "8.0.2"
 POM = f"""<project>
   <modelVersion>4.0.0</modelVersion>
   <groupId>redisctl.test</groupId><artifactId>clients</artifactId><version>1</version>
@@ -88,14 +90,23 @@ def go_redis(settings: str, directory: Path) -> list[Command]:
     return [[directory / "app"]]
 
 
-def lettuce(settings: str, directory: Path) -> list[Command]:
+def maven_jars(name: str, pom: str) -> Path:
     def install(target: Path) -> None:
-        (target / "pom.xml").write_text(POM)
+        (target / "pom.xml").write_text(pom)
         run(target, tool("mvn"), "--batch-mode", "--quiet", "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies",
             "-DoutputDirectory=jars")
 
+    return kept("clients", name, [pom], install) / "jars/*"
+
+
+def jedis_jars() -> Path:
+    dependency = f"<dependency><groupId>redis.clients</groupId><artifactId>jedis</artifactId><version>{JEDIS}</version></dependency>"
+    return maven_jars("jedis", re.sub("<dependency>.*</dependency>", dependency, POM))
+
+
+def lettuce(settings: str, directory: Path) -> list[Command]:
     compiler = tool("javac")
-    jars = kept("clients", "lettuce", [POM], install) / "jars/*"
+    jars = maven_jars("lettuce", POM)
     run(directory, compiler, "-J-XX:TieredStopAtLevel=1", "-cp", jars, with_settings("LettuceApp.java", settings, directory))
     # The optimizing compiler would take the processor from the other applications.
     return [[tool("java"), "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", f"{jars}:.", "LettuceApp"]]

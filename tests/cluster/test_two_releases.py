@@ -35,7 +35,7 @@ class TwoReleases(AskingCluster):
 
     def test_the_overview_has_a_line_each(self):
         lines = [line.split() for line in self.ask("status", *LOOK).out.splitlines()]
-        self.assertEqual(lines[0], ["INSTANCE", "HEALTH", "MASTER", "REPLICAS", "LAG", "SYSTEM"])
+        self.assertEqual(lines[0], ["INSTANCE", "HEALTH", "MASTER", "REPLICAS", "LAG", "SYSTEM", "MEMORY", "RESTARTS"])
         self.assertEqual(sorted((line[0].rpartition("/")[2], *line[1:4], line[5]) for line in lines[1:3]),
                          [("cache", "healthy", "cache-redis-0", "1/1", "sb-replica"), ("queue-redis", "healthy", "queue-redis-0", "1/1", "sb-replica")])
 

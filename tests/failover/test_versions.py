@@ -33,7 +33,7 @@ class Versions(Changing):
         nodes = self.written(version="6.2")
         for engine in ("failover-command", "fenced"):
             with self.subTest(engine=engine):
-                plan = redisctl("failover", *self.hosts(nodes), "--promote", nodes[1].address, "--engine", engine, "--override", "latency", "--dry-run").out
+                plan = redisctl("failover", *self.hosts(nodes), "--promote", nodes[1].address, "--engine", engine, "--override", "latency", "--dry-run", "-v").out
                 self.assertLess(plan.index(f"{nodes[2].address}> REPLICAOF 127.0.0.1 {nodes[1].port}"), plan.index(f"{nodes[0].address}> CLIENT KILL TYPE normal"), plan)
 
     def test_row_34_failover_where_there_is_none(self):

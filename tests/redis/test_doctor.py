@@ -109,7 +109,7 @@ class Doctor(Asking):
         self.master.command("CONFIG", "SET", "maxmemory", int(used) - 200_000)
         self.master.command("SET", "a", "x")
         found = self.examined()
-        self.assertEqual(found["EVICTS_KEYS"]["severity"], "warning", found)
+        self.assertEqual(found["EVICTS_KEYS"]["severity"], "info", found)
         self.assertRegex(found["EVICTS_KEYS"]["message"], r"evicted \d+ keys \(allkeys-lru\)")
 
     def test_a_save_that_failed(self):
@@ -130,6 +130,7 @@ class Doctor(Asking):
         self.master.command("CONFIG", "SET", "save", "")
         answer = redisctl("doctor", "--host", self.master.address)
         self.assertEqual(answer.code, 1, answer)
+        self.assertRegex(answer.out, r"\ACRITICAL \S+: 2 problems\ncritical +MASTER_NOT_PERSISTENT ")
         self.assertRegex(answer.out, r"(?m)^AREA +VERDICT +FINDINGS$")
         self.assertRegex(answer.out, r"(?m)^Condition +critical +3$")
         self.assertIn("\n  hint: redisctl failover --dry-run --host ", answer.out)

@@ -106,7 +106,7 @@ class Timeline(Asking):
                 self.fail(f"never shown: {pattern}\n{shown.decode(errors='replace')[-2000:]}")
 
             until(rf"(?s)LAG-HISTORY.*{self.replica.address} +▁▁")
-            until(r"(?s)HEALTHY .* is the master, with 1 of 1 replicas connected.*press Ctrl-C to stop.*begin: - -> healthy")
+            until(r"(?s)HEALTHY .* is the master, with 1 of 1 replicas connected.*press q to stop.*begin: - -> healthy")
             self.replica.command("REPLICAOF", "NO", "ONE")
             screen = until(rf"{self.replica.address}  role: replica -> master")
             self.assertIn("ROLE", screen)

@@ -126,7 +126,7 @@ TEST_CASE("Java: two passwords, and a user") {
     CHECK(lettuce.find(".withAuthentication(\"app\", System.getenv(\"REDIS_PASSWORD\"))\n") != std::string::npos);
     const auto jedis = of(upstream, "jedis", true).text;
     CHECK(jedis.find("    .user(\"app\")\n    .password(\"secret\")\n    .database(0)\n") != std::string::npos);
-    CHECK(jedis.find("new JedisSentineled(\"mymaster\", config, Set.of(new HostAndPort(") != std::string::npos);
+    CHECK(jedis.find(".masterName(\"mymaster\")\n    .sentinels(Set.of(new HostAndPort(") != std::string::npos);
 }
 
 TEST_CASE("What clients of Sentinels should know") {
@@ -177,8 +177,8 @@ TEST_CASE("Reads through Sentinels, where the library asks them for replicas") {
     CHECK(client_settings(upstream, wish).text.ends_with("reads.setReadFrom(ReadFrom.REPLICA_PREFERRED);\n"));
     wish.library = "jedis";
     CHECK(client_settings(upstream, wish)
-              .text.ends_with("UnifiedJedis reads = new JedisPooled(new "
-                              "HostAndPort(\"redis-1.redis-headless.shop.svc\", 6379), config);\n"));
+              .text.ends_with("    .hostAndPort(new HostAndPort(\"redis-1.redis-headless.shop.svc\", 6379))\n"
+                              "    .clientConfig(config)\n    .build();\n"));
 }
 
 TEST_CASE("Outside the cluster Sentinels help only who gets to the master that they name") {

@@ -104,13 +104,22 @@ TEST_CASE("Full resyncs that never reach the transfer make the replica's directo
     CHECK(it.fault().fix.find("writable") == std::string::npos);
     it.of("redis-0").info["sync_full"] = "9";
     CHECK(it.fault().layer == Layer::unknown);
-    CHECK(it.fault().why.ends_with("its directory /data may not be writable"));
+    CHECK(it.fault().why.find("writable") == std::string::npos);
     CHECK(it.fault().fix.ends_with("make /data writable on redis-1"));
     it.of("redis-0").info["sync_full"] = "1";  // Redis 8, where the RDB channel is never opened
     it.of("redis-0").info["sync_partial_err"] = "3";
     CHECK(it.fault().fix.ends_with("make /data writable on redis-1"));
     it.of("redis-1").settings["repl-diskless-load"] = "swapdb";
     CHECK(it.fault().fix.find("writable") == std::string::npos);
+}
+
+TEST_CASE("repl-timeout is blamed only when attempts have had the time to fail") {
+    LinkDown it;
+    it.of("redis-0").info = {{"sync_full", "9"}, {"rdb_last_bgsave_time_sec", "70"}};
+    it.facts.picture.nodes[1].view->link_down_seconds = 30;
+    CHECK(it.fault().layer == Layer::unknown);
+    it.facts.picture.nodes[1].view->link_down_seconds = 300;
+    CHECK(it.fault().setting == "repl-timeout");
 }
 
 TEST_CASE("The fix of rdb-key-save-delay also ends the running save") {

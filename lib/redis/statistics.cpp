@@ -1,0 +1,66 @@
+#include "redis/statistics.h"
+
+#include "redis/reply_error.h"
+#include "redis/sensitive.h"
+
+#include <utility>
+
+namespace redisctl::redis {
+
+namespace {
+
+// ID, time, duration, arguments, and from 4.0 on the client's address and name.
+Result<SlowCommand> read_slow_command(const Value& entry) {
+    TRY_ASSIGN(const auto* parts, entry.as_array());
+    if (parts->size() < 4)
+        return fail(ErrorCode::protocol, "an entry in the reply to SLOWLOG GET has fewer than 4 elements");
+    SlowCommand slow;
+    TRY_ASSIGN(slow.id, parts->at(0).as_integer());
+    TRY_ASSIGN(slow.time, parts->at(1).as_integer());
+    TRY_ASSIGN(slow.micros, parts->at(2).as_integer());
+    TRY_ASSIGN(const auto* words, parts->at(3).as_array());
+    for (const Value& word : *words) slow.command.push_back(word.text);
+    slow.command = without_secrets(std::move(slow.command));
+    if (parts->size() > 5) {
+        slow.client = parts->at(4).text;
+        slow.client_name = parts->at(5).text;
+    }
+    return slow;
+}
+
+// Name, time, latest duration, longest duration.
+std::vector<LatencyEvent> read_latency_events(const Value& reply) {
+    std::vector<LatencyEvent> events;
+    for (const Value& entry : reply.elements) {
+        const std::vector<Value>& parts = entry.elements;
+        if (parts.size() < 3) continue;
+        events.push_back({parts[0].text, parts[1].as_integer().value_or(0), parts[2].as_integer().value_or(0)});
+    }
+    return events;
+}
+
+}  // namespace
+
+Result<std::vector<SlowCommand>> read_slow_log(const Value& reply) {
+    if (reply.is_error()) return fail(reply_error(reply, "SLOWLOG"));
+    TRY_ASSIGN(const auto* entries, reply.as_array());
+    std::vector<SlowCommand> all;
+    for (const Value& entry : *entries) {
+        TRY_ASSIGN(SlowCommand slow, read_slow_command(entry));
+        all.push_back(std::move(slow));
+    }
+    return all;
+}
+
+std::vector<Request> stall_requests() {
+    return {{"INFO", "commandstats"}, {"SLOWLOG", "GET", std::to_string(slow_log_entries)}, {"LATENCY", "LATEST"}};
+}
+
+void read_stalls(std::span<const Value> replies, Statistics& statistics) {
+    if (replies.size() != stall_requests().size()) return;
+    if (Result<InfoFields> commands = read_info(replies[0], "commandstats")) statistics.info.merge(*commands);
+    statistics.slow_log = read_slow_log(replies[1]).value_or(std::vector<SlowCommand>());
+    statistics.latency_events = read_latency_events(replies[2]);
+}
+
+}  // namespace redisctl::redis
