@@ -1,6 +1,6 @@
 #include "base/text.h"
 #include "cli/flags.h"
-#include "topology/finding_codes.h"
+#include "topology/codes/finding_codes.h"
 
 #include <fmt/format.h>
 

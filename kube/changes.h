@@ -29,7 +29,7 @@ std::string json_object(const Labels& labels);
 // Applies all of it or nothing. A patch should begin with tests (of the old value, the uid or the resourceVersion):
 // then doing it twice is harmless. Gives the metadata after the change. Errors: `conflict`, with the server's words as
 // the cause, when a test failed (reason PATCH_TEST), what is to be removed is not there, or somebody else changed the
-// object; reason UNKNOWN_OUTCOME (kube/request.h) when it may or may not have been done; not_found, forbidden with the
+// object; reason UNCERTAIN when it may or may not have been done; not_found, forbidden with the
 // rule to add; `server` when the object would become invalid; `internal` when a value is no JSON.
 Result<Meta> guarded_patch(Client& client, const Resource& resource, const std::string& ns, const std::string& name,
                            const std::vector<PatchOp>& ops, Deadline deadline);

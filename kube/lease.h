@@ -28,7 +28,7 @@ Reading<Lease> read_lease(Client& client, const std::string& ns, const std::stri
 
 // Both write meta's name, namespace, labels and annotations and the fields above, and give back what stands there now;
 // what else a Lease can hold is not kept. Errors: `conflict` when one of this name exists already, or when it is not
-// the one of meta.resource_version any more; reason UNKNOWN_OUTCOME (kube/request.h).
+// the one of meta.resource_version any more; reason UNCERTAIN.
 Result<Lease> create_lease(Client& client, const Lease& lease, Deadline deadline);
 Result<Lease> update_lease(Client& client, const Lease& lease, Deadline deadline);
 

@@ -63,6 +63,13 @@ struct VolumeMount {
     std::string volume, path, sub_path;
 };
 
+struct Probe {
+    std::string kind;     // liveness | readiness | startup
+    std::string command;  // the words of exec, joined by blanks
+    std::string host = {};  // of tcpSocket or httpGet; empty: the pod itself
+    int64_t timeout_seconds = 1;
+};
+
 struct Container {
     std::string name, image;
     std::vector<std::string> command, args;
@@ -70,7 +77,7 @@ struct Container {
     std::vector<EnvVar> env;             // of two with one name the last, as the kubelet takes it
     std::vector<EnvSource> env_sources;  // the last wins, and `env` over them
     std::vector<VolumeMount> mounts;
-    std::vector<std::string> probe_commands;  // liveness, readiness, startup: exec words joined by blanks, one a probe
+    std::vector<Probe> probes;
 };
 
 struct Volume {
@@ -114,6 +121,7 @@ struct Pod {
     std::vector<Volume> volumes;
     std::vector<ContainerStatus> statuses;
     PodStart start;
+    std::vector<std::string> other_ips = {};  // of a dual-stack pod
 };
 
 // nullptr if no pod has that name.
@@ -152,19 +160,6 @@ struct SecretObject {
     std::map<std::string, Secret, std::less<>> data;  // decoded
 };
 
-struct StatefulSet {
-    Meta meta;
-    int64_t generation = 0, observed_generation = 0;
-    int64_t replicas = 1, ready_replicas = 0, updated_replicas = 0;  // replicas: spec's, the others status'
-    std::string current_revision, update_revision;
-    std::string update_strategy;     // RollingUpdate | OnDelete
-    int64_t partition = 0;           // pods below this ordinal wait for somebody's decision
-    bool has_volume_claims = false;  // volumeClaimTemplates: its data outlive a pod
-
-    // The controller has seen the last change, and every pod has the newest revision and is ready.
-    bool settled() const;
-};
-
 // metav1.LabelSelector. Absent selects nothing, empty everything.
 struct LabelSelector {
     struct Requirement {
@@ -176,6 +171,20 @@ struct LabelSelector {
     std::vector<Requirement> requirements;
 
     bool selects(const Labels& labels) const;
+};
+
+struct StatefulSet {
+    Meta meta;
+    int64_t generation = 0, observed_generation = 0;
+    int64_t replicas = 1, ready_replicas = 0, updated_replicas = 0;  // replicas: spec's, the others status'
+    std::string current_revision, update_revision;
+    std::string update_strategy;     // RollingUpdate | OnDelete
+    int64_t partition = 0;           // pods below this ordinal wait for somebody's decision
+    bool has_volume_claims = false;  // volumeClaimTemplates: its data outlive a pod
+    LabelSelector selector = {};
+
+    // The controller has seen the last change, and every pod has the newest revision and is ready.
+    bool settled() const;
 };
 
 struct DisruptionBudget {

@@ -11,7 +11,7 @@
 namespace redisctl::kube {
 
 // Makes an object of this JSON text, and gives what stands there then. Errors: `conflict` when one of that name is there
-// already; reason UNKNOWN_OUTCOME (kube/request.h) when it may or may not have been made; forbidden with the rule to
+// already; reason UNCERTAIN when it may or may not have been made; forbidden with the rule to
 // add; `server` when it would be invalid.
 Result<std::string> create_object(Client& client, const Resource& resource, const std::string& ns,
                                   const std::string& name, std::string body, Deadline deadline);

@@ -25,6 +25,14 @@ EnvVar env_var(const json& in) {
             flag_at(secret, "optional")};
 }
 
+Probe container_probe(const std::string& kind, const json& in) {
+    Probe out{kind, fmt::format("{}", fmt::join(texts_at(member(in, "exec"), "command"), " "))};
+    out.host = text_at(member(in, "tcpSocket"), "host");
+    if (out.host.empty()) out.host = text_at(member(in, "httpGet"), "host");
+    out.timeout_seconds = std::max<int64_t>(1, integer_at(in, "timeoutSeconds"));
+    return out;
+}
+
 Container container(const json& in) {
     Container out;
     out.name = text_at(in, "name");
@@ -46,9 +54,9 @@ Container container(const json& in) {
             out.env_sources.push_back({std::move(secret), text_at(source, "prefix")});
     for (const json& mount : list_at(in, "volumeMounts"))
         out.mounts.push_back({text_at(mount, "name"), text_at(mount, "mountPath"), text_at(mount, "subPath")});
-    for (const char* probe : {"livenessProbe", "readinessProbe", "startupProbe"})
-        if (auto words = texts_at(member(member(in, probe), "exec"), "command"); !words.empty())
-            out.probe_commands.push_back(fmt::format("{}", fmt::join(words, " ")));
+    for (const std::string kind : {"liveness", "readiness", "startup"})
+        if (const json& probe = member(in, (kind + "Probe").c_str()); probe.is_object())
+            out.probes.push_back(container_probe(kind, probe));
     return out;
 }
 
@@ -100,6 +108,8 @@ Pod pod(const json& in) {
     out.created = text_at(member(in, "metadata"), "creationTimestamp");
     out.phase = text_at(status, "phase");
     out.ip = text_at(status, "podIP");
+    for (const json& address : list_at(status, "podIPs"))
+        if (std::string ip = text_at(address, "ip"); ip != out.ip) out.other_ips.push_back(std::move(ip));
     out.machine_ip = text_at(status, "hostIP");
     out.node = text_at(spec, "nodeName");
     out.subdomain = text_at(spec, "subdomain");

@@ -1,5 +1,6 @@
 #include "kube/request.h"
 
+#include "base/reasons.h"
 #include "base/interrupt.h"
 #include "base/text.h"
 #include "kube/throttling.h"
@@ -149,7 +150,7 @@ Error Request::unless_done(Error error) const {
             fmt::format("it is unknown whether the API server applied this request: {} {}{}{}", access.verb,
                         access.resource, access.name.empty() ? "" : " ", access.name),
             error.cause.empty() ? error.message : fmt::format("{}: {}", error.message, error.cause),
-            "check the object before you try again", std::string(unknown_outcome)};
+            "check the object before you try again", reasons::uncertain};
 }
 
 void Request::advance() {

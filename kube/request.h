@@ -17,10 +17,6 @@
 
 namespace redisctl::kube {
 
-// Error.reason of a change of which nobody knows whether it was done. The code is that of what broke: unreachable,
-// timeout, protocol or server.
-inline constexpr std::string_view unknown_outcome = "UNKNOWN_OUTCOME";
-
 struct Question {
     Access access;               // for messages
     std::string path;            // with its query

@@ -45,6 +45,7 @@ StatefulSet stateful_set(const json& object) {
     out.update_strategy = text_at(member(spec, "updateStrategy"), "type");
     out.partition = integer_at(member(member(spec, "updateStrategy"), "rollingUpdate"), "partition");
     out.has_volume_claims = !list_at(spec, "volumeClaimTemplates").empty();
+    out.selector = label_selector(member(spec, "selector"));
     return out;
 }
 

@@ -2,7 +2,7 @@
 #include "backup/backup_save.h"
 #include "backup/backup_source.h"
 #include "backup/backup_writer.h"
-#include "backup/recorder.h"
+#include "backup/recording/recorder.h"
 #include "base/text.h"
 #include "commands/backup/save_flags.h"
 #include "commands/command.h"

@@ -1,6 +1,6 @@
 #include "backup/aof_copy.h"
 #include "backup/aof_set.h"
-#include "backup/point_in_time.h"
+#include "backup/recording/point_in_time.h"
 #include "backup/private_folder.h"
 #include "base/reasons.h"
 #include "base/text.h"

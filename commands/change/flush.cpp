@@ -64,7 +64,7 @@ Json node_json(const FlushedNode& node, bool is_master, const Flushed& flushed, 
     if (done && unknown && is_master)
         error = Error{unknown->code, fmt::format("it is unknown whether {} was flushed", node.node->name),
                       fmt::format("the connection broke after the command was sent: {}", unknown->message),
-                      Hint("dbsize"), reasons::unknown_outcome};
+                      Hint("dbsize"), reasons::uncertain};
     if (done && unknown && !error) error = *unknown;
     if (done && !error && !node.after) error = node.after.error();
     if (done && !error && !is_master && !node.followed.value_or(false))

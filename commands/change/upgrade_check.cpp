@@ -6,7 +6,7 @@
 #include "commands/command.h"
 #include "doctor/examine.h"
 #include "doctor/failover_readiness.h"
-#include "failover/pre_checks.h"
+#include "failover/checks/pre_checks.h"
 #include "report/answer.h"
 #include "report/node_columns.h"
 #include "upgrade/baseline.h"

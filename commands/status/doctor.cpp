@@ -7,7 +7,7 @@
 #include "report/answer.h"
 #include "report/node_columns.h"
 #include "session/look.h"
-#include "topology/finding_codes.h"
+#include "topology/codes/finding_codes.h"
 #include "topology/findings.h"
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 #include "backup/aof_save.h"
 
 #include "backup/backup_receive.h"
-#include "backup/incr_file.h"
+#include "backup/recording/incr_file.h"
 #include "backup/private_folder.h"
 #include "backup/transfer_progress.h"
 #include "base/interrupt.h"

@@ -76,7 +76,7 @@ Result<kube::VolumeSnapshot> create(Context& context, const SnapshotPlan& plan, 
                                              {plan.instance().ns, plan.name(), plan.volume.claim, plan.chosen.name,
                                               labels_of(made_of), annotations_of(made_of)},
                                              until);
-    if (made || made.error().reason != reasons::unknown_outcome) return made;
+    if (made || made.error().reason != reasons::uncertain) return made;
     auto found = kube::read_now(client, Deadline::after(create_round), kube::read_volume_snapshot, plan.instance().ns,
                                 plan.name());
     return found ? found : fail(std::move(made).error().with_hint(plan.removal()));

@@ -38,8 +38,9 @@ inline constexpr const char* readonly = "READONLY";
 inline constexpr const char* refused_keys = "REFUSED_KEYS";
 inline constexpr const char* tls = "TLS";
 inline constexpr const char* two_masters = "TWO_MASTERS";
+// A request may or may not have been applied. The error's code says what broke.
+inline constexpr const char* uncertain = "UNCERTAIN";
 inline constexpr const char* unknown_command = "UNKNOWN_COMMAND";
-inline constexpr const char* unknown_outcome = "UNKNOWN_OUTCOME";
 inline constexpr const char* unrelated = "UNRELATED";
 inline constexpr const char* wrong_passphrase = "WRONG_PASSPHRASE";
 inline constexpr const char* wrongpass = "WRONGPASS";

@@ -13,6 +13,7 @@
 #include "session/operators.h"
 #include "topology/data_difference.h"
 #include "topology/findings.h"
+#include "topology/pod_scripts.h"
 
 #include <algorithm>
 #include <map>
@@ -99,6 +100,9 @@ void examine_instance(Context& context, const Facts& facts, std::vector<Finding>
     replace_data_findings(findings, health::find_about_candidates(facts, faulty));
     explain_unfinished_upgrades(context, facts, findings);
     add_new(findings, health::find_abandoned_budget(context.client(), facts));
+    topology::Findings about_scripts(facts.instance, facts.picture);
+    topology::find_about_scripts(about_scripts, facts.instance, facts.picture);
+    add_new(findings, about_scripts.take());
     health::explain_link_findings(facts, faulty, findings);
     add_new(findings, health::find_link_faults(facts, faulty, findings));
     add_new(findings, doctor::find_failover_obstacles(facts, findings));

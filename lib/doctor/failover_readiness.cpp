@@ -38,6 +38,7 @@ CheckUse use_of(const Check& check) {
         {"offset-gap", {{"REPLICA_LAGS"}, transient}},
         {"other-nodes", {{"NODE_"}}},
         {"other-redisctl", {{}, transient}},
+        {"probes", {{"PROBE_DEPENDS_ON_POD"}}},
         {"replication-errors", {{"REPLICA_DATA_DIFFERS"}}},
         {"reverse-login", {{"MASTER_CANNOT_LOG_IN", "LINK_MISCONFIGURED"}}},
         {"rollback-login", {{"REPLICA_CANNOT_LOG_IN", "LINK_MISCONFIGURED"}}},

@@ -1,6 +1,6 @@
 #include "drain/drain_checks.h"
 
-#include "failover/pre_checks_parts.h"
+#include "failover/checks/pre_checks_parts.h"
 #include "topology/home.h"
 #include "topology/system.h"
 

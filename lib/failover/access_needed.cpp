@@ -25,7 +25,10 @@ std::vector<kube::Access> access_needed(const Facts& facts, const SwitchOptions&
     for (const std::string& name : facts.names()) {
         if (name == facts.master) continue;
         const SwitchInput input = switch_input_for(facts, name);
-        for (const MovedService& service : input.services) services.insert(service.name);
+        for (const MovedService& service : input.services) {
+            services.insert(service.name);
+            if (!service.pod_to_label.empty()) pods.insert(service.pod_to_label);
+        }
         if (!input.labels.empty()) pods.insert({input.old.pod, input.target.pod});
     }
     for (const char* verb : {"get", "patch"}) {

@@ -1,9 +1,9 @@
 #include "failover/candidates.h"
 
 #include "base/text.h"
-#include "failover/check_names.h"
-#include "failover/pre_checks.h"
-#include "failover/pre_checks_parts.h"
+#include "failover/checks/check_names.h"
+#include "failover/checks/pre_checks.h"
+#include "failover/checks/pre_checks_parts.h"
 #include "health/comparison.h"
 #include "topology/data_difference.h"
 

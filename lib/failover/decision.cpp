@@ -2,7 +2,7 @@
 
 #include "failover/await_sentinels.h"
 #include "failover/candidates.h"
-#include "failover/emergency_checks.h"
+#include "failover/checks/emergency_checks.h"
 #include "topology/emergency_findings.h"
 #include "topology/surviving_data.h"
 #include "failover/node_selection.h"

@@ -72,6 +72,8 @@ std::string why_no_failover_command(const Facts& facts, std::string_view target,
         if (at_least(view->version, "6.2") != true)
             return fmt::format("{} has version {}, but FAILOVER needs 6.2", name, view->version);
     }
+    if (is_listed_via_sidecar(facts, target))
+        return fmt::format("{} lists {} under the address of a sidecar proxy", facts.master, target);
     const NodeFacts &master = *facts.find(facts.master), &replica = *facts.find(target);
     const auto lacking = [](const NodeFacts& node, std::string_view name, std::string_view command) -> std::string {
         const Ability can = ability(node, lower(command));

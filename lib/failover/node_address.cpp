@@ -1,6 +1,6 @@
 #include "failover/node_address.h"
 
-#include "failover/pre_checks_parts.h"
+#include "failover/checks/pre_checks_parts.h"
 #include "failover/switch_input.h"
 #include "topology/addresses.h"
 

@@ -81,6 +81,7 @@ class Planner : SwitchSteps {
         // A repointed replica becomes eligible, so Sentinels that still monitor the old master would promote it.
         name_to_sentinels();
         repoint_others();
+        add_script_updates(plan_, cast_.scripts);
         await_others();
         await_old();
         probe_after();

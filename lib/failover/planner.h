@@ -3,6 +3,7 @@
 
 #include "changes/plan/plan.h"
 #include "changes/plan/steps.h"
+#include "failover/script_steps.h"
 #include "failover/switch_options.h"
 #include "redis/node_view.h"
 
@@ -54,6 +55,8 @@ struct SwitchInput {
     std::map<std::string, std::string> service_addresses;  // by name: the "ip:port" of those that have one
     std::string home;                    // the pod that the chart makes the master at every start; empty: none
     std::vector<std::string> annotated;  // Services that carry the annotation of a master away from home
+    std::vector<std::string> restored;   // Services that get their recorded selector back
+    ScriptPatches scripts;
     Baseline baseline;
     std::vector<std::string> notes;
     std::string operation;

@@ -84,6 +84,7 @@ class SentinelPlanner : SwitchSteps {
         move_labels();
         lower_minimum();
         repoint_others();
+        add_script_updates(plan_, cast_.scripts);
         give_back_priorities();
         await_others();
         await_old();

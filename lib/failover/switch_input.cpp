@@ -2,10 +2,12 @@
 
 #include "base/text.h"
 #include "failover/node_address.h"
+#include "fleet/grouping.h"
 #include "kube/managed_by.h"
 #include "topology/addresses.h"
 #include "topology/home.h"
 #include "topology/role_labels.h"
+#include "topology/routes.h"
 #include "topology/services.h"
 
 #include <fmt/core.h>
@@ -15,8 +17,6 @@
 namespace redisctl::failover {
 
 namespace {
-
-constexpr const char* component_label = "app.kubernetes.io/component";
 
 std::string joined(const std::string& host, int64_t port) {
     return fmt::format("{}:{}", host, port);
@@ -40,7 +40,7 @@ std::vector<std::string> addresses_of(const Facts& facts, size_t index) {
     if (!node.dns_name.empty())
         for (const char* domain : {"", ".cluster.local"})
             add_once(all, joined(node.dns_name + domain, node.address.port));
-    if (!facts.picture.nodes[index].view || node.name != facts.master)
+    if ((!facts.picture.nodes[index].view || node.name != facts.master) && !is_listed_via_sidecar(facts, node.name))
         if (const redis::AttachedReplica* line = line_of(facts, node.name))
             add_once(all, joined(line->host, line->port));
     for (const topology::NodePicture& other : facts.picture.nodes)
@@ -63,10 +63,19 @@ Baseline baseline_of(const Facts& facts, const std::string& to) {
 
 // Where replicas follow a pod by its name they go on doing so: an IP is gone with the pod's next restart.
 void follow_by_name(const Facts& facts, const SwitchNode& old, SwitchNode& target) {
-    if (old.pod.empty() || target.pod.empty() || !facts.instance.other_system.empty()) return;
+    if (target.pod.empty() || !facts.instance.other_system.empty()) return;
+    const std::string& own_name = facts.instance.nodes[*facts.index_of(target.name)].dns_name;
+    const std::string own_domain = own_name.empty() ? "" : own_name.substr(target.pod.size());
+    const std::string subdomain = own_domain.substr(0, own_domain.find('.', 1));
     for (const topology::NodePicture& node : facts.picture.nodes) {
-        if (!node.view || node.master_node != old.name || !node.view->master_host.starts_with(old.pod + ".")) continue;
-        target.host = target.pod + node.view->master_host.substr(old.pod.size());
+        if (!node.is_replica()) continue;
+        const std::string& host = node.view->master_host;
+        const std::string domain = host.substr(std::min(host.find('.'), host.size()));
+        const bool is_same_domain = !subdomain.empty() && (domain + ".").starts_with(subdomain + ".");
+        const bool names_old_pod = !old.pod.empty() && node.master_node == old.name && host.starts_with(old.pod + ".");
+        // In an emergency the old master's pod may be gone.
+        if (!names_old_pod && !(old.pod.empty() && is_same_domain)) continue;
+        target.host = is_same_domain || own_name.empty() ? target.pod + domain : own_name;
         target.port = node.view->master_port.value_or(target.port);
         add_once(target.addresses, joined(target.host, target.port));
         return;
@@ -115,26 +124,48 @@ std::optional<SentinelWatch> watch_of(const Facts& facts, size_t target) {
     return watch;
 }
 
-// A Service that selects the master's component can only be led elsewhere by the pod's name; at home it selects the
-// component again, as the chart wrote it. The same selector: there is nothing to move.
-std::map<std::string, std::string> selector_for(const Facts& facts, const std::map<std::string, std::string>& from,
-                                                const std::string& new_pod) {
-    std::map<std::string, std::string> to = from;
-    const bool by_component = facts.picture.traits().home == topology::Home::master_component;
-    const auto pinned = to.find(std::string(kube::pod_name_label)), component = to.find(component_label);
-    const auto node = std::ranges::find(facts.instance.nodes, new_pod, &fleet::Node::pod);
-    const bool at_home =
-        by_component && node != facts.instance.nodes.end() && topology::has_master_component(node->labels);
-    if (pinned != to.end()) {
-        pinned->second = new_pod;
-        if (!at_home) return to;
-        to.erase(pinned);
-        to[component_label] = node->labels.at(component_label);
-    } else if (by_component && component != to.end() && !at_home) {
-        to.erase(component);
-        to[std::string(kube::pod_name_label)] = new_pod;
+std::vector<const kube::Service*> master_services(const Facts& facts) {
+    std::vector<const kube::Service*> services;
+    for (const kube::Service& service : facts.instance.services) {
+        const auto seen = std::ranges::find(facts.picture.services, service.meta.name, &topology::ServicePicture::name);
+        if (seen != facts.picture.services.end() && seen->type == "master") services.push_back(&service);
     }
-    return to;
+    return services;
+}
+
+// The role label, and whatever else the master's Services select the old master by.
+kube::Labels labels_of_master(const Facts& facts, size_t old, size_t target) {
+    const std::vector<fleet::Node>& nodes = facts.instance.nodes;
+    kube::Labels labels;
+    if (const std::string& says = facts.picture.nodes[old].role_label; topology::says_master(says) == true)
+        labels.emplace(says.substr(0, says.find('=')), says.substr(says.find('=') + 1));
+    for (const kube::Service* service : master_services(facts)) {
+        const bool keeps_selector = topology::selector_for(facts.instance, *service, nodes[target]) == service->selector;
+        if (!keeps_selector || !fleet::selects(service->selector, nodes[old].labels)) continue;
+        for (const std::string& key : topology::unmatched_keys(service->selector, nodes[target].labels))
+            labels.emplace(key, service->selector.at(key));
+    }
+    return labels;
+}
+
+MovedLabel moved_label(const Facts& facts, size_t old, size_t target, const std::string& key, const std::string& value) {
+    const std::vector<fleet::Node>& nodes = facts.instance.nodes;
+    MovedLabel label;
+    label.key = key;
+    label.master = label.old_value = value;
+    if (const auto found = nodes[target].labels.find(key); found != nodes[target].labels.end())
+        label.replica = label.new_value = found->second;
+    if (label.replica == label.master) label.replica.clear();
+    for (size_t i = 0; i < nodes.size(); i++)
+        if (i != old && i != target && fleet::selects({{key, value}}, nodes[i].labels))
+            label.wrongly.push_back(nodes[i].pod);
+    for (const kube::Service& service : facts.instance.services) {
+        if (!fleet::selects({{key, value}}, service.selector)) continue;
+        label.services.push_back(service.meta.name);
+        if (std::ranges::any_of(service.meta.owners, &kube::OwnerReference::controller))
+            label.is_reconciled = !facts.picture.traits().has_operator();
+    }
+    return label;
 }
 
 net::HostPort customary_address(const Facts& facts, size_t index) {
@@ -177,7 +208,7 @@ SwitchNode switch_node_for(const Facts& facts, size_t index) {
     player.host = node.address.host;
     player.port = node.address.port;
     player.addresses = addresses_of(facts, index);
-    if (node.name != facts.master)
+    if (node.name != facts.master && !is_listed_via_sidecar(facts, node.name))
         // What the servers themselves call it: an address that only we can use (NAT, a tunnel) is no use to them.
         if (const redis::AttachedReplica* line = line_of(facts, node.name)) {
             player.host = player.listed_host = line->host;
@@ -204,51 +235,37 @@ SwitchNode switch_node_for(const Facts& facts, size_t index) {
 }
 
 std::vector<MovedLabel> labels_to_move(const Facts& facts, size_t old, size_t target) {
-    const std::string& says = facts.picture.nodes[old].role_label;
-    if (topology::says_master(says) != true) return {};
-    const size_t equals = says.find('=');
-    MovedLabel label;
-    label.key = says.substr(0, equals);
-    label.master = label.old_value = says.substr(equals + 1);
-    const kube::Labels& labels = facts.instance.nodes[target].labels;
-    if (const auto found = labels.find(label.key); found != labels.end())
-        label.replica = label.new_value = found->second;
-    if (label.replica == label.master) label.replica.clear();
-    for (size_t i = 0; i < facts.instance.nodes.size(); i++)
-        if (i != old && i != target && facts.picture.nodes[i].role_label == says)
-            label.wrongly.push_back(facts.instance.nodes[i].pod);
-    for (const kube::Service& service : facts.instance.services) {
-        const auto selected = service.selector.find(label.key);
-        if (selected == service.selector.end() || selected->second != label.master) continue;
-        label.services.push_back(service.meta.name);
-        if (std::ranges::any_of(service.meta.owners, &kube::OwnerReference::controller))
-            label.is_reconciled = !facts.picture.traits().has_operator();
-    }
-    return {label};
+    std::vector<MovedLabel> labels;
+    for (const auto& [key, value] : labels_of_master(facts, old, target))
+        labels.push_back(moved_label(facts, old, target, key, value));
+    return labels;
 }
 
 std::vector<MovedService> services_to_move(const Facts& facts, const std::string& new_pod,
                                            std::vector<std::string>& notes) {
     std::vector<MovedService> moved;
-    for (const topology::ServicePicture& picture : facts.picture.services) {
-        if (picture.type != "master") continue;
-        const auto service = std::ranges::find_if(
-            facts.instance.services, [&](const kube::Service& one) { return one.meta.name == picture.name; });
-        if (service == facts.instance.services.end()) continue;
-        MovedService move{picture.name, {service->selector.begin(), service->selector.end()}, {}};
-        move.to = selector_for(facts, move.from, new_pod);
-        if (move.to == move.from) continue;
+    const auto node = std::ranges::find(facts.instance.nodes, new_pod, &fleet::Node::pod);
+    if (node == facts.instance.nodes.end()) return moved;
+    for (const kube::Service* service : master_services(facts)) {
+        const std::string& name = service->meta.name;
+        const kube::Labels to = topology::selector_for(facts.instance, *service, *node);
+        if (to == service->selector) continue;
+        MovedService move{name, {service->selector.begin(), service->selector.end()}, {to.begin(), to.end()}};
+        if (topology::pinned_pod(*service).empty()) move.original = topology::selector_text(service->selector);
+        // Only a StatefulSet gives its pods that label.
+        if (to.contains(kube::pod_name_label) && !node->labels.contains(kube::pod_name_label))
+            move.pod_to_label = new_pod;
         if (const auto owner = std::ranges::find_if(service->meta.owners, &kube::OwnerReference::controller);
             owner != service->meta.owners.end()) {
             notes.push_back(
                 fmt::format("Service {0} will not be updated, because {1} {2} controls it: writes through the Service "
                             "fail until the controller points it at {3}; if that does not happen, edit {1} {2}",
-                            picture.name, owner->kind, owner->name, new_pod));
+                            name, owner->kind, owner->name, new_pod));
             continue;
         }
         moved.push_back(std::move(move));
         if (const std::string manager = kube::managed_by(service->meta); !manager.empty())
-            notes.push_back(kube::put_back_note("Service " + picture.name, manager, "its selector"));
+            notes.push_back(kube::put_back_note("Service " + name, manager, "its selector"));
     }
     return moved;
 }
@@ -276,10 +293,10 @@ SwitchInput switch_input_for(const Facts& facts, const std::string& target_name)
     if (target) input.watch = watch_of(facts, *target);
     input.old_lost_role = facts.lost_role;
     input.has_operator = facts.picture.traits().has_operator();
+    // Sentinels send the others to the address that they know.
+    if (target && !input.watch) follow_by_name(facts, input.old, input.target);
     if (old && target) {
         input.old.lacks_tls_to_follow = lacks_tls_to_follow(facts.nodes[*old], facts.nodes[*target]);
-        // Sentinels send the others to the address that they know.
-        if (!input.watch) follow_by_name(facts, input.old, input.target);
         if (!input.watch) keep_host_name(facts, *old, *target, input.target);
         for (const NodeFacts* node : {&facts.nodes[*old], &facts.nodes[*target]})
             if (node->latency)
@@ -296,6 +313,14 @@ SwitchInput switch_input_for(const Facts& facts, const std::string& target_name)
     for (const kube::Service& service : facts.instance.services)
         if (const auto port = topology::redis_port(service, facts.instance); port && service.cluster_ip != "None")
             input.service_addresses[service.meta.name] = net::to_string(net::HostPort{service.cluster_ip, *port});
+    for (const MovedService& service : input.services)
+        if (!service.to.contains(std::string(kube::pod_name_label))) input.restored.push_back(service.name);
+    if (!facts.instance.proxies.empty() && input.proxy_interval_ms == 0)
+        input.notes.push_back(fmt::format(
+            "clients of Service {} also wait until its proxy notices the new master, which can take several of its "
+            "health checks; the reported time does not include that",
+            facts.instance.proxies.front().service));
+    input.scripts = script_patches(facts, target_name);
     input.home = topology::home_pod(facts.instance, facts.picture.system);
     if (input.home.empty()) return input;
     for (const kube::Service& service : facts.instance.services)

@@ -24,8 +24,8 @@ net::HostPort address_to_follow(const Facts& facts, const std::string& node);
 // One node, as the others know it: facts.master is the one that lists it.
 SwitchNode switch_node_for(const Facts& facts, size_t index);
 
-// The label by which the pod of `old` is called master, as it is to be when `target` is the one; empty when there is
-// none.
+// The labels by which the pod of `old` is called master, as they are to be when `target` is the one. None of them is
+// in an owner's selector.
 std::vector<MovedLabel> labels_to_move(const Facts& facts, size_t old, size_t target);
 
 // Services that lead to the master by their selector: to what they must select for the new master's pod. Those that a

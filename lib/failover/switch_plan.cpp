@@ -80,6 +80,7 @@ SwitchInput requested_input(const Facts& facts, const SwitchRequest& request, co
     if (!request.options.move_services) {
         input.services.clear();
         input.labels.clear();
+        input.restored.clear();
         input.notes.emplace_back("Services and labels are not changed, because --keep-services is set");
     }
     return input;

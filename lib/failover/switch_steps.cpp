@@ -3,12 +3,14 @@
 #include "changes/plan/engines.h"
 #include "changes/plan/steps.h"
 #include "health/facts.h"
+#include "topology/routes.h"
 #include "topology/system_traits.h"
 
 #include <fmt/core.h>
 
 #include <algorithm>
 #include <set>
+#include <span>
 #include <utility>
 
 namespace redisctl::failover {
@@ -106,6 +108,7 @@ void SwitchSteps::probe_before() {
 }
 
 void SwitchSteps::ready_to_follow() {
+    add_probe_suspension(plan_, cast_.scripts);
     const std::string& old = cast_.old.name;
     if (cast_.old.lacks_tls_to_follow)
         add_enable_setting(plan_, "replicate-over-tls",
@@ -149,8 +152,30 @@ bool SwitchSteps::routes_after_promotion() const {
 
 void SwitchSteps::route_ahead() {
     if (routes_after_promotion()) return;
+    const size_t first = plan_.steps.size();
     route_services();
     await_endpoints(options_.settle.count());
+    mark_rerouting(first);
+}
+
+void SwitchSteps::mark_rerouting(size_t first) {
+    bool is_marked = false;
+    for (Step& step : std::span(plan_.steps).subspan(first)) {
+        if (auto* wait = std::get_if<AwaitEndpoints>(&step.action))
+            wait->timeout_ms = (options_.timeout + options_.settle).count();
+        const auto* label = std::get_if<PatchLabel>(&step.action);
+        step.reroutes =
+            std::holds_alternative<PatchSelector>(step.action) || (label != nullptr && label->key != kube::pod_name_label);
+        if (!step.reroutes || std::exchange(is_marked, true)) continue;
+        // This undo runs last. A pool would otherwise keep the connections that it has opened to the replica.
+        step.undo.emplace_back(CloseClients{cast_.target.name, options_.settle.count() + late_clients_ms});
+    }
+    if (!is_marked) return;
+    plan_.expected_outage += fmt::format(
+        "; new connections through Services get READONLY from their arrival at {} until its promotion, {}",
+        cast_.target.name,
+        at_least(cast_.target.version, "6.2") == false ? fmt::format("up to {} ms later", options_.settle.count())
+                                                       : "which the first of them triggers");
 }
 
 void SwitchSteps::await_endpoints(int64_t settle_ms) {
@@ -225,6 +250,7 @@ void SwitchSteps::begin_emergency() {
         cast_.old_lost_role
             ? "the old master was restarted, so it is unknown which of its last writes never reached a replica"
             : "the old master is unreachable, so it is unknown which of its last writes never reached a replica";
+    add_probe_suspension(plan_, cast_.scripts);
 }
 
 void SwitchSteps::delete_old_pod() {
@@ -384,7 +410,8 @@ void SwitchSteps::await_others() {
     if (cast_.others.empty()) return;
     Step& step = add_step(plan_, "replicas-linked", "Wait until the other replicas are in sync.", "", Wait{});
     for (const SwitchNode& other : cast_.others) step.after.push_back(Follows{other.name, cast_.target.name});
-    step.timeout_ms = 30'000;
+    // The new master's name is in DNS only once its pod is ready again.
+    step.timeout_ms = cast_.scripts.suspend.empty() ? 30'000 : 90'000;
 }
 
 // Behind all that concerns the others: an old master that does not come back must not keep them from the new one.
@@ -416,6 +443,10 @@ void SwitchSteps::probe_after() {
 }
 
 void SwitchSteps::annotate() {
+    for (const std::string& service : cast_.restored)
+        add_step(plan_, "forget-" + service, "Remove the record of the Service's selector, which is restored.", "",
+                 Annotate{service, {{topology::original_selector_annotation, ""}}})
+            .essential = false;
     const bool at_home = cast_.home.empty() || cast_.home == cast_.target.pod;
     const size_t first = plan_.steps.size();
     for (const std::string& service : at_home ? cast_.annotated : names_of_services())
@@ -449,6 +480,7 @@ void SwitchSteps::persist() {
 
 void SwitchSteps::finish() {
     repoint_others();
+    add_script_updates(plan_, cast_.scripts);
     await_others();
     await_old();
     probe_after();

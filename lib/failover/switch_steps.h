@@ -30,7 +30,8 @@ class SwitchSteps {
 
     // Before the switch.
     void probe_before();
-    // The old master gets the settings without which it could not be a replica of the new one.
+    // The old master gets the settings without which it could not be a replica of the new one, and probes that would
+    // kill the new one are suspended.
     void ready_to_follow();
     // Clients that connect from now on come to the new master at once; those that are connected stay where they are
     // until the few milliseconds of the switch.
@@ -70,7 +71,7 @@ class SwitchSteps {
     void hand_over();
 
     // An emergency's.
-    void begin_emergency();  // mode, outage, what is known of the loss
+    void begin_emergency();  // mode, outage, what is known of the loss; suspends probes
     // A process that only hangs wakes up and acknowledges writes that nobody will ever see. What takes the pod's name
     // can be an empty master, and whoever still followed that name would copy it.
     void delete_old_pod();
@@ -105,6 +106,8 @@ class SwitchSteps {
   private:
     // Marks the step as the start of the write outage. Its undo makes the old master accept writes again.
     void open_window(Step& step, bool paused) const;
+    // Marks the steps from `first` on as sending new connections to a replica, and limits their time.
+    void mark_rerouting(size_t first);
     Send repoint_before_close() const;
     std::vector<std::string> names_of_services() const;  // whose selectors move
 };

@@ -2,12 +2,14 @@
 
 #include "changes/plan/engines.h"
 #include "changes/plan/same_system.h"
+#include "changes/plan/steps.h"
 #include "failover/access_needed.h"
 #include "failover/await_sentinels.h"
 #include "failover/candidates.h"
 #include "failover/decision.h"
 #include "failover/election.h"
 #include "failover/node_selection.h"
+#include "failover/script_steps.h"
 #include "kube/ownership.h"
 #include "observe/observe.h"
 #include "observe/sentinels.h"
@@ -60,7 +62,7 @@ class Switch {
 
             if (const auto* nothing = std::get_if<decision::NothingToDo>(&next)) {
                 if (!nothing->note.empty()) context_.messages().note(nothing->note);
-                return change_.nothing_to_do();
+                return restore_scripts(one.facts);
             }
             if (std::holds_alternative<decision::AlreadyReplaced>(next))
                 return replaced_by_sentinels({one.facts.master, progress_.elapsed});
@@ -148,6 +150,16 @@ class Switch {
             superseded_.push_back(std::move(recorded));
         }
         return changes::none_unfinished(context_.environment(), system, operations);
+    }
+
+    // The master may have come home without a switch.
+    Result<changes::Ended> restore_scripts(const Facts& facts) {
+        Plan plan = changes::plan_about(facts.picture, request_.command);
+        plan.master = facts.master;
+        if (options_.to_home) failover::add_script_updates(plan, failover::script_patches(facts, facts.master));
+        if (plan.steps.empty()) return change_.nothing_to_do();
+        for (changes::Step& step : plan.steps) step.essential = true;
+        return change_.run(std::move(plan), {});
     }
 
     Result<void> pause_before(const decision::Retry& retry) {

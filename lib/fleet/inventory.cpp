@@ -20,13 +20,14 @@ namespace {
 
 // Keys that say which of a system's pods, not which system, where their value is a role.
 constexpr std::array role_keys = {"isMaster",
+                                  "isPrimary",
                                   "redisfailovers-role",
                                   "redis-role",
                                   "role",
                                   "component",
                                   "app.kubernetes.io/role",
                                   "app.kubernetes.io/component"};
-constexpr std::array role_values = {"true", "master", "primary", "slave", "replica", "secondary"};
+constexpr std::array role_values = {"true", "master", "primary", "leader", "slave", "replica", "secondary", "follower"};
 
 template <class List>
 bool is_in(const List& list, std::string_view text) {
@@ -43,6 +44,7 @@ Node make_node(const kube::Pod& pod, const Process& process, std::string name) {
     node.k8s_node = pod.node;
     node.tls = tls_of(pod, process);
     node.address = {pod.ip, listening_port(process, node.tls.enabled)};
+    for (const std::string& ip : pod.other_ips) node.aliases.push_back({ip, node.address.port});
     if (!pod.subdomain.empty()) node.dns_name = pod.meta.name + "." + pod.subdomain + "." + pod.meta.ns + ".svc";
     node.password = password_of(pod, process);
     node.other_secrets = other_secrets_of(pod, process, node.password);
@@ -96,8 +98,10 @@ bool pinned_to(const kube::Labels& selector, const std::vector<const kube::Pod*>
     auto it = selector.find(kube::pod_name_label);
     if (it == selector.end()) return false;
     auto owner = it->second.substr(0, it->second.rfind('-'));
-    return std::ranges::any_of(
-        pods, [&](const auto* pod) { return pod->meta.name == it->second || workload(*pod) == owner; });
+    return std::ranges::any_of(pods, [&](const auto* pod) {
+        const kube::OwnerReference* controller = controller_of(*pod);
+        return pod->meta.name == it->second || workload(*pod) == owner || (controller && controller->name == owner);
+    });
 }
 
 bool would_select(const kube::Labels& selector, const std::vector<const kube::Pod*>& pods) {

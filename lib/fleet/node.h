@@ -3,11 +3,14 @@
 #pragma once
 
 #include "base/error.h"
+#include "base/result.h"
 #include "base/secret.h"
 #include "kube/objects.h"
 #include "net/endpoint.h"
 
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -40,7 +43,7 @@ struct Node {
     NodeKind kind = NodeKind::redis;
     std::string ns, pod, uid, k8s_node;
     net::HostPort address;               // pod IP (or host) and port; host empty while the pod has no IP
-    std::vector<net::HostPort> aliases;  // other addresses by which servers call it (plain hosts)
+    std::vector<net::HostPort> aliases;  // other addresses by which servers call it (plain hosts, dual stack)
     std::string dns_name;  // <pod>.<subdomain>.<ns>.svc, the name to verify in TLS; empty when the pod has no subdomain
     TlsHint tls;
     std::optional<SecretRef> password;  // nullopt: no Secret is named anywhere
@@ -93,6 +96,9 @@ struct Instance {
     std::vector<const kube::Pod*> helpers;  // its pods without Redis or Sentinel (helpers.h); they live as `pods` do
     std::vector<Proxy> proxies;
     std::vector<std::string> mounted_files;  // the texts of its pods' ConfigMaps, where they were read
+    // The files of the ConfigMaps with its probe and start scripts, where they were read (topology/pod_scripts.h).
+    std::map<std::string, Result<std::map<std::string, std::string, std::less<>>>> scripts = {};
+    std::map<std::string, kube::LabelSelector> owner_selectors = {};  // by StatefulSet, where they were read
     std::vector<Stranger> strangers;  // plain hosts; nobody changes them
     std::string other_system;         // the name of the one whose nodes joined these; empty: none (other_system.h)
     // Of joined systems in one namespace: the old one's Services that lead to the master, or that a switch has moved.

@@ -173,8 +173,8 @@ std::optional<std::string> tls_evidence(const Process& process, const std::vecto
     if (auto port = option(list, "--tls-port"); !port.empty() && port != "0")
         return "arg --tls-port " + std::string(port);
     if (option(list, "--port") == "0") return "arg --port 0";
-    for (const auto& probe : container.probe_commands)
-        for (auto word : split(probe, ' '))
+    for (const auto& probe : container.probes)
+        for (auto word : split(probe.command, ' '))
             if (word == "--tls") return "probe with --tls";
     return std::nullopt;
 }
@@ -185,8 +185,8 @@ std::string_view tls_file(const Process& process, const std::vector<std::string_
     for (const char* prefix : {"REDIS_SENTINEL_TLS_", "REDIS_TLS_", "VALKEY_SENTINEL_TLS_", "VALKEY_TLS_"})
         if (auto value = env_value(*process.container, prefix + std::string(env)); !value.empty()) return value;
     if (auto value = option(list, argument); !value.empty()) return value;
-    for (const auto& probe : process.container->probe_commands)
-        if (auto value = option(split(probe, ' '), probe_option); !value.empty()) return value;
+    for (const auto& probe : process.container->probes)
+        if (auto value = option(split(probe.command, ' '), probe_option); !value.empty()) return value;
     return {};
 }
 

@@ -4,7 +4,7 @@
 #include "changes/lock/lease_lock.h"
 #include "changes/runner/resume.h"
 #include "failover/access_needed.h"
-#include "failover/pre_checks_parts.h"
+#include "failover/checks/pre_checks_parts.h"
 #include "failover/switching.h"
 #include "heal/heal.h"
 #include "kube/reads.h"

@@ -1,6 +1,6 @@
 #include "guard/outage.h"
 
-#include "failover/emergency_checks.h"
+#include "failover/checks/emergency_checks.h"
 #include "health/facts.h"
 
 #include <algorithm>

@@ -151,6 +151,9 @@ class Heal {
             if (const auto* patch = std::get_if<PatchSelector>(&step.action))
                 diagnosis.problems.push_back(
                     fmt::format("Service {} does not route to {}", patch->service, diagnosis.survivor));
+            if (const auto* patch = std::get_if<PatchScripts>(&step.action))
+                diagnosis.problems.push_back(fmt::format("the scripts in ConfigMap {} assume another master than {}",
+                                                         patch->config_map, diagnosis.survivor));
             if (const auto* annotate = std::get_if<Annotate>(&step.action);
                 annotate && annotate->values.begin()->second.empty())
                 diagnosis.problems.push_back(fmt::format(

@@ -3,8 +3,10 @@
 #include "changes/plan/steps.h"
 #include "failover/planner.h"
 #include "failover/save_steps.h"
+#include "failover/script_steps.h"
 #include "failover/switch_input.h"
 #include "failover/switch_steps.h"
+#include "fleet/grouping.h"
 #include "heal/loss_estimate.h"
 #include "topology/home.h"
 #include "topology/role_labels.h"
@@ -48,6 +50,8 @@ class HealPlanner {
         if (plan_.to.empty()) return std::move(plan_);
         estimate_loss(plan_);
         master_ = address_to_follow(facts_, plan_.to);
+        const ScriptPatches scripts = script_patches(facts_, plan_.to);
+        add_probe_suspension(plan_, scripts);
         route_services();
         enable_tls_replication();
         fence();
@@ -59,6 +63,7 @@ class HealPlanner {
         kill_clients();
         repoint();
         restore_settings();
+        add_script_updates(plan_, scripts);
         await_links();
         probe();
         annotate_drift();
@@ -86,7 +91,9 @@ class HealPlanner {
                 const SwitchNode& node = entry.second;
                 return node.name != plan_.to && !node.pod.empty() && node.pod != pod && leads_to(service, node);
             };
-            if (std::ranges::none_of(nodes_, is_wrong_target)) continue;
+            const kube::Labels& labels = facts_.instance.nodes[*facts_.index_of(plan_.to)].labels;
+            const bool selects_master = fleet::selects({service.from.begin(), service.from.end()}, labels);
+            if (selects_master && std::ranges::none_of(nodes_, is_wrong_target)) continue;
             moved.push_back(service.name);
             add_route(plan_, service, plan_.to);
         }

@@ -5,7 +5,7 @@
 #include "changes/plan/steps.h"
 #include "failover/access_needed.h"
 #include "failover/planner.h"
-#include "failover/pre_checks_parts.h"
+#include "failover/checks/pre_checks_parts.h"
 #include "failover/save_steps.h"
 #include "failover/switch_input.h"
 #include "fleet/replication_stream.h"

@@ -2,8 +2,8 @@
 
 #include "changes/lock/lease_lock.h"
 #include "changes/plan/steps.h"
-#include "failover/pre_checks.h"
-#include "failover/pre_checks_parts.h"
+#include "failover/checks/pre_checks.h"
+#include "failover/checks/pre_checks_parts.h"
 #include "kube/access_review.h"
 #include "session/look.h"
 #include "topology/role_labels.h"

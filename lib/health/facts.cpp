@@ -61,6 +61,11 @@ bool announces(const NodeFacts& node, const AttachedReplica& line) {
     return !announced.host.empty() && lower(announced.host) == lower(line.host) && announced.port == line.port;
 }
 
+// A service mesh connects to Redis from inside the pod: Istio from 127.0.0.6, others from 127.0.0.1.
+bool is_sidecar_line(const fleet::Node& master, const AttachedReplica& line) {
+    return !master.pod.empty() && !topology::is_loopback(master.address.host) && topology::is_loopback(line.host);
+}
+
 std::optional<std::vector<int64_t>> numbers_of(std::string_view version) {
     std::vector<int64_t> numbers;
     for (const std::string_view part : split(version, '.')) {
@@ -193,6 +198,7 @@ const AttachedReplica* line_of(const Facts& facts, std::string_view replica) {
     std::vector<bool> has_line(facts.nodes.size());
     for (const AttachedReplica& line : view->replicas) {
         auto i = book.find(line.host, line.port, facts.instance.nodes[*master]);
+        if (is_sidecar_line(facts.instance.nodes[*master], line)) i.reset();
         for (size_t n = 0; !i && n < facts.nodes.size(); n++)
             if (announces(facts.nodes[n], line)) i = n;
         if (!i)
@@ -211,7 +217,16 @@ const AttachedReplica* line_of(const Facts& facts, std::string_view replica) {
         without += book.first_of(n) == n && !has_line[n] && other && other->role == Role::replica &&
                    (followed.empty() || followed == facts.master);
     }
-    return strange.size() == 1 && without == 1 ? strange.front() : nullptr;
+    if (strange.size() == 1 && without == 1) return strange.front();
+    // Behind sidecars the lines cannot be told apart, so the worst one stands for each replica.
+    const auto via_sidecar = [&](const auto* line) { return is_sidecar_line(facts.instance.nodes[*master], *line); };
+    if (strange.empty() || strange.size() != without || !std::ranges::all_of(strange, via_sidecar)) return nullptr;
+    return std::ranges::max(strange, {}, [](const auto* line) { return std::pair(line->state != "online", line->lag_seconds); });
+}
+
+bool is_listed_via_sidecar(const Facts& facts, std::string_view replica) {
+    const AttachedReplica* line = line_of(facts, replica);
+    return line != nullptr && is_sidecar_line(facts.instance.nodes[*facts.index_of(facts.master)], *line);
 }
 
 std::optional<int64_t> write_rate(const NodeFacts& master) {

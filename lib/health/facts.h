@@ -118,6 +118,7 @@ struct KubernetesFacts {
     Result<std::string> lock_holder;                         // of the instance's Lease; empty: nobody
     std::optional<int64_t> credential_seconds;  // until it expires; nullopt: it does not, or this is unknown
     std::optional<Error> services_error = {};   // why the Services or their endpoints could not be listed
+    std::vector<kube::Review> script_reviews = {};  // for patching scripts that depend on another pod
 };
 
 struct Facts {
@@ -165,6 +166,9 @@ void find_lost_master(Facts& facts);
 // The line of the master's INFO that is this replica: the address by which servers call it, and which FAILOVER TO
 // wants, byte by byte. nullptr when there is none, or it could be another's too.
 const redis::AttachedReplica* line_of(const Facts& facts, std::string_view replica);
+
+// Whether the master lists this replica under the loopback address of a sidecar proxy, which identifies no pod.
+bool is_listed_via_sidecar(const Facts& facts, std::string_view replica);
 
 // What the master's history grew by in a second, between the two samples.
 std::optional<int64_t> write_rate(const NodeFacts& master);

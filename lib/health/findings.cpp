@@ -1,6 +1,7 @@
 #include "health/findings.h"
 
 #include "base/text.h"
+#include "fleet/process.h"
 #include "health/facts.h"
 #include "topology/capacity.h"
 #include "topology/findings.h"
@@ -94,7 +95,7 @@ class Examination {
                             : facts_.picture.sentinels.empty() || !comes_back_as_master
                                 ? ", and its replicas lose their data too"
                                 : ", and its replicas lose their data too, before a Sentinel notices the restart"),
-                line_that_saves());
+                line_that_saves(i));
         if (text(i, "rdb_last_bgsave_status") == "err") about_failed_save(i);
         if (text(i, "aof_enabled") == "1" && text(i, "aof_last_write_status") == "err")
             out_.add(Severity::critical, "AOF_WRITE_FAILED", name(i),
@@ -123,12 +124,31 @@ class Examination {
     }
 
     // A node that saves can take over. Where none does, all are to; until the first save a crash still empties them.
-    std::string line_that_saves() const {
+    std::string line_that_saves(size_t i) const {
         if (std::ranges::any_of(facts_.nodes,
                                 [](const NodeFacts& node) { return node.view && persists(node) != false; }))
             return out_.command("failover", "--dry-run");
-        return fmt::format("{}; {}", out_.command("config set", "save", "3600 1 300 100 60 10000"),
-                           out_.command("bgsave", "--until-done"));
+        if (!has_lasting_directory(i))
+            return "mount a PersistentVolume at the data directory (dir), and enable save or appendonly in the pod "
+                   "template; a cache needs neither";
+        // Once save is set, a snapshot that fails makes the master refuse writes.
+        return fmt::format("{} && {}", out_.command("bgsave", "--until-done"),
+                           out_.command("config set", "save", "3600 1 300 100 60 10000"));
+    }
+
+    bool has_lasting_directory(size_t i) const {
+        const kube::Pod* pod = kube::pod_named(facts_.instance.pods, facts_.instance.nodes[i].pod);
+        const std::string* directory = setting(facts_.nodes[i], "dir");
+        if (pod == nullptr || directory == nullptr) return true;
+        for (const fleet::Process& process : fleet::processes(*pod)) {
+            const kube::VolumeMount* mount = fleet::mount_of(*process.container, *directory);
+            if (process.kind != fleet::NodeKind::redis || mount == nullptr) continue;
+            const auto volume = std::ranges::find(pod->volumes, mount->volume, &kube::Volume::name);
+            if (volume == pod->volumes.end()) continue;
+            const bool is_temporary = volume->type == "emptyDir" || volume->type == "ephemeral";
+            return !is_temporary && volume->config_map.empty() && volume->secret_name.empty();
+        }
+        return false;
     }
 
     // A Sentinel replaces a master that is away for down-after-milliseconds; a supervisor has it back sooner.

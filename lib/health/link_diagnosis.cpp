@@ -42,6 +42,20 @@ constexpr std::array logged_faults{
     LoggedFault{"Timeout receiving bulk data", Layer::timing, "repl-timeout", "raise repl-timeout"},
 };
 
+// A pod's name is in DNS only while the pod is ready, and resolvers cache its absence for up to 30 s.
+std::optional<LinkFault> restarted_pod_fault(const InspectedLink& at) {
+    constexpr int64_t name_appears_seconds = 60;
+    const LinkEnd& to = at.link.to;
+    const kube::Pod* pod = kube::pod_named(at.facts.instance.pods, to.node->pod);
+    if (pod == nullptr || !at.link.host.starts_with(pod->meta.name + ".")) return std::nullopt;
+    const bool is_new = at.to.counter("uptime_in_seconds").value_or(name_appears_seconds) < name_appears_seconds;
+    if (pod->ready && !is_new) return std::nullopt;
+    return LinkFault{Layer::address, to.name(), "pod",
+                     fmt::format("pod {} {}, and its name resolves only some seconds after it is ready", pod->meta.name,
+                                 is_new ? "has just started" : "is not ready"),
+                     is_new ? at.hints.command("wait").text() : at.hints.kubectl("describe pod", pod->meta.name)};
+}
+
 std::optional<LinkFault> logged_fault(const InspectedLink& at) {
     for (const LoggedFault& known : logged_faults) {
         // A Sentinel's log does not say which of its links a TLS error or a limit is about.
@@ -144,7 +158,8 @@ std::optional<LinkFault> diagnose(const failover::Facts& facts, const Link& link
                              disk_fault, timing_fault})
         if (!fault) fault = layer(at);
     if (!link.is_in_trouble()) return fault;
-    if (auto logged = logged_fault(at); logged && (!fault || logged->layer < fault->layer)) return logged;
+    if (auto logged = logged_fault(at); logged && (!fault || logged->layer < fault->layer))
+        return logged->layer == Layer::address ? restarted_pod_fault(at).value_or(*logged) : logged;
     // A first full resync, or a node that a Sentinel has yet to discover, is no fault.
     if (!fault && (link.is_broken() || (link.state == LinkState::resyncing && repeats_full_resyncs(at))))
         return unknown_fault(at);

@@ -4,6 +4,7 @@
 #include "fleet/grouping.h"
 #include "kube/reads.h"
 #include "kube/resource.h"
+#include "topology/pod_scripts.h"
 
 #include <algorithm>
 #include <set>
@@ -41,6 +42,23 @@ std::vector<std::string> terminating_among(const std::vector<kube::Pod>& pods, c
 bool covers(const kube::DisruptionBudget& budget, const fleet::Instance& instance) {
     return std::ranges::any_of(instance.pods,
                                [&](const kube::Pod* pod) { return budget.selector.selects(pod->meta.labels); });
+}
+
+// What patching the scripts that depend on another pod needs.
+std::vector<kube::Access> script_access(const fleet::Instance& instance) {
+    std::set<std::string> config_maps;
+    std::vector<kube::Access> needed;
+    for (const kube::Pod* pod : instance.pods) {
+        std::set<std::string> own;
+        for (const auto& probe : topology::dependent_probes(instance, *pod)) own.insert(probe.script.config_map);
+        for (const auto& start : topology::start_scripts(instance, *pod)) own.insert(start.script.config_map);
+        own.erase("");
+        if (!own.empty()) needed.push_back(kube::access_to("patch", kube::resource::pods, instance.ns, pod->meta.name));
+        config_maps.merge(own);
+    }
+    for (const std::string& name : config_maps)
+        needed.push_back(kube::access_to("patch", kube::resource::config_maps, instance.ns, name));
+    return needed;
 }
 
 // The error of a wait that ended before the answer was there.
@@ -98,6 +116,7 @@ Result<void> read_kubernetes(kube::Client& client, const std::vector<kube::Pod>&
         std::erase_if(*found.budgets, [&](const kube::DisruptionBudget& one) { return !covers(one, facts.instance); });
     if (needed) {
         TRY_ASSIGN(found.reviews, kube::review_access(client, needed(facts), deadline));
+        TRY_ASSIGN(found.script_reviews, kube::review_access(client, script_access(facts.instance), deadline));
     }
     facts.kubernetes = std::move(found);
     return {};

@@ -8,6 +8,7 @@
 #include "observe/sentinels.h"
 #include "redis/client_list.h"
 #include "session/heard_sentinels.h"
+#include "session/mounted_files.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -81,6 +82,7 @@ Result<Look> read_roles_with_sentinels(Context& context, const Options& options)
 
 Result<void> add_kubernetes(Context& context, const fleet::Found& found, const AccessNeeded& access, Facts& facts) {
     if (context.client() == nullptr) return {};
+    read_pod_scripts(context, facts.instance);
     TRY(read_kubernetes(*context.client(), found.inventory.pods, access, facts, Deadline::after(measurement_timeout)));
     facts.kubernetes->services_error = found.services_error;
     Result<std::string>& holder = facts.kubernetes->lock_holder;

@@ -1,6 +1,6 @@
 #include "base/reasons.h"
-#include "failover/pre_checks.h"
-#include "failover/pre_checks_parts.h"
+#include "failover/checks/pre_checks.h"
+#include "failover/checks/pre_checks_parts.h"
 #include "password/plan.h"
 #include "topology/findings.h"
 

@@ -1,9 +1,10 @@
 #include "rebuild/rebuild.h"
 
+#include "base/reasons.h"
 #include "base/text.h"
 #include "changes/lock/lease_lock.h"
 #include "changes/runner/wait.h"
-#include "failover/pre_checks.h"
+#include "failover/checks/pre_checks.h"
 #include "guard/attach.h"
 #include "guard/guard.h"
 #include "health/crash_loop.h"
@@ -128,7 +129,7 @@ class Rebuild {
         const kube::EphemeralContainer container = file_container(node_, files_, action_, change_.id());
         const Result<void> added =
             kube::add_ephemeral_container(client, container, Deadline::after(rebuild_request_timeout));
-        if (added || added.error().reason == kube::unknown_outcome) run.mark_changed();
+        if (added || added.error().reason == reasons::uncertain) run.mark_changed();
         TRY(added);
 
         const Hint logs = Hint::kubectl("logs", "-n", node_.ns, node_.pod, "-c", container.name);

@@ -1,7 +1,7 @@
 #include "rebuild/rebuild_checks.h"
 
 #include "base/text.h"
-#include "failover/pre_checks_parts.h"
+#include "failover/checks/pre_checks_parts.h"
 #include "redis/info_fields.h"
 
 #include <fmt/core.h>

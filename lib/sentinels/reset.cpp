@@ -1,8 +1,8 @@
 #include "sentinels/reset.h"
 
 #include "changes/plan/steps.h"
-#include "failover/pre_checks.h"
-#include "failover/pre_checks_parts.h"
+#include "failover/checks/pre_checks.h"
+#include "failover/checks/pre_checks_parts.h"
 #include "topology/candidacy.h"
 #include "topology/findings.h"
 

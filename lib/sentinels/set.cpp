@@ -1,7 +1,7 @@
 #include "sentinels/set.h"
 
 #include "base/text.h"
-#include "failover/pre_checks_parts.h"
+#include "failover/checks/pre_checks_parts.h"
 #include "topology/findings.h"
 
 #include <fmt/format.h>

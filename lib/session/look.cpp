@@ -10,11 +10,13 @@
 #include "session/views.h"
 #include "topology/join.h"
 #include "topology/missing_pods.h"
+#include "topology/pod_scripts.h"
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <map>
 
 namespace redisctl {
 
@@ -30,14 +32,41 @@ StatefulSetListing start_listing_stateful_sets(Context& context, const std::vect
     return kube::list_objects(*context.client(), kube::resource::stateful_sets, ns, kube::parse_stateful_sets);
 }
 
-Result<void> count_pods(Context& context, kube::Listing<kube::StatefulSet>& listing, Look& seen) {
+using StatefulSets = Result<std::vector<kube::StatefulSet>>;
+
+// Sets Instance::owner_selectors, which decide what a role label is.
+StatefulSets await_stateful_sets(Context& context, kube::Listing<kube::StatefulSet>& listing,
+                                 std::vector<fleet::Instance>& instances) {
     constexpr Millis timeout{3'000};
-    const auto sets = kube::await(*context.client(), listing, Deadline::after(timeout));
-    if (!sets && sets.error().code == ErrorCode::interrupted) return fail(sets.error());
+    TRY_ASSIGN(std::vector<kube::StatefulSet> sets, kube::await(*context.client(), listing, Deadline::after(timeout)));
+    std::map<std::string, const kube::StatefulSet*> by_key;
+    for (const kube::StatefulSet& set : sets) by_key.emplace(set.meta.ns + "/" + set.meta.name, &set);
+    for (fleet::Instance& instance : instances)
+        for (const std::string& key : topology::stateful_sets_of(instance))
+            if (const auto set = by_key.find(key); set != by_key.end())
+                instance.owner_selectors[set->second->meta.name] = set->second->selector;
+    return sets;
+}
+
+void count_pods(const StatefulSets& sets, Look& seen) {
     const topology::PodCounts counts(sets, seen.found.inventory.pods);
     for (size_t i = 0; i < seen.pictures.size(); i++)
         counts.add_to(seen.pictures[i], seen.found.inventory.instances[i]);
-    return {};
+}
+
+// Scripts are read only during and after a failover, so that a healthy instance costs no request.
+void report_patched_scripts(Context& context, fleet::Instance& instance, topology::Picture& picture) {
+    const auto is_patched = [](const kube::Pod* pod) {
+        return pod->meta.annotations.contains(topology::probes_annotation) ||
+               pod->meta.annotations.contains(topology::start_annotation);
+    };
+    const bool is_away = std::ranges::count(picture.findings, "HOME_DRIFT", &Finding::code) > 0;
+    if (!is_away && std::ranges::none_of(instance.pods, is_patched)) return;
+    read_pod_scripts(context, instance);
+    if (!is_away && topology::patched_scripts(instance).empty()) return;
+    topology::Findings out(instance, picture);
+    topology::find_about_scripts(out, instance, picture);
+    topology::add_findings(picture, out);
 }
 
 void recognize_by_mounted_files(Context& context, const std::vector<Views>& views, Look& seen) {
@@ -75,13 +104,17 @@ Result<Look> look(Context& context, LookFor what) {
     }
     ask_for_refused_writes(context, instances, views, what == LookFor::everything);
     if (what != LookFor::state) ask_proxies(context, instances, views);
+    StatefulSets sets;
+    if (stateful_sets) sets = await_stateful_sets(context, *stateful_sets, instances);
+    if (!sets && sets.error().code == ErrorCode::interrupted) return fail(sets.error());
     for (size_t i = 0; i < instances.size(); i++)
         result.pictures.push_back(picture_of(context, instances[i], views[i]));
     if (context.globals().system.empty()) {
         recognize_by_mounted_files(context, views, result);
         TRY(specs.add_to(result.pictures, instances));
     }
-    if (stateful_sets) TRY(count_pods(context, *stateful_sets, result));
+    if (stateful_sets) count_pods(sets, result);
+    for (size_t i = 0; i < instances.size(); i++) report_patched_scripts(context, instances[i], result.pictures[i]);
     return result;
 }
 

@@ -1,6 +1,7 @@
 #include "session/mounted_files.h"
 
 #include "kube/config_map.h"
+#include "topology/pod_scripts.h"
 
 #include <utility>
 
@@ -18,6 +19,16 @@ void read_mounted_files(Context& context, const std::vector<fleet::Instance*>& i
     for (auto& [instance, read] : reads)
         if (const auto files = kube::await(*context.client(), std::move(read), deadline))
             for (const auto& [name, text] : *files) instance->mounted_files.push_back(text);
+}
+
+void read_pod_scripts(Context& context, fleet::Instance& instance) {
+    if (context.client() == nullptr || !instance.scripts.empty()) return;
+    const Deadline deadline = Deadline::after(Millis(5'000));
+    std::vector<std::pair<std::string, kube::Reading<kube::ConfigMapTexts>>> reads;
+    for (const std::string& name : topology::script_config_maps(instance))
+        reads.emplace_back(name, kube::read_config_map(*context.client(), instance.ns, name, deadline));
+    for (auto& [name, read] : reads)
+        instance.scripts.emplace(name, kube::await(*context.client(), std::move(read), deadline));
 }
 
 }  // namespace redisctl

@@ -11,4 +11,7 @@ namespace redisctl {
 // Sets Instance::mounted_files, reading all ConfigMaps at once. One that cannot be read is left out.
 void read_mounted_files(Context& context, const std::vector<fleet::Instance*>& instances);
 
+// Sets Instance::scripts, unless that is done. An error is kept with its ConfigMap.
+void read_pod_scripts(Context& context, fleet::Instance& instance);
+
 }  // namespace redisctl

@@ -2,7 +2,7 @@
 // READONLY`.
 #pragma once
 
-#include "topology/finding_codes.h"
+#include "topology/codes/finding_codes.h"
 
 #include <span>
 #include <string_view>

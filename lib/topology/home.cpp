@@ -1,5 +1,7 @@
 #include "topology/home.h"
 
+#include "fleet/grouping.h"
+#include "topology/routes.h"
 #include "topology/system_traits.h"
 
 #include <algorithm>
@@ -13,6 +15,14 @@ bool has_master_component(const kube::Labels& labels) {
 
 std::string home_pod(const fleet::Instance& instance, std::string_view system) {
     const Home home = instance.sentinels.empty() ? traits_of(system).home : Home::none;
+    // A Service that redisctl has pinned shows which pod it was written for.
+    for (const kube::Service& service : instance.services) {
+        const kube::Labels original = original_selector(service);
+        if (home != Home::first_pod || original.empty()) continue;
+        const auto node = std::ranges::find_if(
+            instance.nodes, [&](const fleet::Node& one) { return fleet::selects(original, one.labels); });
+        return node == instance.nodes.end() ? std::string() : node->pod;
+    }
     if (home == Home::first_pod && !instance.nodes.empty()) {
         const std::string& pod = instance.nodes.front().pod;
         return pod.substr(0, pod.rfind('-')) + "-0";

@@ -93,9 +93,10 @@ Picture join(const fleet::Instance& instance, const Answers& answers, const std:
     picture.name = instance.name;
     picture.ns = instance.ns;
     std::map<std::string, int64_t> restarts = restarts_by_pod(instance);
+    const std::vector<std::string_view> role_keys = movable_role_keys(instance);
     for (size_t i = 0; i < instance.nodes.size(); i++) {
         picture.nodes.push_back(begin<NodePicture>(instance.nodes[i], answers.nodes[i]));
-        picture.nodes.back().role_label = role_label(instance.nodes[i].labels);
+        picture.nodes.back().role_label = role_label(instance.nodes[i].labels, role_keys);
         if (!instance.nodes[i].pod.empty()) picture.nodes.back().restarts = restarts[instance.nodes[i].pod];
     }
     for (size_t i = 0; i < instance.sentinels.size(); i++)

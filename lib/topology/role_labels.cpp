@@ -1,5 +1,7 @@
 #include "topology/role_labels.h"
 
+#include "topology/routes.h"
+
 #include <algorithm>
 
 namespace redisctl::topology {
@@ -15,6 +17,10 @@ std::string joined(std::string_view key, std::string_view value) {
 std::string value_of(const kube::Labels& labels, std::string_view key) {
     const auto found = labels.find(std::string(key));
     return found == labels.end() ? std::string() : found->second;
+}
+
+bool is_flag_key(std::string_view key) {
+    return key == "isMaster" || key == "isPrimary";
 }
 
 // The words of one instance for one key.
@@ -37,7 +43,7 @@ Wording wording_of(const fleet::Instance& instance, std::string_view key) {
     };
     for (const kube::Service& service : instance.services) take(value_of(service.selector, key), true);
     for (const fleet::Node& node : instance.nodes) take(value_of(node.labels, key), false);
-    const bool flag = key == "isMaster";
+    const bool flag = is_flag_key(key);
     // Bitnami's master Service of this key has none on the master: kubectl-shared removes it there.
     if (wording.master.empty() && key != "app.kubernetes.io/role") wording.master = flag ? "true" : "master";
     if (wording.replica.empty()) wording.replica = flag ? "false" : "slave";
@@ -46,8 +52,15 @@ Wording wording_of(const fleet::Instance& instance, std::string_view key) {
 
 }  // namespace
 
-std::string role_label(const kube::Labels& labels) {
-    for (const std::string_view key : role_label_keys) {
+std::vector<std::string_view> movable_role_keys(const fleet::Instance& instance) {
+    std::vector<std::string_view> keys;
+    for (const std::string_view key : role_label_keys)
+        if (may_change_label(instance, key)) keys.push_back(key);
+    return keys;
+}
+
+std::string role_label(const kube::Labels& labels, std::span<const std::string_view> keys) {
+    for (const std::string_view key : keys) {
         const std::string text = joined(key, value_of(labels, key));
         if (says_master(text)) return text;
     }
@@ -58,7 +71,7 @@ std::optional<bool> says_master(std::string_view role_label) {
     auto at = role_label.find('=');
     if (at == std::string_view::npos) return std::nullopt;
     auto value = role_label.substr(at + 1);
-    bool flag = role_label.substr(0, at) == "isMaster";
+    bool flag = is_flag_key(role_label.substr(0, at));
     if (flag ? value == "true" : value == "master" || value == "primary") return true;
     if (flag ? value == "false" : value == "slave" || value == "replica" || value == "secondary") return false;
     return std::nullopt;
@@ -66,7 +79,7 @@ std::optional<bool> says_master(std::string_view role_label) {
 
 std::vector<WrongLabel> wrong_labels(const fleet::Instance& instance, const Picture& picture) {
     std::vector<WrongLabel> wrong;
-    for (const std::string_view key : role_label_keys) {
+    for (const std::string_view key : movable_role_keys(instance)) {
         const Wording words = wording_of(instance, key);
         if (!words.used) continue;
         for (size_t i = 0; i < instance.nodes.size(); i++) {

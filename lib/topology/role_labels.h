@@ -7,6 +7,7 @@
 
 #include <array>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -14,11 +15,14 @@
 namespace redisctl::topology {
 
 // Keys that move with the role. app.kubernetes.io/component=master is a name that never moves, so it is none.
-inline constexpr std::array<std::string_view, 5> role_label_keys = {"isMaster", "redisfailovers-role", "redis-role",
-                                                                    "role", "app.kubernetes.io/role"};
+inline constexpr std::array<std::string_view, 6> role_label_keys = {
+    "isMaster", "isPrimary", "redisfailovers-role", "redis-role", "role", "app.kubernetes.io/role"};
+
+// Those of role_label_keys that may be changed on the pods of this instance (routes.h).
+std::vector<std::string_view> movable_role_keys(const fleet::Instance& instance);
 
 // "isMaster=true", the first that names a role; empty when none does.
-std::string role_label(const kube::Labels& labels);
+std::string role_label(const kube::Labels& labels, std::span<const std::string_view> keys = role_label_keys);
 // Does the label call its pod master? nullopt when it is empty.
 std::optional<bool> says_master(std::string_view role_label);
 

@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "fleet/grouping.h"
 #include "topology/role_labels.h"
+#include "topology/routes.h"
 
 #include <algorithm>
 #include <set>
@@ -58,6 +59,16 @@ std::optional<uint16_t> port_to(fleet::NodeKind kind, const kube::Service& servi
     for (const kube::ServicePort& port : service.ports)
         if (process_behind(service, port, instance) == kind) return port.port;
     return std::nullopt;
+}
+
+bool is_called(const kube::Service& service, const std::string& host) {
+    const std::string plain = plain_host(host);
+    return host == service.cluster_ip || plain == service.meta.name || plain == service.meta.name + "." + service.meta.ns;
+}
+
+bool names_ordinal(const kube::Service& service, std::string_view pod) {
+    const std::string ordinal(pod.substr(std::min(pod.rfind('-'), pod.size())));
+    return !ordinal.empty() && (service.meta.name + "-").find(ordinal + "-") != std::string::npos;
 }
 
 struct Behind {
@@ -143,10 +154,11 @@ class Viewer {
         if (selects_role(service, {"false", "slave", "replica", "secondary"})) return "replicas";
         if (service.cluster_ip == "None") return "headless";
         // Where Sentinels move the master, a fixed label only names the first one.
-        if (selects_workload(service, instance_, {"master", "primary"}))
-            return instance_.sentinels.empty() ? "master" : "other";
+        if (selects_workload(service, instance_, {"master", "primary", "leader"}))
+            return instance_.sentinels.empty() || selects_master_alone(service) ? "master" : "other";
         if (selects_workload(service, instance_, {"slave", "slaves", "replica", "replicas", "follower", "secondary"}))
             return "replicas";
+        if (selects_master_alone(service) || is_followed_but_empty(service)) return "master";
         // After the selectors: a sidecar that only unwraps TLS leaves it to them to find the master.
         if (via_proxy) return "proxy";
         if (readiness_chooses_master(behind, picture_)) return "master";
@@ -158,6 +170,53 @@ class Viewer {
             return fleet::selects(service.selector, node.labels);
         });
         return all ? "all" : "other";
+    }
+
+    // The only node that the Service selects; nullopt if there are more, or none.
+    std::optional<size_t> sole_node(const kube::Service& service) const {
+        std::optional<size_t> sole;
+        for (size_t i = 0; i < instance_.nodes.size(); i++) {
+            if (!fleet::selects(service.selector, instance_.nodes[i].labels)) continue;
+            if (sole) return std::nullopt;
+            sole = i;
+        }
+        return sole;
+    }
+
+    // Whether the Service is a node's own address, which must never lead to another node.
+    bool is_address_of_node(const kube::Service& service, const fleet::Node& node) const {
+        if (sentinel_port(service, instance_) || names_ordinal(service, node.pod)) return true;
+        for (const SentinelPicture& sentinel : picture_.sentinels) {
+            if (!sentinel.view) continue;
+            for (const redis::SentinelMaster& master : sentinel.view->masters)
+                if (is_called(service, master.host)) return true;
+        }
+        std::set<size_t> with_own_service;
+        for (const kube::Service& other : instance_.services)
+            if (const auto sole = sole_node(other); sole && other.cluster_ip != "None") with_own_service.insert(*sole);
+        return with_own_service.size() > 2;
+    }
+
+    // Whatever its labels are called. A silent master is still the node that the others follow.
+    bool selects_master_alone(const kube::Service& service) const {
+        const std::optional<size_t> sole = sole_node(service);
+        if (!sole || instance_.nodes.size() < 2) return false;
+        const NodePicture& node = picture_.nodes[*sole];
+        const bool is_followed = std::ranges::count(picture_.nodes, node.name, &NodePicture::master_node) > 0;
+        if (!is_followed || node.is_replica()) return false;
+        // While redisctl has pinned a Service, the master is a pod that the replicas' Service selects.
+        const auto is_moved = [](const kube::Service& other) { return !original_selector(other).empty(); };
+        return std::ranges::none_of(instance_.services, is_moved) && !is_address_of_node(service, instance_.nodes[*sole]);
+    }
+
+    // The master's pod is gone, and the replicas still replicate through this Service.
+    bool is_followed_but_empty(const kube::Service& service) const {
+        const auto is_selected = [&](const fleet::Node& node) { return fleet::selects(service.selector, node.labels); };
+        const auto follows_it = [&](const NodePicture& node) {
+            return node.is_replica() && is_called(service, node.view->master_host);
+        };
+        return instance_.sentinels.empty() && !service.selector.empty() &&
+               std::ranges::none_of(instance_.nodes, is_selected) && std::ranges::any_of(picture_.nodes, follows_it);
     }
 
     // Replaces the proxies by the servers that answered through them.
@@ -212,7 +271,7 @@ std::string_view pinned_pod(const kube::Service& service) {
 
 bool is_per_pod(const kube::Service& service, const fleet::Instance& instance) {
     const std::string_view pod = pinned_pod(service);
-    if (pod.empty()) return false;
+    if (pod.empty() || !original_selector(service).empty()) return false;
     std::multiset<std::string_view> pins;  // of the Services with the same ports
     for (const kube::Service& other : instance.services)
         if (!pinned_pod(other).empty() &&
@@ -223,8 +282,7 @@ bool is_per_pod(const kube::Service& service, const fleet::Instance& instance) {
     const size_t needed = sentinel_port(service, instance) ? 2 : 3;
     if (pins.count(pod) == 1 && std::set(pins.begin(), pins.end()).size() >= needed) return true;
     // The selectors cannot tell. A Service that is moved with the master would not carry one pod's ordinal.
-    const std::string ordinal(pod.substr(std::min(pod.rfind('-'), pod.size())));
-    return !ordinal.empty() && (service.meta.name + "-").find(ordinal + "-") != std::string::npos;
+    return names_ordinal(service, pod);
 }
 
 std::vector<ServicePicture> see_services(const fleet::Instance& instance, const AddressBook& book,

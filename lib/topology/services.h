@@ -32,6 +32,7 @@ bool is_per_pod(const kube::Service& service, const fleet::Instance& instance);
 //  headless  no cluster IP
 //  master    without Sentinels: it selects the master's workload by a fixed label
 //  replicas  it selects the replicas' workload by a fixed label
+//  master    it selects only the node that the others follow, or they follow the Service and it selects nothing
 //  proxy     its Redis port leads to a sidecar
 //  master    readiness lets only the master through
 //  all       it selects every node

@@ -23,6 +23,7 @@ const std::vector<SystemTraits>& known_systems() {
         {.name = "bitnami-replication",
          .home = Home::master_component,
          .config_stays = false,
+         .follows_names = true,
          .password_values = bitnami_password,
          .password_value = "auth.password",
          .replicas_value = "replica.replicaCount"},

@@ -1,6 +1,6 @@
 #include "upgrade/checks.h"
 
-#include "failover/pre_checks_parts.h"
+#include "failover/checks/pre_checks_parts.h"
 #include "redis/rdb_version.h"
 #include "topology/home.h"
 #include "topology/system.h"

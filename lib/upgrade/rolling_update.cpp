@@ -7,16 +7,17 @@
 #include "kube/changes.h"
 #include "topology/home.h"
 #include "topology/sentinel_links.h"
-#include "topology/system.h"
 #include "upgrade/baseline.h"
 #include "upgrade/patient_switch.h"
 #include "upgrade/readiness.h"
+#include "upgrade/reattach.h"
 #include "upgrade/safeguards.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <functional>
+#include <map>
 #include <memory>
 #include <utility>
 
@@ -162,17 +163,62 @@ class Roll {
 
     Result<void> wait_until(changes::TaskRun& run, const std::string& what,
                             const std::function<std::string()>& missing) {
+        std::optional<Deadline> masterless;
+        bool has_lost_master = false;
         std::optional<Error> pull_failure;
         const auto observe = [&] {
             if (const Result<void> looked = look_again(); !looked) return looked.error().message;
             pull_failure = image_pull_failure(job_);
             if (pull_failure) return std::string();
+            if (may_have_master(picture()))
+                masterless.reset();
+            else if (!masterless)
+                masterless = Deadline::after(masterless_limit(picture()));
+            has_lost_master = masterless && masterless->passed();
+            if (has_lost_master) return std::string();
             attach_second_masters(run);
+            repair_replaced(run);
             return missing();
         };
         TRY(run.wait_until(what, job_.patience, observe, "NOT_CAUGHT_UP"));
         if (pull_failure) return fail(*pull_failure);
-        return {};
+        if (!has_lost_master) return {};
+        return fail(Error{ErrorCode::conflict, fmt::format("{} has no master, so all writes fail", picture().full_name()),
+                          "the master was restarted or has failed during the rollout",
+                          Hint("heal", "-n", instance().ns, "--instance", instance().name), "NO_MASTER"});
+    }
+
+    const fleet::Node& node_called(const std::string& name) const {
+        return *std::ranges::find(instance().nodes, name, &fleet::Node::name);
+    }
+
+    // A new pod has only what its start command gives it: that may name an earlier master, and lack the credentials.
+    // The old pod was an in-sync replica, so a replica in its place has no data of its own.
+    void repair_replaced(changes::TaskRun& run) {
+        const topology::NodePicture* master = picture().node(guard_.master());
+        if (master == nullptr || !master->is_master() || !guard_.suspects().empty()) return;
+        if (!may_attach_to(picture(), master->name)) return;
+        for (auto& [name, replaced] : replaced_) {
+            const topology::NodePicture* seen = picture().node(name);
+            if (seen == nullptr || !seen->is_replica() || node_called(name).uid == replaced.uid) continue;
+            if (replaced.repaired_run_id == seen->view->run_id) continue;
+            const fleet::Node& node = node_called(name);
+            const bool lacks_login =
+                replaced.login && seen->view->link_up != true && !read_replication_login(context_.fleet(), node);
+            const bool follows_another = seen->master_node != master->name;
+            if (!lacks_login && !follows_another) continue;
+            const std::optional<ReplicationLogin>& login = replaced.login;
+            const auto repair = [&](changes::TaskRun&) -> Result<void> {
+                if (lacks_login) TRY(set_replication_login(context_.fleet(), node, *login));
+                if (!follows_another) return {};
+                return repoint_replica(context_.fleet(), node, replication_address(instance(), picture(), master->name));
+            };
+            if (run.run_one({.id = "reattach-" + name,
+                             .why = "Give the new pod the master's address and its replication credentials.",
+                             .node = name,
+                             .run = repair}))
+                replaced.repaired_run_id = seen->view->run_id;
+        }
     }
 
     // Before anybody is replaced: the controller knows the new template, and those that are through are as they should.
@@ -203,6 +249,7 @@ class Roll {
         if (interrupt::count() > 0) return fail(ErrorCode::interrupted, "interrupted before replacing " + node);
         const interrupt::Patience patience(2);
         const std::string uid = pod_of(instance(), node)->meta.uid, pod = pod_of(instance(), node)->meta.name;
+        replaced_[node] = {uid, read_replication_login(context_.fleet(), node_called(node))};
         TRY(run.lock().check());
         TRY(changes::check_node_removal(context_, instance(), picture(), node));
         const auto deleted =
@@ -239,10 +286,10 @@ class Roll {
     // Charts that give out roles at every start make one of their pods a second master when it comes back while the
     // master is away from it, and others follow it: they follow the master again, as `guard` would see to.
     void attach_second_masters(changes::TaskRun& run) {
-        if (topology::decided_elsewhere(picture().system)) return;
         const std::string home = topology::home_pod(instance(), picture().system);
         if (!home.empty()) home_ = home;
         guard_.observe(instance(), picture(), {});
+        if (!may_attach_to(picture(), guard_.master())) return;
         const auto writes = guard::ask_own_writes(context_.fleet(), instance(), guard_.suspects());
         for (const guard::Judgement::Attach& one : guard_.judge(writes).attach) {
             if (!one.was_master && home.empty()) continue;
@@ -252,7 +299,7 @@ class Roll {
                  .node = one.node,
                  .run = [&](changes::TaskRun&) { return guard::attach(context_.fleet(), instance(), guard_, one); }});
             // No chart is known to say so, and yet it starts as the master: it would do so again.
-            if (attached && one.was_master && home_.empty()) home_ = one.node;
+            if (attached && one.was_master && home_.empty() && picture().sentinels.empty()) home_ = one.node;
         }
     }
 
@@ -282,6 +329,12 @@ class Roll {
     Context& context_;
     RollJob& job_;
     changes::ChangeObserver& observer_;
+    struct ReplacedPod {
+        std::string uid;  // of the old pod
+        std::optional<ReplicationLogin> login;
+        std::string repaired_run_id = {};
+    };
+    std::map<std::string, ReplacedPod> replaced_;  // by node
     guard::Guard guard_;
     std::string home_;
     bool said_when_ = false;

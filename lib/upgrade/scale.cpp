@@ -1,9 +1,10 @@
 #include "upgrade/scale.h"
 
+#include "base/reasons.h"
 #include "base/text.h"
 #include "changes/runner/node_removal.h"
 #include "failover/access_needed.h"
-#include "failover/pre_checks.h"
+#include "failover/checks/pre_checks.h"
 #include "kube/changes.h"
 #include "kube/request.h"
 #include "observe/observe.h"
@@ -141,7 +142,7 @@ class Scale {
                                                  {{"test", target_.path, std::to_string(target_.count)},
                                                   {"replace", target_.path, std::to_string(options_.count)}},
                                                  Deadline::after(scale_request));
-        if (patched || patched.error().reason == kube::unknown_outcome) run.mark_changed();
+        if (patched || patched.error().reason == reasons::uncertain) run.mark_changed();
         TRY(patched);
         achieved_.push_back(
             fmt::format("{} has {} {} (previously {})", target_.name(), options_.count, target_.field, target_.count));

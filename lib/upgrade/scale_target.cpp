@@ -1,7 +1,7 @@
 #include "upgrade/scale_target.h"
 
 #include "base/text.h"
-#include "failover/pre_checks_parts.h"
+#include "failover/checks/pre_checks_parts.h"
 #include "kube/managed_by.h"
 #include "session/node_container.h"
 #include "session/operators.h"

@@ -1,6 +1,8 @@
 #include "upgrade/target.h"
 
+#include "base/reasons.h"
 #include "base/interrupt.h"
+#include "fleet/grouping.h"
 #include "kube/reads.h"
 #include "kube/request.h"
 
@@ -97,6 +99,7 @@ Result<std::vector<UpgradedSet>> find_sets(kube::Client& client, const fleet::In
         if (const auto owner = pod ? kube::custom_owner_of(*pod) : std::nullopt)
             return fail(operated_by(*owner, keeps_image));
         const std::string set = pod == nullptr ? std::string() : set_of(*pod);
+        if (set.empty() && instance.nodes.size() == 1) continue;
         if (set.empty())
             return fail({ErrorCode::refused, fmt::format("pod {} does not belong to a StatefulSet", node.pod),
                          "a new pod would have a different name and address, so the other nodes would not find it",
@@ -104,7 +107,10 @@ Result<std::vector<UpgradedSet>> find_sets(kube::Client& client, const fleet::In
         names.emplace(set, &node);
     }
     if (instance.nodes.size() < 2) {
-        const Hint::Words set{"statefulset/" + (names.empty() ? "NAME" : names.begin()->first), "-n", instance.ns};
+        std::string workload = "statefulset/" + (names.empty() ? "NAME" : names.begin()->first);
+        if (names.empty() && !instance.nodes.empty() && !instance.pods.empty())
+            workload = "deployment/" + fleet::workload(*instance.pods.front());
+        const Hint::Words set{workload, "-n", instance.ns};
         return fail(
             {ErrorCode::refused, fmt::format("{} has no replica", picture.full_name()),
              "the instance has only one server, which would be down while its pod is replaced",
@@ -194,10 +200,10 @@ Result<void> hold_sets(kube::Client& client, std::vector<UpgradedSet>& sets, boo
             continue;
         }
         Error error = done.error();
-        if (error.reason == kube::unknown_outcome) held = true;
+        if (error.reason == reasons::uncertain) held = true;
         if (i > 0 && std::ranges::none_of(sets, &UpgradedSet::begun)) {
             if (const Result<void> back = restore_sets(client, sets, i, images_before); back)
-                held = error.reason == kube::unknown_outcome;
+                held = error.reason == reasons::uncertain;
             else
                 error.cause += fmt::format("; the rollback also failed: {}", back.error().message);
         }

@@ -5,7 +5,7 @@
 #include "failover/access_needed.h"
 #include "failover/await_sentinels.h"
 #include "failover/candidates.h"
-#include "failover/pre_checks.h"
+#include "failover/checks/pre_checks.h"
 #include "kube/managed_by.h"
 #include "kube/ownership.h"
 #include "kube/resource.h"

@@ -67,13 +67,13 @@ class Changes(Calling):
     def test_a_server_error_leaves_the_outcome_open(self):
         self.on_patch(Answer(503, "upstream went away", {"Retry-After": "1"}))
         said = self.call(*PATCH, code=1)
-        self.assertEqual(said.lines, ["error SERVER_ERROR UNKNOWN_OUTCOME", UNKNOWN, "the API server returned 503 for patch services redis: upstream went away",
+        self.assertEqual(said.lines, ["error SERVER_ERROR UNCERTAIN", UNKNOWN, "the API server returned 503 for patch services redis: upstream went away",
                                       "check the object before you try again"])
         self.sent()
 
     def test_a_connection_that_breaks_after_it_was_sent_leaves_the_outcome_open(self):
         self.on_patch(drop)
-        self.assertEqual(self.call(*PATCH, code=1).lines[:2], ["error UNREACHABLE UNKNOWN_OUTCOME", UNKNOWN])
+        self.assertEqual(self.call(*PATCH, code=1).lines[:2], ["error UNREACHABLE UNCERTAIN", UNKNOWN])
         self.sent()
 
     def test_no_answer_in_time_leaves_the_outcome_open(self):
@@ -83,7 +83,7 @@ class Changes(Calling):
 
         self.on_patch(never_answer)
         said = self.call(*PATCH, code=1, timeout_ms=300)
-        self.assertEqual(said.lines[:2], ["error TIMEOUT UNKNOWN_OUTCOME", UNKNOWN])
+        self.assertEqual(said.lines[:2], ["error TIMEOUT UNCERTAIN", UNKNOWN])
         speed.at_most(said.seconds, 0.9, "a PATCH with a timeout of 300 ms")
         self.sent()
 

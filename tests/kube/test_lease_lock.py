@@ -203,7 +203,7 @@ class LeaseLock(Calling):
         process = self.held("pause", "check")
         self.before_put = self.fails
         time.sleep(19)
-        self.assertEqual(self.after_a_second(process)[:3], ["pause", "error SERVER_ERROR UNKNOWN_OUTCOME", "it is unknown whether the API server applied this request: update leases redisctl-redis"])
+        self.assertEqual(self.after_a_second(process)[:3], ["pause", "error SERVER_ERROR UNCERTAIN", "it is unknown whether the API server applied this request: update leases redisctl-redis"])
 
     def test_a_renewal_that_fails_is_no_error_while_enough_is_left(self):
         process = self.held("pause", "check")

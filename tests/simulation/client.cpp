@@ -135,7 +135,7 @@ Result<void> SimulatedClient::begin_api_request() {
 }
 
 Result<void> SimulatedClient::end_api_change() const {
-    if (loses_answer) return no_answer(reasons::unknown_outcome);
+    if (loses_answer) return no_answer(reasons::uncertain);
     return {};
 }
 

@@ -1,4 +1,4 @@
-#include "backup/incr_file.h"
+#include "backup/recording/incr_file.h"
 #include "redis/codec.h"
 #include "tests/support/temp_dir.h"
 

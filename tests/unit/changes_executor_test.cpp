@@ -2,6 +2,7 @@
 #include "changes/plan/steps.h"
 #include "stub_instance_client.h"
 
+#include "base/reasons.h"
 #include <doctest/doctest.h>
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
@@ -265,7 +266,7 @@ TEST_CASE("Replicas that were detached for the deletion of their master's pod ar
     gone.id = "delete";
     gone.action = DeletePod{"redis-0", "uid-0"};
     it.plan.steps.insert(it.plan.steps.begin() + 1, {detach, gone});
-    it.client.direct = fail(Error{ErrorCode::timeout, "no answer", {}, {}, std::string(uncertain)});
+    it.client.direct = fail(Error{ErrorCode::timeout, "no answer", {}, {}, reasons::uncertain});
     const Report before = it.forward();
     CHECK(before.outcome == Outcome::rolled_back);  // nothing was deleted yet
     CHECK(it.state() == "a=old b=old c=old d=old e=old");
@@ -321,7 +322,7 @@ TEST_CASE("A step that is not essential is a warning") {
 
 TEST_CASE("If it is unknown whether the point of no return was passed, nothing is undone") {
     Bench bench;
-    bench.client.silent["c"] = Error{ErrorCode::timeout, "no answer", "", "", std::string(uncertain)};
+    bench.client.silent["c"] = Error{ErrorCode::timeout, "no answer", "", "", reasons::uncertain};
     bench.client.unread["c"] = Error{ErrorCode::timeout, "no answer", "", "", ""};
     bench.at("c").before.clear();
     const Report report = bench.forward();
@@ -331,7 +332,7 @@ TEST_CASE("If it is unknown whether the point of no return was passed, nothing i
 
 TEST_CASE("A step whose response is lost succeeds if its postconditions hold") {
     Bench bench;
-    bench.client.silent["c"] = Error{ErrorCode::timeout, "no answer", "", "", std::string(uncertain)};
+    bench.client.silent["c"] = Error{ErrorCode::timeout, "no answer", "", "", reasons::uncertain};
     const Report report = bench.forward();
     CHECK(report.outcome == Outcome::done);
     CHECK(bench.state() == "a=new b=new c=new d=new e=new");

@@ -1,5 +1,5 @@
 #include "failover/election.h"
-#include "failover/emergency_checks.h"
+#include "failover/checks/emergency_checks.h"
 #include "failover/planner.h"
 #include "failover/switch_input.h"
 #include "tests/unit/healthy_facts.h"

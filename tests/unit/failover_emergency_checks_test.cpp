@@ -1,4 +1,4 @@
-#include "failover/emergency_checks.h"
+#include "failover/checks/emergency_checks.h"
 #include "tests/unit/healthy_facts.h"
 
 #include <doctest/doctest.h>

@@ -1,4 +1,4 @@
-#include "failover/pre_checks.h"
+#include "failover/checks/pre_checks.h"
 #include "tests/unit/healthy_facts.h"
 
 #include <doctest/doctest.h>
@@ -533,7 +533,7 @@ TEST_CASE("What cannot be overridden is not, and says what can") {
               "--override accepts background-save, last-save, latency, modules, maxmemory-policy, persistence, "
               "backlog-size, "
               "other-nodes, drift, k8s-node, sentinels-silent, sentinel-rights, data, replication-errors, features, "
-              "users, services, maxmemory, offset-gap, sentinel-agreement, sentinel-quorum");
+              "users, services, maxmemory, offset-gap, sentinel-agreement, sentinel-quorum, probes");
         return checks.error();
     };
     CHECK(refused("target-link").message == "check target-link cannot be overridden");

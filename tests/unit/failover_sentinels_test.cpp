@@ -1,6 +1,6 @@
 #include "failover/engine_choice.h"
 #include "failover/planner.h"
-#include "failover/pre_checks.h"
+#include "failover/checks/pre_checks.h"
 #include "failover/switch_input.h"
 #include "tests/unit/healthy_facts.h"
 

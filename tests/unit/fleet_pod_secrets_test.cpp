@@ -239,7 +239,7 @@ TEST_CASE("TLS is read from environment, arguments and probes, with the certific
          "arg --port 0", "", "", "", "", 6379},
         {"probe",
          [](auto& p) {
-             p.containers[0].probe_commands = {"redis-cli --tls --cacert /c/ca.crt ping"};
+             p.containers[0].probes = {{"liveness", "redis-cli --tls --cacert /c/ca.crt ping"}};
              p.containers[0].mounts = {{"c", "/c", ""}};
              p.volumes = {secret_volume("c", "own")};
          },

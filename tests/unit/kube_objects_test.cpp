@@ -95,7 +95,11 @@ TEST_CASE("a pod is read with every field in use") {
     CHECK(redis.mounts[1].volume == "config");
     CHECK(redis.mounts[1].path == "/etc/redis.conf");
     CHECK(redis.mounts[1].sub_path == "redis.conf");
-    CHECK(redis.probe_commands == std::vector<std::string>{"sh -c redis-cli ping", "true"});
+    REQUIRE(redis.probes.size() == 3);
+    CHECK(redis.probes[0].kind == "liveness");
+    CHECK(redis.probes[0].command == "sh -c redis-cli ping");
+    CHECK(redis.probes[1].command.empty());
+    CHECK(redis.probes[2].command == "true");
 
     REQUIRE(pod.volumes.size() == 5);
     CHECK(pod.volumes[0].pvc == "data-redis-1");

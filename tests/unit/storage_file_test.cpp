@@ -22,6 +22,7 @@ struct MemoryFile final : Storage {
     Result<std::vector<Entry>> list(const std::string&) override { return fail(Error{}); }
     Result<std::unique_ptr<Upload>> create(const std::string&, const std::string&) override { return fail(Error{}); }
     Result<void> remove(const std::string&, const std::string&) override { return fail(Error{}); }
+    Result<void> check_writable(const std::string&) override { return fail(Error{}); }
 
     std::string content;
     size_t piece;

@@ -1,5 +1,5 @@
 #include "topology/causes.h"
-#include "topology/finding_codes.h"
+#include "topology/codes/finding_codes.h"
 
 #include <doctest/doctest.h>
 

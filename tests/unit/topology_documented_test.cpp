@@ -1,4 +1,4 @@
-#include "topology/finding_codes.h"
+#include "topology/codes/finding_codes.h"
 
 #include <doctest/doctest.h>
 

@@ -6,6 +6,8 @@
 #include "changes/executor/conditions.h"
 #include "changes/executor/divergent_writes.h"
 #include "changes/executor/passwords.h"
+#include "changes/executor/rerouting.h"
+#include "changes/executor/script_patch.h"
 #include "changes/executor/switch_record.h"
 #include "kube/changes.h"
 #include "net/endpoint.h"
@@ -21,12 +23,12 @@ namespace redisctl::changes {
 namespace {
 
 constexpr Millis action_timeout{3'000}, action_poll_interval{100};
-constexpr Millis promotion_precheck_timeout{250}, resync_busy_timeout{60'000}, endpoints_timeout{30'000};
+constexpr Millis promotion_precheck_timeout{250}, resync_busy_timeout{60'000};
 
 // Marks a connection error as UNCERTAIN if the request may have reached the server.
 Error with_uncertainty(Error error) {
     if (!may_have_arrived(error)) return error;
-    error.reason = uncertain;
+    error.reason = reasons::uncertain;
     if (error.hint.empty()) error.hint = Hint("resume");
     return error;
 }
@@ -126,7 +128,7 @@ class Performer {
     }
 
     Result<void> operator()(const CloseClients& close) {
-        TRY(client_.pause(Millis(close.after_ms)));
+        TRY(client_.pause(time_until_routes_settle(readings_.routes) + Millis(close.after_ms)));
         return close_connections(client_, close.node, &redis::ConnectedClient::is_application);
     }
 
@@ -223,11 +225,9 @@ class Performer {
                               {"replace", "/spec/selector", selector_json(patch.to)}});
     }
 
-    Result<void> operator()(const AwaitEndpoints& wait) {
-        const auto routes_only_to_pod = [&](const auto& slices) { return ready_pods(slices) == std::set{wait.pod}; };
-        TRY(client_.await_endpoints(wait.service, routes_only_to_pod, Deadline::after(endpoints_timeout)));
-        return wait.settle_ms > 0 ? client_.pause(Millis(wait.settle_ms)) : Result<void>{};
-    }
+    Result<void> operator()(const AwaitEndpoints& wait) { return await_route(client_, wait, readings_); }
+
+    Result<void> operator()(const PatchScripts& patch) { return patch_scripts(client_, patch); }
 
     Result<void> operator()(const PatchLabel& patch) {
         const std::string path = kube::json_pointer({"metadata", "labels", patch.key});
@@ -371,7 +371,7 @@ class Performer {
 }  // namespace
 
 Error uncertain_error(std::string message, std::string cause) {
-    return {ErrorCode::timeout, std::move(message), std::move(cause), Hint("resume"), std::string(uncertain)};
+    return {ErrorCode::timeout, std::move(message), std::move(cause), Hint("resume"), reasons::uncertain};
 }
 
 void probe_first_write(InstanceClient& client, const std::string& node, const std::string& key, Readings& readings) {
@@ -390,10 +390,7 @@ bool is_node_unreachable(const Error& error) {
 }
 
 Result<void> perform(InstanceClient& client, const Action& action, Readings& readings, const Reverify& reverify) {
-    Result<void> performed = std::visit(Performer(client, readings, reverify), action);
-    // A request to the API server that may have been applied is as uncertain as an unanswered Redis command.
-    if (!performed && performed.error().reason == reasons::unknown_outcome) performed.error().reason = uncertain;
-    return performed;
+    return std::visit(Performer(client, readings, reverify), action);
 }
 
 }  // namespace redisctl::changes

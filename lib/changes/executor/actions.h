@@ -16,11 +16,21 @@
 
 namespace redisctl::changes {
 
-inline constexpr std::string_view uncertain = "UNCERTAIN";
 inline constexpr const char* not_saved_reason = "CONFIG_NOT_SAVED";
 
 // A timeout with the reason UNCERTAIN, and `resume` as its hint.
 Error uncertain_error(std::string message, std::string cause);
+
+// What new connections have met since the routes were changed (rerouting.h).
+struct RouteReadings {
+    std::optional<TimePoint> rerouted;      // the first route was changed, before the promotion
+    std::string target;
+    std::optional<int64_t> refusals;        // the target's READONLY errors at that time; nullopt: unknown
+    TimePoint last_without_refusal = {};
+    bool has_refused = false;
+    std::optional<TimePoint> settled;  // from then on, every kube-proxy is assumed to have the new routes
+    std::optional<TimePoint> routed;   // routes that were changed after the promotion led to the new master
+};
 
 // Measurements taken during a run.
 struct Readings {
@@ -32,6 +42,7 @@ struct Readings {
     bool promoted = false;                    // the target was seen as the master, whatever it is now
     std::vector<DivergentWrites> saved;       // from the demoted masters of a split brain
     std::set<std::string> unsaved_sentinels;  // they made a change, but could not write their file
+    RouteReadings routes = {};
 };
 
 // False only if no connection existed. A connection that broke has a reason (CLOSED, TLS).

@@ -29,7 +29,7 @@ struct AssumptionTable {
     }
 
     Assumptions operator()(const AnyAction<PatchSelector, PatchLabel, Annotate, WriteProbe, ServiceProbe, CloseClients,
-                                           Monitor> auto&) const {
+                                           Monitor, PatchScripts> auto&) const {
         return {RoleAssumption::not_superseded, false};
     }
 

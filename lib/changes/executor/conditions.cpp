@@ -3,6 +3,7 @@
 #include "base/reasons.h"
 #include "base/text.h"
 #include "changes/executor/passwords.h"
+#include "changes/executor/script_patch.h"
 #include "changes/executor/sentinel_conditions.h"
 #include "redis/info_fields.h"
 #include "redis/sentinel_view.h"
@@ -44,6 +45,7 @@ struct ConditionInputs {
     void operator()(const ListedBy& c) { nodes.insert(c.master), nodes.insert(c.node); }
     void operator()(const SettingIs& c) { settings.insert({c.node, c.name}); }
     void operator()(const WritesRefused& c) { nodes.insert(c.node), settings.insert({c.node, minimum}); }
+    void operator()(const LinkIsDown& c) { nodes.insert(c.node); }
     void operator()(const HandsOver& c) { nodes.insert(c.node); }
     void operator()(const OffsetGapAtMost& c) { nodes.insert(c.master), nodes.insert(c.replica); }
     template <class T>
@@ -231,6 +233,13 @@ class ConditionEvaluator {
         return Holds::yes_if(found.empty(), found);
     }
 
+    Result<Holds> operator()(const LinkIsDown& c) const {
+        TRY_ASSIGN(const NodeView view, views_.at(c.node));
+        const bool is_down = view.link_up == false && view.sync_in_progress != true;
+        return Holds::yes_if(is_down, fmt::format("{} is connected to its master again", c.node));
+    }
+
+    Result<Holds> operator()(const ScriptsHave& c) const { return holds(client_, c); }
     Result<Holds> operator()(const PasswordKept& c) const { return holds(client_, c); }
     Result<Holds> operator()(const SamePassword& c) const { return holds(client_, c); }
     Result<Holds> operator()(const LogsIn& c) const { return holds(client_, c, deadline_); }

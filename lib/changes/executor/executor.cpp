@@ -7,6 +7,7 @@
 #include "changes/executor/conditions.h"
 #include "changes/executor/data_safeguard.h"
 #include "changes/executor/promotion.h"
+#include "changes/executor/rerouting.h"
 #include "redis/node_view.h"
 
 #include <fmt/core.h>
@@ -47,7 +48,7 @@ Error unmet_condition_error(const Step& step, const Holds& holds, std::string_vi
     const ErrorCode code = holds.truth == Truth::no ? ErrorCode::conflict : ErrorCode::timeout;
     return Error{code, fmt::format("{}: {}", step.id, holds.found),
                  fmt::format("the state {} the step does not match the plan", when), Hint("status"),
-                 holds.truth == Truth::no ? "" : std::string(uncertain)};
+                 holds.truth == Truth::no ? "" : reasons::uncertain};
 }
 
 bool needs_later_steps_undone(const Step& step) {
@@ -101,7 +102,7 @@ class PlanExecution {
                 add_warning(std::move(done).error());
                 continue;
             }
-            if (step.commits && done.error().reason == uncertain) return unknown(std::move(done).error());
+            if (step.commits && done.error().reason == reasons::uncertain) return unknown(std::move(done).error());
             if (!report_.committed) {
                 if (Result<void> seen = observe_promotion(); !seen) return unknown(std::move(seen).error());
                 if (!report_.committed) return roll_back(std::move(done).error());
@@ -249,19 +250,23 @@ class PlanExecution {
                     Error{ErrorCode::timeout,
                           fmt::format("a command that timed out may still be executed on {}", fmt::join(nodes, ", ")),
                           "the connection that sent the command could not be closed on the server", Hint("abort"),
-                          std::string(uncertain)});
+                          reasons::uncertain});
         }
     }
 
     // A signal ends a step that only waits, unless a new master has been promoted and the remaining steps route to it.
     bool stops_at_signal(const Step& step) const {
         const bool moves_master = !plan_.to.empty() && plan_.replica.empty();
-        return std::holds_alternative<Wait>(step.action) && !step.commits && !(report_.committed && moves_master);
+        const bool only_waits =
+            std::holds_alternative<Wait>(step.action) || std::holds_alternative<AwaitEndpoints>(step.action);
+        return only_waits && !step.commits && !(report_.committed && moves_master);
     }
 
     std::optional<Error> asked_to_stop(const Step& step) {
         const TimePoint asked = SteadyClock::now();
-        const bool may_continue = interrupt::count() == 0 && observer_.may_continue(step);
+        // No question may keep clients waiting.
+        const bool clients_wait = report_.readings.window_opened || report_.readings.routes.rerouted;
+        const bool may_continue = interrupt::count() == 0 && (clients_wait || observer_.may_continue(step));
         lap_started_ += SteadyClock::now() - asked;  // the time at a prompt belongs to no step
         if (may_continue) return std::nullopt;
         return Error{ErrorCode::interrupted, fmt::format("stopped before {}", step.id), {}, {}, {}};
@@ -400,8 +405,10 @@ class PlanExecution {
             report_.changed = true;
         }
         const interrupt::Patience signals_to_stop(stops_at_signal(step) ? 1 : 3);
+        if (step.reroutes) note_rerouting(client_, plan_.to, report_.readings.routes);
         if (step.opens_window && !report_.readings.window_opened) {
             actions_.detect_supersession();  // here, so that it does not count as a part of the outage
+            poll_refusals(client_, report_.readings.routes);
             report_.readings.window_opened = SteadyClock::now();
         }
         const bool had_offset = report_.readings.final_offset.has_value();
@@ -413,7 +420,7 @@ class PlanExecution {
         // `resume` cannot read the offset again: after the switch the old master may have done a full resync.
         if (!had_offset && report_.readings.final_offset && report_.readings.fenced_at_reading)
             journal_.note({{"record", "reading"}, {"finalOffset", *report_.readings.final_offset}});
-        if (!performed && performed.error().reason != uncertain) {
+        if (!performed && performed.error().reason != reasons::uncertain) {
             refused_[step.id] = performed.error().reason;
             return performed;
         }

@@ -8,6 +8,7 @@
 #include "changes/plan/plan.h"
 #include "fleet/replication_stream.h"
 #include "kube/changes.h"
+#include "kube/config_map.h"
 #include "kube/objects.h"
 #include "net/endpoint.h"
 #include "redis/connection.h"
@@ -80,7 +81,7 @@ class InstanceClient {
     // These fail without Kubernetes.
     virtual Result<kube::Service> service(const std::string& name) = 0;
     virtual Result<kube::Pod> pod(const std::string& name) = 0;
-    // Errors: conflict when a `test` of it fails; reason UNKNOWN_OUTCOME when it may have been done.
+    // Errors: conflict when a `test` of it fails; reason UNCERTAIN when it may have been done.
     virtual Result<void> patch(ObjectKind kind, const std::string& name, const std::vector<kube::PatchOp>& ops) = 0;
     // Annotations of a Service; an empty value removes one.
     virtual Result<void> annotate(const std::string& service, const std::map<std::string, std::string>& values) = 0;
@@ -91,6 +92,8 @@ class InstanceClient {
                                          Deadline deadline) = 0;
     virtual Result<void> delete_pod(const std::string& name, const std::string& uid) = 0;
     virtual Result<void> merge_patch(const MergePatch& patch) = 0;
+    virtual Result<kube::ConfigMapTexts> config_map(const std::string& name) = 0;
+    virtual Result<void> patch_config_map(const std::string& name, const std::vector<kube::PatchOp>& ops) = 0;
 };
 
 }  // namespace redisctl::changes

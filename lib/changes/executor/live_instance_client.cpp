@@ -145,7 +145,7 @@ Result<void> LiveInstanceClient::patch(ObjectKind kind, const std::string& name,
             kube::guarded_patch(*client_, resource, instance_.ns, name, guarded, Deadline::after(api_request_timeout));
         if (patched) return {};
         Error& error = patched.error();
-        if (error.reason == kube::unknown_outcome) abandoned_patches_.emplace(kind, name);
+        if (error.reason == reasons::uncertain) abandoned_patches_.emplace(kind, name);
         if (error.reason != reasons::patch_test || attempt == most_attempts) return fail(std::move(error));
         // The kubelet's status updates change the version too.
         const Result<std::string> current = resource_version(kind, name);
@@ -196,6 +196,19 @@ Result<void> LiveInstanceClient::await_endpoints(
 Result<void> LiveInstanceClient::delete_pod(const std::string& name, const std::string& uid) {
     if (!client_) return no_kubernetes();
     return kube::delete_pod(*client_, instance_.ns, name, uid, Deadline::after(api_request_timeout));
+}
+
+Result<kube::ConfigMapTexts> LiveInstanceClient::config_map(const std::string& name) {
+    if (!client_) return no_kubernetes();
+    const Deadline deadline = Deadline::after(api_request_timeout);
+    return kube::await(*client_, kube::read_config_map(*client_, instance_.ns, name, deadline), deadline);
+}
+
+Result<void> LiveInstanceClient::patch_config_map(const std::string& name, const std::vector<kube::PatchOp>& ops) {
+    if (!client_) return no_kubernetes();
+    TRY(kube::guarded_patch(*client_, kube::resource::config_maps, instance_.ns, name, ops,
+                            Deadline::after(api_request_timeout)));
+    return {};
 }
 
 Result<void> LiveInstanceClient::merge_patch(const MergePatch& patch) {

@@ -49,6 +49,8 @@ class LiveInstanceClient final : public InstanceClient {
                                  Deadline deadline) override;
     Result<void> delete_pod(const std::string& node, const std::string& uid) override;
     Result<void> merge_patch(const MergePatch& patch) override;
+    Result<kube::ConfigMapTexts> config_map(const std::string& name) override;
+    Result<void> patch_config_map(const std::string& name, const std::vector<kube::PatchOp>& ops) override;
 
   private:
     static tl::unexpected<Error> no_kubernetes();

@@ -1,5 +1,6 @@
 #include "changes/executor/promotion.h"
 
+#include "base/reasons.h"
 #include "base/interrupt.h"
 #include "changes/executor/actions.h"
 #include "changes/executor/clients.h"
@@ -117,7 +118,7 @@ Result<bool> was_promoted(InstanceClient& client, const Plan& plan, const std::f
                           "{}; until the outcome is known, {} accepts writes only while all its replicas are connected",
                           why, plan.from)
                     : fmt::format("{}; until the outcome is known, {} accepts no writes", why, plan.from),
-            Hint("resume"), std::string(uncertain)});
+            Hint("resume"), reasons::uncertain});
     }
 }
 

@@ -4,6 +4,7 @@
 #include "redis/reply_error.h"
 #include "redis/sentinel_view.h"
 
+#include "base/reasons.h"
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -127,7 +128,7 @@ class SentinelFailoverSupervisor {
         poll();
         if (promoted_) return {};
         Result<void> other = silent_ ? Result<void>{} : gave_up();
-        if (!other && other.error().reason == uncertain) return other;
+        if (!other && other.error().reason == reasons::uncertain) return other;
         return fail(std::move(why));
     }
 

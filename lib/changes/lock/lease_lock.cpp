@@ -1,5 +1,6 @@
 #include "changes/lock/lease_lock.h"
 
+#include "base/reasons.h"
 #include "base/interrupt.h"
 #include "base/text.h"
 #include "kube/request.h"
@@ -39,7 +40,7 @@ void set_note(kube::Lease& lease, const std::string& note) {
 
 // The write may or may not have happened; only reading the Lease shows which.
 bool must_reread(const Error& error) {
-    return error.code == ErrorCode::conflict || error.reason == kube::unknown_outcome;
+    return error.code == ErrorCode::conflict || error.reason == reasons::uncertain;
 }
 
 Result<std::optional<kube::Lease>> find_lease(kube::Client& client, const std::string& ns, const std::string& name,

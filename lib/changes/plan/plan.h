@@ -150,11 +150,21 @@ struct OnePassword {
     std::string node, user = "default";
     bool expected = true;
 };
+// Each of these files of the ConfigMap has this line from redisctl. An empty line: none has one.
+struct ScriptsHave {
+    std::string config_map;
+    std::vector<std::string> files;
+    std::string line;
+};
+// The node is a replica whose link is down.
+struct LinkIsDown {
+    std::string node;
+};
 using Condition =
     std::variant<RoleIs, SameProcess, Follows, FollowsAddress, ListedBy, SettingIs, WritesRefused, HandsOver,
                  OffsetGapAtMost, SelectorIs, EndpointsAre, LabelIs, AnnotationIs, PodGone, SentinelsName, SentinelSees,
                  SentinelsSeeReplica, SentinelInFailover, SentinelIdle, SentinelKnows, SentinelForgot, SentinelWatches,
-                 SentinelSettings, PasswordKept, SamePassword, LogsIn, OnePassword>;
+                 SentinelSettings, PasswordKept, SamePassword, LogsIn, OnePassword, ScriptsHave, LinkIsDown>;
 
 // --- Actions. ---
 
@@ -252,9 +262,12 @@ struct PatchSelector {
     std::string service;
     std::map<std::string, std::string> from, to;
 };
+// Waits until the Service routes only to the pod, and then `settle_ms` for kube-proxy. Before the promotion that second
+// wait ends as soon as the target refuses a write (changes/executor/rerouting.h).
 struct AwaitEndpoints {
     std::string service, pod;
     int64_t settle_ms = 0;
+    int64_t timeout_ms = 30'000;  // before the promotion, counted from the first change of a route
 };
 struct PatchLabel {
     std::string pod, key, from, to;  // empty: absent
@@ -352,10 +365,20 @@ struct CopyKeys {
     std::string secret;
     std::map<std::string, std::string> to_from;
 };
+// Puts one line at the top of shell scripts in a ConfigMap, in place of an earlier one (topology/pod_scripts.h). An empty
+// line only removes that. Then it changes an annotation of the pods, which makes the kubelet update their files at once.
+struct PatchScripts {
+    std::string ns, config_map;
+    std::vector<std::string> files;
+    std::string line;
+    std::vector<std::string> pods;
+    std::string annotation, value;  // an empty value removes the annotation
+    int64_t settle_ms = 0;
+};
 using Action = std::variant<Wait, Send, HandOver, TakeBack, SentinelFailover, SentinelsAgree, NotifySentinels, Promote,
                             CatchUp, PatchSelector, AwaitEndpoints, PatchLabel, Annotate, WriteProbe, ServiceProbe,
                             DeletePod, SaveDivergentWrites, Monitor, LogInAs, KeepPassword, SendPassword, CopyKeys,
-                            AwaitFullSync, SetBootstrapNode, CopyUsers, CloseClients, WatchLogins>;
+                            AwaitFullSync, SetBootstrapNode, CopyUsers, CloseClients, WatchLogins, PatchScripts>;
 
 // A JSON merge patch (RFC 7386) of any Kubernetes object. Actions for a particular operator are translated to this by
 // an overload of merge_patch_of, so that the executor needs no knowledge of operators.
@@ -384,6 +407,7 @@ struct Step {
     bool commits = false;        // the point of no return: later failures never cause an undo
     std::string achieved;        // a sentence that is true once it is done: "s1 forgot 10.0.0.7:26379"; may be empty
     bool essential = true;       // false: a failure is only a warning
+    bool reroutes = false;       // from here on new connections can reach the target, which is still a replica
 };
 
 // A replica's rank as a failover candidate, with the reasons.

@@ -60,6 +60,8 @@ REDISCTL_ALTERNATIVE(SamePassword, "samePassword", f("one", x.one), f("other", x
 REDISCTL_ALTERNATIVE(LogsIn, "logsIn", f("node", x.node), f("password", x.password), f("accepted", x.accepted),
                      f("user", x.user))
 REDISCTL_ALTERNATIVE(OnePassword, "onePassword", f("node", x.node), f("user", x.user), f("expected", x.expected))
+REDISCTL_ALTERNATIVE(ScriptsHave, "scriptsHave", f("configMap", x.config_map), f("files", x.files), f("line", x.line))
+REDISCTL_ALTERNATIVE(LinkIsDown, "linkIsDown", f("node", x.node))
 
 REDISCTL_ALTERNATIVE(Wait, "wait", f("timeoutMs", x.timeout_ms))
 REDISCTL_ALTERNATIVE(Send, "send", f("to", x.to))
@@ -80,7 +82,7 @@ REDISCTL_ALTERNATIVE(CatchUp, "catchUp", f("master", x.master), f("replica", x.r
                      f("once", x.once))
 REDISCTL_ALTERNATIVE(PatchSelector, "patchSelector", f("service", x.service), f("from", x.from), f("to", x.to))
 REDISCTL_ALTERNATIVE(AwaitEndpoints, "awaitEndpoints", f("service", x.service), f("pod", x.pod),
-                     f("settleMs", x.settle_ms))
+                     f("settleMs", x.settle_ms), f("timeoutMs", x.timeout_ms))
 REDISCTL_ALTERNATIVE(PatchLabel, "patchLabel", f("pod", x.pod), f("key", x.key), f("from", x.from), f("to", x.to))
 REDISCTL_ALTERNATIVE(Annotate, "annotate", f("service", x.service), f("values", x.values))
 REDISCTL_ALTERNATIVE(WriteProbe, "writeProbe", f("node", x.node), f("key", x.key), f("replicas", x.replicas),
@@ -106,6 +108,9 @@ REDISCTL_ALTERNATIVE(CopyUsers, "copyUsers", f("from", x.from), f("users", x.use
                      f("onlyPasswords", x.only_passwords))
 REDISCTL_ALTERNATIVE(CloseClients, "closeClients", f("node", x.node), f("afterMs", x.after_ms))
 REDISCTL_ALTERNATIVE(WatchLogins, "watchLogins", f("node", x.node), f("user", x.user), f("durationMs", x.duration_ms))
+REDISCTL_ALTERNATIVE(PatchScripts, "patchScripts", f("namespace", x.ns), f("configMap", x.config_map),
+                     f("files", x.files), f("line", x.line), f("pods", x.pods), f("annotation", x.annotation),
+                     f("value", x.value), f("settleMs", x.settle_ms))
 
 REDISCTL_FIELDS(NotifySentinels::Hello, f("sentinel", x.sentinel), f("byHost", x.by_host), f("byPort", x.by_port),
                 f("byId", x.by_id), f("fromHost", x.from_host), f("fromPort", x.from_port), f("host", x.host),
@@ -125,7 +130,7 @@ REDISCTL_FIELDS(Baseline, f("replid", x.replid), f("runIds", x.run_ids), f("sync
 REDISCTL_FIELDS(Step, f("id", x.id), f("why", x.why), f("node", x.node), f("before", x.before), f("action", x.action),
                 f("after", x.after), f("undo", x.undo), f("undone", x.undone), f("already", x.already),
                 f("patienceMs", x.timeout_ms), f("opensWindow", x.opens_window), f("pointOfNoReturn", x.commits),
-                f("achieved", x.achieved), f("essential", x.essential))
+                f("achieved", x.achieved), f("essential", x.essential), f("reroutes", x.reroutes))
 REDISCTL_FIELDS(fleet::OtherSystem, f("context", x.context), f("kubeconfig", x.kubeconfig), f("namespace", x.ns),
                 f("instance", x.instance), f("hosts", x.hosts), f("sentinels", x.sentinels))
 REDISCTL_FIELDS(Plan, f("command", x.command), f("instance", x.instance), f("namespace", x.ns), f("system", x.system),

@@ -63,6 +63,16 @@ std::vector<std::string> lines_of_hand_over(const HandOver& over) {
     return lines;
 }
 
+std::vector<std::string> lines_of_script_patch(const PatchScripts& patch) {
+    const std::string files = fmt::format("ConfigMap {}, {}", patch.config_map, fmt::join(patch.files, ", "));
+    const std::string annotation = patch.annotation + (patch.value.empty() ? "-" : "=" + patch.value);
+    std::vector<std::string> lines{
+        patch.line.empty() ? files + ": remove the line that redisctl added" : files + ": begin with: " + patch.line,
+        fmt::format("kubectl annotate pod {} --overwrite {}", fmt::join(patch.pods, " "), annotation)};
+    if (patch.settle_ms > 0) lines.push_back(fmt::format("wait {} ms for probes that are running", patch.settle_ms));
+    return lines;
+}
+
 std::string password_location(const PasswordAt& at) {
     if (!at.setting.empty()) return fmt::format("{} of {}", at.setting, at.node);
     if (!at.node.empty()) return fmt::format("the password that redisctl uses for {}", at.node);
@@ -271,6 +281,7 @@ std::vector<std::string> lines_of(const Action& action) {
             [](const WatchLogins& watch) {
                 return Lines{fmt::format("{}> ACL LOG, for {} ms", watch.node, watch.duration_ms)};
             },
+            [](const PatchScripts& patch) { return lines_of_script_patch(patch); },
             [](const SetBootstrapNode& lead) {
                 return Lines{fmt::format("kubectl patch redisfailover {} -n {} --type=merge -p '{}'", lead.failover,
                                          lead.ns, merge_patch_of(lead).json)};
@@ -368,6 +379,11 @@ std::string sentence_of(const Condition& condition) {
                 return fmt::format("{} {} {}", c.node, c.accepted ? "accepts" : "rejects",
                                    password_location(c.password));
             },
+            [](const ScriptsHave& c) {
+                return fmt::format("{} in ConfigMap {}: {}", fmt::join(c.files, ", "), c.config_map,
+                                   c.line.empty() ? "not patched" : "patched with " + c.line);
+            },
+            [](const LinkIsDown& c) { return fmt::format("the replication link of {} is down", c.node); },
             [](const OnePassword& c) {
                 return fmt::format("{} accepts {}", c.node, c.expected ? "one password" : "both passwords");
             },

@@ -41,6 +41,8 @@ inline const std::string fence_value = std::to_string(redis::fencing_minimum);
 struct MovedService {
     std::string name;
     std::map<std::string, std::string> from, to;  // selectors
+    std::string pod_to_label = {};  // the pod that `to` selects by name, if it does not have that label yet
+    std::string original = {};      // the selector to record on the Service, if `to` drops a part of it
 };
 
 // Set on the Services while the master is not on the pod that its chart starts as master. The value is a sentence.

@@ -122,7 +122,7 @@ Observation observe_once(InstanceClient& client, const Plan& plan, const std::st
     if (const auto& view = views.at(expected); !view && masters.empty())
         return {Truth::unknown,
                 {ErrorCode::timeout, fmt::format("it is unknown whether {} is the master", expected),
-                 view.error().message, Hint("status"), std::string(uncertain)}};
+                 view.error().message, Hint("status"), reasons::uncertain}};
     if (masters.empty() || masters.front() != expected)
         return {Truth::no,
                 {ErrorCode::conflict,
@@ -149,7 +149,7 @@ Observation observe_once(InstanceClient& client, const Plan& plan, const std::st
                  Hint("status"), "OTHER_MASTER"}};
     return {Truth::unknown,
             {ErrorCode::timeout, fmt::format("it is unknown whether clients are directed to {}", expected),
-             routes.found, Hint("status"), std::string(uncertain)}};
+             routes.found, Hint("status"), reasons::uncertain}};
 }
 
 }  // namespace

@@ -2,7 +2,6 @@
 #pragma once
 
 #include "base/result.h"
-#include "fleet/node.h"
 #include "session/context.h"
 #include "topology/picture.h"
 

@@ -4,6 +4,7 @@
 #include "base/reasons.h"
 #include "changes/executor/clients.h"
 #include "changes/executor/divergent_writes.h"
+#include "changes/executor/rerouting.h"
 #include "changes/executor/supersession.h"
 #include "changes/runner/final_state.h"
 #include "changes/runner/other_choice.h"
@@ -40,6 +41,8 @@ class StepReporter final : public Observer {
     bool may_continue(const Step& step) override {
         std::string what = fmt::format("{}: {}", step.id, step.why);
         for (const std::string& line : lines_of(step.action)) what += "\n  " + line;
+        if (step.reroutes || step.opens_window)
+            what += "\nThis step interrupts writes, so the remaining steps follow without a question.";
         return observer_.may_continue(what).has_value();
     }
 
@@ -55,9 +58,13 @@ class StepReporter final : public Observer {
 void measure_outage(const Readings& readings, OperationResult& result) {
     constexpr Millis resolution{100};
     if (!readings.window_opened || !readings.first_write) return;
-    result.outage_ms = std::chrono::ceil<Millis>(*readings.first_write - *readings.window_opened).count();
+    const RouteReadings& routes = readings.routes;
+    const TimePoint began = first_refusal(routes).value_or(*readings.window_opened);
+    const TimePoint ended = std::max(*readings.first_write, routes.routed.value_or(*readings.first_write));
+    result.outage_ms = std::chrono::ceil<Millis>(ended - began).count();
     result.outage_is_bound =
-        *readings.first_write - readings.last_blocked.value_or(*readings.window_opened) > resolution;
+        *readings.first_write - readings.last_blocked.value_or(*readings.window_opened) > resolution ||
+        *readings.window_opened - began > resolution;
 }
 
 std::string describe_saved_writes(const DivergentWrites& one) {

@@ -3,7 +3,6 @@
 #include "base/interrupt.h"
 #include "changes/executor/conditions.h"
 #include "changes/executor/divergent_writes.h"
-#include "changes/plan/journal.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -41,7 +40,7 @@ std::string describe_node_change(const Plan& plan, const topology::NodePicture& 
         if (now->link_up != before.link_up) return "is connected to its master again";
         if (node.is_master() && now->loading != before.loading) return "has loaded its data";
     }
-    const bool is_overwritten = node.is_master() && (node.name == plan.replica || restores_keys(plan.command));
+    const bool is_overwritten = node.is_master() && node.name == plan.replica;
     if (is_overwritten && is_known_empty(before) && !is_known_empty(*now)) return "is no longer empty";
     return {};
 }

@@ -103,7 +103,7 @@ std::string Watchdog::command_for(const Recorded& recorded) {
     for (const Step& step : recorded.plan.steps) {
         if (!recorded.intended.contains(step.id)) continue;
         if (step.commits) return "resume";
-        if (step.opens_window) command = "abort";
+        if (step.opens_window || step.reroutes) command = "abort";
     }
     return command;
 }

@@ -21,7 +21,7 @@ class Watchdog {
     // which it passes on in a memory file. Errors: io.
     static Result<Watchdog> start(const Context& context, const std::string& operation);
     // The command that ends a killed run. Before the point of no return it is abort, which allows writes again at once.
-    // Empty if writes are not blocked, so that the operation can wait for the user.
+    // Empty if writes are neither blocked nor routed to a replica, so that the operation can wait for the user.
     static std::string command_for(const Recorded& recorded);
     // True if a watchdog started this process, which then starts no watchdog of its own.
     static bool is_this_process(const Environment& environment);

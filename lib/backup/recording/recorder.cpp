@@ -1,0 +1,363 @@
+#include "backup/recording/recorder.h"
+
+#include "backup/aof_save.h"
+#include "backup/backup_receive.h"
+#include "backup/catalog.h"
+#include "backup/identity.h"
+#include "backup/recording/interleaved_storage.h"
+#include "backup/private_folder.h"
+#include "backup/recording/recording.h"
+#include "base/interrupt.h"
+#include "base/reasons.h"
+#include "base/text.h"
+#include "session/look.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <ctime>
+#include <list>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace redisctl {
+
+namespace {
+
+using std::chrono::minutes;
+using std::chrono::seconds;
+
+constexpr Millis recorder_tick{100}, between_reconnects{1'000}, between_failed_commits{2'000};
+constexpr Millis last_commit_timeout{60'000}, source_check_timeout{2'000};
+constexpr Millis recordings_overlap{2'000};  // the old recording continues while the new one catches up
+constexpr Millis shortest_fork_interval{1'000}, longest_fork_interval = minutes(5);
+constexpr uint64_t largest_segment = 64u << 20;
+constexpr size_t most_segments = 1'000;  // bounds the manifest, which each commit writes again
+
+// The snapshot refers to a node of `seen`.
+struct RecorderLink {
+    Look seen;
+    BackupSource source = {};
+    std::optional<fleet::Snapshot> snapshot = {};
+};
+
+struct ActiveRecording {
+    std::unique_ptr<backup::Recording> recording;
+    std::unique_ptr<RecorderLink> link;  // null while it is disconnected; it calls `recording`
+    std::string replid, why;
+    Deadline next_commit, new_base_at;
+    Deadline replaced_at = Deadline::never();
+    bool is_failing = false;  // its last commit
+};
+
+class Recorder {
+  public:
+    Recorder(Context& context, const SaveSettings& save, const RecorderSettings& settings)
+        : context_(context), save_(save), settings_(settings) {}
+
+    Result<RecorderResult> run() {
+        TRY(start());
+        const Deadline end = settings_.duration ? Deadline::after(*settings_.duration) : Deadline::never();
+        while (context_.loop().pause(Deadline::after(std::min(recorder_tick, settings_.segment)).earlier(end)) &&
+               !end.passed() && interrupt::count() == 0) {
+            commit_due();
+            retire_complete();
+            if (const Result<void> connected = stay_connected(); !connected) note_once(connected.error());
+        }
+        finish(interrupt::count() > 0 ? "interrupted" : "duration");
+        return std::move(result_);
+    }
+
+  private:
+    Result<void> start() {
+        TRY_ASSIGN(std::unique_ptr<RecorderLink> link, find_source());
+        const fleet::Instance& instance = link->seen.found.inventory.instances.front();
+        instance_name_ = instance.name;
+        if (context_.in_kubernetes()) context_.choose(instance.ns, instance.name);
+        TRY_ASSIGN(const auto store, backup::open_storage(context_, save_.dir));
+        place_ = {backup::interleaved(store, [this] { receive_meanwhile(); }), save_.dir,
+                  backup::work_directory(context_.environment()), save_.encodings.data};
+        slow_store_ = backup::interleaved(place_.store, [this] { commit_due(); });
+        TRY_ASSIGN(auto base, begin_base(*link));
+        // A container may have no writable directory but the one for its backups.
+        if (!storage::is_url(save_.dir) && !backup::ScratchFile::create(place_.buffer_directory))
+            place_.buffer_directory = save_.dir;
+        TRY(backup::ScratchFile::create(place_.buffer_directory));
+        TRY(receive_base(std::move(link), std::move(base)));
+        backup::Recording& first = *active_.back().recording;
+        const interrupt::Patience until_second_signal(2);
+        Result<void> committed = first.commit();
+        if (!committed) remove_base(first);
+        return committed;
+    }
+
+    Result<std::unique_ptr<RecorderLink>> find_source() {
+        TRY_ASSIGN(Look seen, look_at_one(context_));
+        auto link = std::make_unique<RecorderLink>(RecorderLink{std::move(seen)});
+        const fleet::Instance& instance = link->seen.found.inventory.instances.front();
+        TRY_ASSIGN(const NodeNames wanted, NodeNames::among(link->seen.found, {}, context_.globals().nodes));
+        TRY_ASSIGN(link->source, choose_source(instance, link->seen.pictures.front(), wanted,
+                                               !context_.globals().nodes.empty(), settings_.from));
+        link->snapshot = context_.fleet().snapshot(*link->source.node, {Deadline::never(), save_.waiting.idle});
+        remember_hosts(instance);
+        return link;
+    }
+
+    // The host that the user named may be the one that fails.
+    void remember_hosts(const fleet::Instance& instance) {
+        if (context_.in_kubernetes() || !context_.globals().sentinels.empty()) return;
+        std::vector<net::HostPort> hosts = context_.globals().hosts;
+        for (const fleet::Node& node : instance.nodes)
+            if (!net::is_socket_path(node.name)) hosts.push_back(node.address);
+        context_.aim_at_hosts(hosts, {}, instance.name);
+    }
+
+    struct Base {
+        backup::Manifest manifest;
+        std::unique_ptr<storage::FileWriter> file;
+    };
+
+    // Before the server forks, so that an outage of the storage costs it nothing.
+    Result<Base> begin_base(const RecorderLink& link) {
+        backup::Manifest manifest = backup::manifest_for(context_, link.seen.found.inventory.instances.front());
+        manifest.id = backup::new_id();
+        manifest.instance = instance_name_;
+        manifest.file = backup::aof_folder_name(manifest) + "/" + backup::aof_base_name + place_.encoding.ending();
+        manifest.compressed = place_.encoding.compressed;
+        manifest.encrypted = place_.encoding.passphrase != nullptr;
+        TRY_ASSIGN(auto upload, slow_store_->create(save_.dir, manifest.file));
+        if (!active_.empty()) upload->conserve_memory();
+        return Base{std::move(manifest), std::make_unique<storage::FileWriter>(std::move(upload), place_.encoding)};
+    }
+
+    Result<void> receive_base(std::unique_ptr<RecorderLink> link, Base base) {
+        const BackupSource& source = link->source;
+        note_of_source(context_, link->seen.found.inventory.instances.front(), source);
+        measure_data(context_, source, base.manifest);
+        const auto facts = receive_rdb(context_, source, *link->snapshot, fleet::SnapshotOf::rdb_and_commands,
+                                       *base.file, base.manifest);
+        if (!facts) return fail(explained(context_, facts.error(), source));
+        // A server clock that is ahead must not hide the first timestamps.
+        const int64_t now = std::time(nullptr);
+        const auto saved_at = facts->notes.contains("ctime") ? parse_int(facts->notes.at("ctime")) : std::nullopt;
+        const int64_t base_time = std::clamp(saved_at.value_or(now), std::min(now, *parse_rfc3339(base.manifest.time)), now);
+        TRY_ASSIGN(auto recording, backup::Recording::begin(place_, base.manifest, stream_database(*facts), base_time));
+        ActiveRecording active{std::move(recording), nullptr, base.manifest.replid, source.why, Deadline::after(Millis(0)),
+                               Deadline::after(settings_.new_base)};
+        TRY(follow(active, std::move(link)));
+        const interrupt::Patience until_second_signal(2);
+        TRY(base.file->commit());
+        if (!active_.empty()) active_.back().replaced_at = Deadline::after(recordings_overlap);
+        active_.push_back(std::move(active));
+        return {};
+    }
+
+    Result<void> follow(ActiveRecording& active, std::unique_ptr<RecorderLink> link) {
+        backup::Recording* recording = active.recording.get();
+        const auto append = [this, recording](std::string_view bytes) -> Result<int64_t> {
+            if (buffered_bytes() >= settings_.buffer_bytes)
+                return fail(Error{ErrorCode::io, fmt::format("the buffer of {} is full", human_bytes(settings_.buffer_bytes)),
+                                  "the storage is unavailable or too slow", "raise --buffer", reasons::no_space});
+            TRY(recording->append(bytes, std::time(nullptr)));
+            return recording->received();
+        };
+        recording->note_delay(std::time(nullptr));
+        TRY(link->snapshot->stream_commands(append, recording->received()));
+        context_.messages().note(fmt::format("recording {} from {}", recording->manifest().id, link->source.node->name));
+        active.link = std::move(link);
+        disconnected_by_.reset();
+        return {};
+    }
+
+    Result<void> stay_connected() {
+        ActiveRecording* current = active_.empty() || active_.back().recording->has_ended() ? nullptr : &active_.back();
+        const bool is_connected = current != nullptr && current->link != nullptr;
+        if (is_connected && !current->new_base_at.passed()) return {};
+        if (!next_attempt_.passed() || (!is_connected && buffered_bytes() > settings_.buffer_bytes / 2)) return {};
+        if ((is_connected || current == nullptr) && !next_fork_.passed()) return {};
+        next_attempt_ = Deadline::after(between_reconnects);
+        TRY_ASSIGN(std::unique_ptr<RecorderLink> link, find_source());
+        if (current != nullptr && !is_connected) {
+            TRY_ASSIGN(const auto replid, link->snapshot->resume(current->replid, current->recording->received()));
+            current->replid = replid.value_or("");
+            if (replid) return follow(*current, std::move(link));
+            end_as_broken(*current);
+            next_attempt_ = Deadline::after(Millis(0));
+            return {};
+        }
+        TRY_ASSIGN(Base base, begin_base(*link));
+        Result<void> received = receive_base(std::move(link), std::move(base));
+        // Forks cost the server, so they become rarer while recordings keep failing.
+        const bool was_stable = SteadyClock::now() - next_fork_.at() > longest_fork_interval || (is_connected && received);
+        fork_interval_ = was_stable ? shortest_fork_interval : std::min(2 * fork_interval_, longest_fork_interval);
+        next_fork_ = Deadline::after(fork_interval_);
+        return received;
+    }
+
+    void end_as_broken(ActiveRecording& active) {
+        active.recording->end("broken");
+        active.next_commit = Deadline::after(Millis(0));
+        Error error = disconnected_by_.value_or(Error{ErrorCode::conflict, "the stream was lost", {}, {}, {}});
+        error.message = fmt::format("recording {} ended early: {}", active.recording->manifest().id, error.message);
+        error.hint = "for the times that can be restored: " + Hint("backup list", "--dir", save_.dir);
+        if (error.reason.empty()) error.reason = "AOF_ENDS_EARLY";
+        note_once(error);
+        result_.gap = std::move(error);
+    }
+
+    void disconnect(ActiveRecording& active, const Error& why) {
+        if (&active == &active_.back()) disconnected_by_ = why;
+        note_once(why);
+        active.link.reset();
+        if (active.recording->has_ended()) end_as_broken(active);
+    }
+
+    // Silence does not prove that nothing was written, so the source is asked.
+    void confirm_coverage(ActiveRecording& active) {
+        if (!active.link) return;
+        const int64_t now = std::time(nullptr);
+        const fleet::Node& node = *active.link->source.node;
+        const fleet::Call call{&node, redis::node_view_requests()};
+        const auto outcomes = context_.fleet().exec({&call, 1}, Deadline::after(source_check_timeout));
+        const Result<redis::NodeView> view = outcomes.front().replies.and_then(redis::parse_node_view);
+        if (!view) return;
+        if (view->role == redis::Role::replica && view->link_up != true)
+            return disconnect(active, {ErrorCode::conflict, node.name + " has lost its master", {}, {}, "NO_LINK"});
+        if (view->replid == active.replid && view->master_offset && *view->master_offset <= active.recording->received())
+            active.recording->confirm(now);
+    }
+
+    void commit_due() {
+        for (ActiveRecording& active : active_) {
+            if (active.link && active.link->snapshot->stream_error())
+                disconnect(active, Error(*active.link->snapshot->stream_error()));
+            const bool is_large = active.recording->buffered_bytes() >= std::min<uint64_t>(largest_segment, settings_.buffer_bytes / 4);
+            const bool is_replaced = active.replaced_at.passed() && !active.recording->has_ended();
+            if (is_replaced) stop(active, "new-base");
+            if (is_replaced || active.next_commit.passed() || (is_large && !active.is_failing)) (void)commit(active);
+        }
+    }
+
+    void stop(ActiveRecording& active, const char* how) {
+        const interrupt::Patience until_second_signal(2);
+        confirm_coverage(active);
+        if (active.link && active.link->snapshot->stream_error())
+            disconnect(active, Error(*active.link->snapshot->stream_error()));
+        if (!active.link && !active.recording->has_ended()) end_as_broken(active);
+        active.link.reset();
+        active.recording->end(how);
+    }
+
+    Result<void> commit(ActiveRecording& active) {
+        const interrupt::Patience until_second_signal(2);
+        backup::Recording& recording = *active.recording;
+        // Another run's retention may have taken it for abandoned.
+        const seconds silence(std::time(nullptr) - *parse_rfc3339(recording.manifest().end_time()));
+        const bool needs_base = silence > backup::recording_abandoned_after / 2 && recording.is_stored() &&
+                                !recording.manifest().parts.empty();
+        if (needs_base || recording.manifest().parts.size() >= most_segments) active.new_base_at = Deadline::after(Millis(0));
+        active.next_commit = Deadline::after(settings_.segment);
+        confirm_coverage(active);
+        Result<void> committed = recording.commit();
+        if (active.link && recording.buffer_error()) disconnect(active, *recording.buffer_error());
+        if (committed && active.is_failing) context_.messages().note("the storage works again");
+        if (!committed && !active.is_failing) note_once(committed.error());
+        if (!committed) active.next_commit = Deadline::after(std::min(between_failed_commits, settings_.segment));
+        active.is_failing = !committed;
+        return committed;
+    }
+
+    // A recording replaces older ones only when it is complete.
+    void retire_complete() {
+        while (!active_.empty() && active_.front().recording->is_complete()) {
+            Saved& saved = report(active_.front());
+            active_.pop_front();
+            if (!saved.manifest.not_restorable.empty()) saved.not_deleted = not_restorable_error(saved);
+            if (saved.not_deleted || saved.manifest.aof->ended == "broken" || !save_.retention.deletes()) continue;
+            const interrupt::Patience until_next_signal(interrupt::count() + 1);
+            const Result<void> pruned = prune_older(slow_store_, save_.dir, save_.retention, false, saved);
+            for (const std::string& path : saved.deleted) context_.messages().note("deleted " + printable(path));
+            if (pruned) continue;
+            saved.not_deleted = pruned.error();
+            note_once(pruned.error());
+        }
+    }
+
+    Saved& report(const ActiveRecording& active) {
+        if (!settings_.duration) result_.recordings.clear();
+        const backup::Manifest& manifest = active.recording->manifest();
+        return result_.recordings.emplace_back(Saved{manifest, storage::join(save_.dir, manifest.file),
+                                                     storage::join(save_.dir, backup::manifest_name(manifest)), active.why});
+    }
+
+    void finish(const char* how) {
+        const interrupt::Patience until_second_signal(2);
+        const Deadline give_up = Deadline::after(last_commit_timeout);
+        for (ActiveRecording& active : active_) stop(active, &active == &active_.back() ? how : "new-base");
+        for (ActiveRecording& active : active_) {
+            Result<void> committed = commit(active);
+            while (!committed && !give_up.passed() && context_.loop().pause(active.next_commit)) committed = commit(active);
+            if (committed) continue;
+            result_.gap = Error{ErrorCode::io, "the writes after " + active.recording->manifest().end_time() + " were not stored",
+                                committed.error().message + ": " + committed.error().cause, committed.error().hint, "AOF_ENDS_EARLY"};
+        }
+        retire_complete();
+        for (const ActiveRecording& active : active_) {
+            if (active.recording->is_stored())
+                report(active);
+            else
+                remove_base(*active.recording);
+        }
+    }
+
+    void remove_base(const backup::Recording& recording) const {
+        const backup::Manifest& manifest = recording.manifest();
+        const std::string list = backup::aof_folder_name(manifest) + "/" + backup::aof_list_name;
+        for (const std::string& file : {backup::manifest_name(manifest), list, manifest.file})
+            if (!place_.store->remove(save_.dir, file)) return;
+    }
+
+    // A local file is read and written without the loop, which receives the commands.
+    void receive_meanwhile() {
+        if (active_.empty() || !next_receive_.passed()) return;
+        (void)context_.loop().pause(Deadline::after(Millis(2)));
+        next_receive_ = Deadline::after(Millis(5));
+    }
+
+    uint64_t buffered_bytes() const {
+        uint64_t bytes = 0;
+        for (const ActiveRecording& active : active_) bytes += active.recording->buffered_bytes();
+        return bytes;
+    }
+
+    void note_once(const Error& error) {
+        const bool is_repeated = std::exchange(last_note_, error.message) == error.message && !repeat_note_.passed();
+        if (is_repeated || error.code == ErrorCode::interrupted) return;
+        repeat_note_ = Deadline::after(minutes(1));
+        context_.messages().note(printable("warning: " + error.message + (error.cause.empty() ? "" : ": " + error.cause)));
+    }
+
+    Context& context_;
+    const SaveSettings& save_;
+    const RecorderSettings& settings_;
+    std::string instance_name_;
+    backup::RecordingPlace place_;
+    std::shared_ptr<storage::Storage> slow_store_;  // for bases and retention, during which segments become due
+    std::list<ActiveRecording> active_;             // the oldest first; all that are not completely stored
+    std::optional<Error> disconnected_by_;
+    Deadline next_attempt_{SteadyClock::now()}, next_fork_ = next_attempt_, next_receive_ = next_attempt_,
+             repeat_note_ = next_attempt_;
+    Millis fork_interval_ = shortest_fork_interval;
+    std::string last_note_;
+    RecorderResult result_;
+};
+
+}  // namespace
+
+Result<RecorderResult> record_writes(Context& context, const SaveSettings& save, const RecorderSettings& settings) {
+    return Recorder(context, save, settings).run();
+}
+
+}  // namespace redisctl

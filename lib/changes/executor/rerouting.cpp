@@ -1,0 +1,70 @@
+#include "changes/executor/rerouting.h"
+
+#include "base/text.h"
+#include "changes/executor/conditions.h"
+#include "redis/info_fields.h"
+
+#include <algorithm>
+#include <set>
+
+namespace redisctl::changes {
+
+namespace {
+
+constexpr Millis refusal_poll_interval{5}, refusal_poll_timeout{250};
+constexpr Millis shortest_endpoints_wait{500};
+
+// nullopt if the node does not answer, or does not count errors (before 6.2).
+std::optional<int64_t> count_refusals(InstanceClient& client, const std::string& node) {
+    const Answer answer = client.ask_one({node, {{"INFO", "errorstats"}}}, refusal_poll_timeout);
+    if (!answer || !answer->front().text.starts_with("# Errorstats")) return std::nullopt;
+    const std::string entry = redis::text_of(redis::parse_info(answer->front().text), "errorstat_READONLY");
+    return entry.empty() ? 0 : parse_int(entry.substr(entry.find('=') + 1));
+}
+
+}  // namespace
+
+void note_rerouting(InstanceClient& client, const std::string& target, RouteReadings& routes) {
+    if (routes.rerouted) return;
+    routes.target = target;
+    routes.refusals = count_refusals(client, target);
+    routes.rerouted = routes.last_without_refusal = SteadyClock::now();
+}
+
+void poll_refusals(InstanceClient& client, RouteReadings& routes) {
+    if (!routes.refusals || routes.has_refused) return;
+    const TimePoint asked = SteadyClock::now();
+    const std::optional<int64_t> count = count_refusals(client, routes.target);
+    if (count == routes.refusals) routes.last_without_refusal = asked;
+    routes.has_refused = count && count != routes.refusals;
+}
+
+Result<void> await_route(InstanceClient& client, const AwaitEndpoints& wait, Readings& readings) {
+    RouteReadings& routes = readings.routes;
+    const TimePoint began = SteadyClock::now();
+    const TimePoint limit = routes.rerouted.value_or(began) + Millis(wait.timeout_ms);
+    const auto routes_only_to_pod = [&](const auto& slices) { return ready_pods(slices) == std::set{wait.pod}; };
+    poll_refusals(client, routes);
+    TRY(client.await_endpoints(wait.service, routes_only_to_pod,
+                               Deadline(std::max(limit, began + shortest_endpoints_wait))));
+    if (wait.settle_ms == 0) return {};
+    if (readings.promoted) routes.routed = SteadyClock::now();
+    routes.settled = SteadyClock::now() + Millis(wait.settle_ms);
+    for (const Deadline end(*routes.settled); !end.passed();) {
+        poll_refusals(client, routes);
+        if (routes.has_refused) break;
+        TRY(client.pause(routes.refusals ? refusal_poll_interval : std::max(end.left(), Millis(1))));
+    }
+    return {};
+}
+
+std::optional<TimePoint> first_refusal(const RouteReadings& routes) {
+    const bool may_have_refused = routes.has_refused || (routes.rerouted && !routes.refusals);
+    return may_have_refused ? std::optional(routes.last_without_refusal) : std::nullopt;
+}
+
+Millis time_until_routes_settle(const RouteReadings& routes) {
+    return routes.settled ? Deadline(*routes.settled).left() : Millis(0);
+}
+
+}  // namespace redisctl::changes

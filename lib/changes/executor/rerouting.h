@@ -1,0 +1,31 @@
+// A planned switch routes new connections to the target before it is promoted, because kube-proxy needs an unknown time
+// of up to about a second. The target's count of READONLY errors shows when they arrive, and waiting longer does harm.
+#pragma once
+
+#include "base/result.h"
+#include "base/time.h"
+#include "changes/executor/actions.h"
+#include "changes/executor/instance_client.h"
+#include "changes/plan/plan.h"
+
+#include <optional>
+#include <string>
+
+namespace redisctl::changes {
+
+// Call it before each change of a route; only the first call counts.
+void note_rerouting(InstanceClient& client, const std::string& target, RouteReadings& routes);
+
+// Updates routes.has_refused. Does nothing if no route was changed.
+void poll_refusals(InstanceClient& client, RouteReadings& routes);
+
+// Errors: timeout, interrupted, those of the API.
+Result<void> await_route(InstanceClient& client, const AwaitEndpoints& wait, Readings& readings);
+
+// The earliest time at which the target can have refused a write; nullopt if it has refused none.
+std::optional<TimePoint> first_refusal(const RouteReadings& routes);
+
+// Until then, a kube-proxy that is late can still send clients to the old master.
+Millis time_until_routes_settle(const RouteReadings& routes);
+
+}  // namespace redisctl::changes

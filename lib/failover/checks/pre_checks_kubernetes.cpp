@@ -1,0 +1,172 @@
+#include "base/text.h"
+#include "changes/plan/steps.h"
+#include "failover/checks/check_names.h"
+#include "failover/checks/pre_checks_parts.h"
+#include "kube/api_error.h"
+#include "topology/home.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <set>
+
+namespace redisctl::failover {
+
+namespace {
+
+void check_pod(const Facts& facts, const std::string& node, Checks& out) {
+    const auto i = facts.index_of(node);
+    const kube::Pod* pod = i ? kube::pod_named(facts.instance.pods, facts.instance.nodes[*i].pod) : nullptr;
+    Verdicts verdict(out, check_names::pod, node, "Running and Ready",
+                     pod != nullptr ? Hint::kubectl("describe pod", "-n", pod->meta.ns, pod->meta.name).text() : "");
+    if (pod == nullptr) return verdict.unknown("it has no pod");
+    verdict.good_if(pod->phase == "Running" && pod->ready,
+                    fmt::format("{}{}", pod->phase, pod->ready ? " and Ready" : ", not Ready"));
+}
+
+// Who may not read it has not lost anything by that: such rights are seldom given, and the pods are looked at anyway.
+void say_unread(const Verdicts& verdict, const Error& error) {
+    if (error.code == ErrorCode::forbidden)
+        verdict.hint(error.hint).warn(fmt::format("unknown: {}", shown(error)));
+    else
+        verdict.unknown(error);
+}
+
+void check_budgets(const Facts& facts, Checks& out) {
+    Verdicts budget(out, "disruption-budget", {}, "not exhausted",
+                    "a drain may be running: " + Hint::kubectl("get pdb", "-n", facts.instance.ns));
+    const auto& budgets = facts.kubernetes->budgets;
+    if (!budgets) return say_unread(budget, budgets.error());
+    std::vector<std::string> all;
+    bool used_up = false;
+    for (const kube::DisruptionBudget& one : *budgets) {
+        all.push_back(fmt::format("{}: {} of {} healthy, {} more may be disrupted", one.meta.name, one.current_healthy,
+                                  one.desired_healthy, one.disruptions_allowed));
+        used_up = used_up || one.current_healthy < one.desired_healthy;
+    }
+    budget.warn_unless(!used_up, join_or(all, "none", "; "));
+}
+
+void check_k8s_node(const Facts& facts, const std::string& target, Checks& out) {
+    const auto i = facts.index_of(target);
+    const std::string name = i ? facts.instance.nodes[*i].k8s_node : std::string();
+    Verdicts machine(out, "k8s-node", target, "Ready, schedulable, no NoExecute taint",
+                     name.empty() ? Hint("events", target) : Hint::kubectl("describe node", name));
+    const auto found = facts.kubernetes->k8s_nodes.find(name);
+    if (found == facts.kubernetes->k8s_nodes.end())
+        return machine.unknown("the pod is not scheduled to a Kubernetes node");
+    if (!found->second) return say_unread(machine, found->second.error());
+    const kube::K8sNode& node = *found->second;
+    std::vector<std::string> bad;
+    if (node.ready != "True") bad.push_back("not Ready");
+    if (node.unschedulable) bad.push_back("cordoned");
+    for (const kube::Taint& taint : node.taints)
+        if (taint.effect == "NoExecute") bad.push_back(fmt::format("taint {}:NoExecute", taint.key));
+    machine.good_if(bad.empty(), fmt::format("{}: {}", name, join_or(bad, "Ready")));
+}
+
+void check_drift(const Pair& pair, Checks& out) {
+    std::set<std::string> away;
+    for (const kube::Service& service : pair.facts.instance.services)
+        if (const auto it = service.meta.annotations.find(drift_annotation); it != service.meta.annotations.end())
+            away.insert(it->second);
+    const std::string home = topology::home_pod(pair.facts.instance, pair.facts.picture.system);
+    const auto is_home = [&](const std::string& node) {
+        const auto i = pair.facts.index_of(node);
+        return i && pair.facts.instance.nodes[*i].pod == home;
+    };
+    Verdicts drift(out, "drift", {}, "the chart's initial master pod is the current master or the failover target",
+                   Hint("return-home"));
+    // An annotation can be older than the truth.
+    if (away.empty() || is_home(pair.master_name()))
+        drift.good_if(true, "the master is on the chart's initial master pod");
+    else
+        drift.good_if(is_home(pair.target_name), fmt::format("{}", fmt::join(away, "; ")));
+}
+
+}  // namespace
+
+void check_permissions(const std::vector<kube::Review>& reviews, Checks& out) {
+    Verdicts permissions(out, "permissions", {}, "all granted");
+    std::vector<std::string> denied, unknown, rules;
+    for (const kube::Review& review : reviews) {
+        const std::string what = fmt::format("{} {}", review.access.verb, review.access.resource);
+        if (review.permission == kube::Permission::denied) {
+            denied.push_back(what);
+            rules.push_back(kube::rbac_rule(review.access));
+        }
+        if (review.permission == kube::Permission::unknown)
+            unknown.push_back(review.reason.empty() ? what : fmt::format("{} ({})", what, review.reason));
+    }
+    if (!denied.empty())
+        permissions.hint(fmt::format("add to the Role: {}", fmt::join(rules, ", ")))
+            .block(fmt::format("denied: {}", fmt::join(denied, ", ")));
+    else if (!unknown.empty())
+        permissions.unknown(fmt::format("{}", fmt::join(unknown, ", ")));
+    else
+        permissions.good_if(true, fmt::format("all {}", reviews.size()));
+}
+
+void check_services(const Pair& pair, Checks& out) {
+    const std::optional<Error>& error = pair.facts.kubernetes->services_error;
+    if (!error || !pair.options.move_services) return;
+    Verdicts(out, check_names::services, {}, "readable, so that they can be routed to the new master", error->hint)
+        .unknown(*error);
+}
+
+void check_credentials(const Facts& facts, Checks& out) {
+    const auto left = facts.kubernetes->credential_seconds;
+    Verdicts(out, "credentials", {}, fmt::format("valid for {}s", shortest_credential_seconds),
+             "log in to the cluster again")
+        .good_if(!left || *left >= shortest_credential_seconds,
+                 left ? fmt::format("valid for {}s", *left) : "no expiry reported");
+}
+
+void check_rollout(const Facts& facts, Checks& out) {
+    Verdicts rollout(
+        out, "rollout", {}, "none running",
+        "wait until the rollout finishes: " + Hint::kubectl("rollout status", "statefulset", "-n", facts.instance.ns));
+    const auto& workloads = facts.kubernetes->workloads;
+    if (!workloads) return rollout.unknown(workloads.error());
+    std::vector<std::string> moving;
+    for (const kube::StatefulSet& set : *workloads) {
+        if (set.settled()) continue;
+        moving.push_back(set.observed_generation < set.generation
+                             ? fmt::format("{}: its controller has not observed the latest change yet", set.meta.name)
+                             : fmt::format("{}: {} of {} pods updated, {} ready", set.meta.name, set.updated_replicas,
+                                           set.replicas, set.ready_replicas));
+    }
+    rollout.block_if_any(moving, "none");
+}
+
+void check_terminating(const Facts& facts, Checks& out) {
+    const auto& pods = facts.kubernetes->terminating;
+    Verdicts(out, "terminating", {}, "no pod is being deleted",
+             "wait until the pods are gone: " + Hint::kubectl("get pods", "-n", facts.instance.ns))
+        .block_if_any(pods, "none", ", ");
+}
+
+void check_lock(const Facts& facts, Checks& out) {
+    Verdicts lock(out, "lock", {}, "free",
+                  "another operation is running, or its process was killed less than 30 s ago: " + Hint("history"));
+    const auto& holder = facts.kubernetes->lock_holder;
+    if (!holder) return lock.unknown(holder.error());
+    lock.good_if(holder->empty(), holder->empty() ? "free" : fmt::format("held by {}", printable(*holder)));
+}
+
+void check_kubernetes(const Pair& pair, Checks& out) {
+    if (pair.facts.index_of(pair.master_name())) check_pod(pair.facts, pair.master_name(), out);
+    check_pod(pair.facts, pair.target_name, out);
+    check_terminating(pair.facts, out);
+    check_rollout(pair.facts, out);
+    check_k8s_node(pair.facts, pair.target_name, out);
+    check_budgets(pair.facts, out);
+    check_services(pair, out);
+    check_probes(pair, out);
+    check_drift(pair, out);
+    check_lock(pair.facts, out);
+    check_permissions(pair.facts.kubernetes->reviews, out);
+    check_credentials(pair.facts, out);
+}
+
+}  // namespace redisctl::failover

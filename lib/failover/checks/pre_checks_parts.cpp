@@ -1,0 +1,77 @@
+#include "failover/checks/pre_checks_parts.h"
+
+#include "base/text.h"
+#include "failover/checks/pre_checks.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace redisctl::failover {
+
+Verdicts::Verdicts(Checks& out, std::string name, std::string node, std::string limit, std::string hint)
+    : out_(out), index_(out.size()) {
+    const bool overridable = std::ranges::count(overridable_checks(), name) > 0;
+    out_.push_back({.name = std::move(name),
+                    .node = std::move(node),
+                    .value = "unknown: not reported",
+                    .limit = std::move(limit),
+                    .hint = std::move(hint),
+                    .overridable = overridable});
+}
+
+void Verdicts::say(Verdict verdict, std::string value) const {
+    Check& check = out_[index_];
+    check.verdict = verdict;
+    check.value = std::move(value);
+    if (verdict == Verdict::ok) check.hint.clear();
+}
+
+void Verdicts::good_if(std::optional<bool> good, std::string value) const {
+    if (!good) return unknown(value);
+    say(*good ? Verdict::ok : Verdict::block, std::move(value));
+}
+
+void Verdicts::warn_unless(std::optional<bool> good, std::string value) const {
+    if (!good) return unknown(value);
+    say(*good ? Verdict::ok : Verdict::warn, std::move(value));
+}
+
+void Verdicts::unknown(std::string_view reason) const {
+    say(Verdict::unknown, fmt::format("unknown: {}", reason));
+}
+
+void Verdicts::unknown(const Error& error) const {
+    unknown(shown(error));
+    if (!error.hint.empty()) hint(error.hint);
+}
+
+const Verdicts& Verdicts::hint(std::string text) const {
+    out_[index_].hint = std::move(text);
+    return *this;
+}
+
+NodeFacts absent_node() {
+    NodeFacts node;
+    node.view = fail(ErrorCode::not_found, "there is no such node");
+    return node;
+}
+
+std::string shown(std::optional<bool> value, std::string_view yes, std::string_view no) {
+    return value ? std::string(*value ? yes : no) : "not reported";
+}
+
+std::string shown(std::optional<int64_t> value) {
+    return value ? std::to_string(*value) : "not reported";
+}
+
+std::string bytes(int64_t count) {
+    return human_bytes(static_cast<uint64_t>(std::max<int64_t>(0, count)));
+}
+
+std::string millis(Micros time) {
+    return fmt::format("{:.1f}ms", static_cast<double>(time.count()) / 1000);
+}
+
+}  // namespace redisctl::failover

@@ -1,0 +1,178 @@
+#include "base/reasons.h"
+#include "changes/plan/engines.h"
+#include "failover/checks/check_names.h"
+#include "failover/checks/pre_checks_parts.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <set>
+
+namespace redisctl::failover {
+
+namespace {
+
+// What the chart does with a switch that it did not make.
+void check_system(const Facts& facts, Checks& out) {
+    Verdicts(out, "system", {}, "a setup that keeps the new master after a restart",
+             "unless it is installed with Sentinel, this chart makes its initial master pod the master again at every "
+             "restart and upgrade")
+        .warn_unless(facts.picture.traits().home != topology::Home::master_component, facts.picture.system);
+}
+
+void check_other_nodes(const Pair& pair, Checks& out) {
+    Verdicts others(out, "other-nodes", {}, "all respond",
+                    "an unresponsive node could be a second master: fix or remove it first");
+    std::vector<std::string> silent;
+    bool remembered = true;  // all of the silent ones: they may have been taken away long ago
+    for (size_t i = 0; i < pair.facts.nodes.size(); i++) {
+        const fleet::Node& node = pair.facts.instance.nodes[i];
+        if (node.name == pair.master_name() || node.name == pair.target_name || pair.facts.nodes[i].view) continue;
+        silent.push_back(fmt::format("{}: {}", node.name, pair.facts.nodes[i].view.error().message));
+        remembered = remembered && node.remembered;
+    }
+    const std::string value = join_or(silent, "all respond", "; ");
+    remembered ? others.warn_unless(silent.empty(), value) : others.good_if(silent.empty(), value);
+}
+
+// What is needed is known by engine; both are asked for what is left of the way when one of them fails in the middle.
+std::vector<std::string_view> commands_for(const Pair& pair, bool master, Mode mode) {
+    if (mode == Mode::emergency) return {"replicaof"};
+    const bool fenced = pair.engine == engines::fenced || pair.engine == engines::sentinel;
+    std::vector<std::string_view> names = {"replicaof", "psync"};
+    if (master) {
+        names.insert(names.end(), {"client|kill", "multi", "exec"});
+        if (fenced) names.push_back("config|set");
+        if (fenced && pair.options.hold)
+            names.push_back("client|pause");
+        else if (!fenced)
+            names.insert(names.end(), {"failover", "client|pause"});
+    } else {
+        names.push_back("wait");
+        if (pair.options.probe) names.push_back("set");
+        if (!fenced) names.push_back("replconf");
+    }
+    return names;
+}
+
+void check_commands_of(const std::string& name, const NodeFacts& node, const std::vector<std::string_view>& needed,
+                       Checks& out) {
+    Verdicts commands(out, "commands", name, "all available");
+    if (!node.view) return commands.unknown(node.view.error());
+    std::vector<std::string_view> missing, denied, unknown;
+    for (const std::string_view command : needed) {
+        const Ability can = ability(node, command);
+        if (can == Ability::missing) missing.push_back(command);
+        if (can == Ability::denied) denied.push_back(command);
+        if (can == Ability::unknown) unknown.push_back(command);
+    }
+    if (!missing.empty())
+        commands.hint("check its configuration for rename-command")
+            .block(fmt::format("renamed or disabled: {}", fmt::join(missing, ", ")));
+    else if (!denied.empty())
+        commands
+            .hint(fmt::format("ask an administrator to run: ACL SETUSER {} +{}{}", node.user, fmt::join(denied, " +"),
+                              std::ranges::count(denied, "set") > 0 ? " ~redisctl:*" : ""))
+            .block(fmt::format("not allowed for {}: {}", node.user, fmt::join(denied, ", ")));
+    else if (!unknown.empty())
+        commands
+            .hint("grant redisctl's user the ACL rules +command|info +acl|whoami +acl|dryrun (before 7.0 +acl|getuser)")
+            .unknown(fmt::format("the server does not report {}", fmt::join(unknown, ", ")));
+    else
+        commands.good_if(true, "all");
+}
+
+}  // namespace
+
+void check_commands(const Pair& pair, Checks& out, Mode mode) {
+    for (size_t i = 0; i < pair.facts.nodes.size(); i++) {
+        const std::string& name = pair.facts.instance.nodes[i].name;
+        const NodeFacts& node = pair.facts.nodes[i];
+        if (name == pair.target_name)
+            check_commands_of(name, node, commands_for(pair, false, mode), out);
+        else if (name == pair.master_name() && mode == Mode::planned)
+            check_commands_of(name, node, commands_for(pair, true, mode), out);
+        else if (node.view)
+            check_commands_of(name, node, {"replicaof"}, out);
+    }
+}
+
+void check_sentinels_agree(const topology::Picture& picture, const std::string& master, Checks& out) {
+    if (picture.sentinels.empty()) return;
+    std::vector<std::string> others;
+    for (const topology::SentinelPicture& sentinel : picture.sentinels)
+        if (sentinel.master_node != master)
+            others.push_back(!sentinel.view
+                                 ? fmt::format("{} does not respond", sentinel.name)
+                                 : fmt::format("{} reports {} as the master", sentinel.name,
+                                               sentinel.master_node.empty() ? "another node" : sentinel.master_node));
+    Verdicts(out, "sentinels-agree", {}, "most Sentinels agree on this master",
+             "wait until the failover ends: " + Hint("sentinel"))
+        .good_if(others.size() * 2 < picture.sentinels.size(), join_or(others, "all"));
+}
+
+void check_replicas_agree(const topology::Picture& picture, const std::string& master, Checks& out) {
+    size_t replicas = 0;
+    std::vector<std::string> others;
+    for (const topology::Witness& witness : picture.witnesses) {
+        if (witness.source != "role" || witness.by == master) continue;
+        replicas++;
+        if (witness.says != master) others.push_back(fmt::format("{} replicates from {}", witness.by, witness.says));
+    }
+    Verdicts(out, "replicas-agree", {}, "at least half of the replicas replicate from the master", Hint("heal"))
+        .good_if(others.size() * 2 <= replicas, join_or(others, "all"));
+}
+
+bool needs_client_list(const Check& check) {
+    return check.name == "other-redisctl" || check.name == check_names::sentinels;
+}
+
+void check_other_operations(const Facts& facts, Checks& out) {
+    Verdicts others(out, "other-redisctl", {}, "none running",
+                    "wait until the other operation ends; if its process was killed: " + Hint("resume"));
+    std::set<std::string> names;
+    std::string unread, repair = "CLIENT LIST must be available: check the configuration for rename-command";
+    for (size_t i = 0; i < facts.nodes.size(); i++) {
+        const NodeFacts& node = facts.nodes[i];
+        if (!node.view) continue;
+        if (!node.company) {
+            unread = fmt::format("{}: {}", facts.instance.nodes[i].name, shown(node.company.error()));
+            if (node.company.error().reason == reasons::noperm)
+                repair = fmt::format("ask an administrator to run: ACL SETUSER {} +client|list", node.user);
+            continue;
+        }
+        names.insert(node.company->operations.begin(), node.company->operations.end());
+    }
+    if (names.empty() && !unread.empty()) return others.hint(repair).unknown(unread);
+    others.block_if_any(names, "none", ", ");
+}
+
+void check_selection(const topology::Picture& picture, Checks& out) {
+    if (picture.unselected_master.empty()) return;
+    Verdicts(out, "selection", {}, "includes the master", fmt::format("replace -l with --instance {}", picture.name))
+        .block(fmt::format("the label selector excludes {}", picture.unselected_master));
+}
+
+void check_cluster_mode(const Facts& facts, Checks& out) {
+    std::vector<std::string> members;
+    for (size_t i = 0; i < facts.nodes.size(); i++) {
+        const NodeFacts& node = facts.nodes[i];
+        if (node.view && (node.view->mode == "cluster" || redis::flag_of(node.info, "cluster_enabled") == true))
+            members.push_back(facts.instance.nodes[i].name);
+    }
+    Verdicts(out, "cluster-mode", {}, "off", "use redis-cli --cluster, and CLUSTER FAILOVER on the replica")
+        .block_if_any(members, "off", ", ");
+}
+
+void check_surroundings(const Pair& pair, Checks& out) {
+    check_commands(pair, out, Mode::planned);
+    check_other_nodes(pair, out);
+    check_address(pair.facts, pair.target_name, out);
+    check_other_operations(pair.facts, out);
+    check_sentinels(pair, out);
+    check_cluster_mode(pair.facts, out);
+    check_system(pair.facts, out);
+}
+
+}  // namespace redisctl::failover

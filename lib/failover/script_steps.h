@@ -1,0 +1,31 @@
+// The steps that keep Kubernetes from undoing a promotion, by patching the scripts that tie pods to the initial master
+// (topology/pod_scripts.h). The patches stay until a pod without such ties is the master again.
+#pragma once
+
+#include "changes/plan/plan.h"
+#include "health/facts.h"
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace redisctl::failover {
+
+struct ScriptPatches {
+    std::vector<PatchScripts> suspend;   // probes, before the promotion
+    std::vector<PatchScripts> redirect;  // start scripts, after it
+    std::vector<PatchScripts> restore;
+    int64_t probe_timeout_ms = 0;
+    std::vector<Condition> unchanged;  // what must still hold when an emergency failover has waited for the probes
+    std::vector<std::string> notes;
+};
+
+// What is to be patched if this node is the master. Patches that are not permitted are left out; check_probes() refuses.
+ScriptPatches script_patches(const Facts& facts, const std::string& master);
+
+// Call it after Plan::mode is set.
+void add_probe_suspension(Plan& plan, const ScriptPatches& patches);
+// The steps for the time after the promotion. A failure is only a warning.
+void add_script_updates(Plan& plan, const ScriptPatches& patches);
+
+}  // namespace redisctl::failover

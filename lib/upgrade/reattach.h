@@ -1,0 +1,41 @@
+// What a rollout repairs on the pods that it has replaced, and when it must stop waiting for them.
+#pragma once
+
+#include "base/result.h"
+#include "base/secret.h"
+#include "base/time.h"
+#include "fleet/fleet.h"
+#include "fleet/node.h"
+#include "topology/picture.h"
+
+#include <optional>
+#include <string>
+
+namespace redisctl {
+
+// False if every node that answers is a replica, and none of them is connected to a master that does not answer.
+bool may_have_master(const topology::Picture& picture);
+
+// How long a rollout waits without a master: Sentinels and operators need time to elect one.
+Millis masterless_limit(const topology::Picture& picture);
+
+// True if no operator assigns the roles, and every Sentinel that answers names this master and runs no failover.
+bool may_attach_to(const topology::Picture& picture, const std::string& master);
+
+// The address that the Sentinels or the other replicas use for the master, or else its own.
+net::HostPort replication_address(const fleet::Instance& instance, const topology::Picture& picture,
+                                  const std::string& master);
+
+struct ReplicationLogin {
+    std::string user;
+    Secret password;
+};
+
+// masteruser and masterauth of this node; nullopt if it has no password, or does not tell.
+std::optional<ReplicationLogin> read_replication_login(fleet::Fleet& fleet, const fleet::Node& node);
+
+// Errors, here and below: those of the node and its connection.
+Result<void> set_replication_login(fleet::Fleet& fleet, const fleet::Node& node, const ReplicationLogin& login);
+Result<void> repoint_replica(fleet::Fleet& fleet, const fleet::Node& node, const net::HostPort& master);
+
+}  // namespace redisctl
