@@ -1,7 +1,9 @@
 #include "drain/drain_checks.h"
 
 #include "failover/checks/pre_checks_parts.h"
+#include "topology/emergency_findings.h"
 #include "topology/home.h"
+#include "topology/surviving_data.h"
 #include "topology/system.h"
 
 #include <fmt/core.h>
@@ -31,6 +33,10 @@ int64_t count_replicas_elsewhere(const Facts& facts, const std::string& k8s_node
 
 void check_master_serves(const Facts& facts, std::vector<Check>& checks) {
     const Verdicts check(checks, check_names::master, {}, "one master that responds");
+    // The drain could evict the last copy of the data.
+    if (const topology::NodePicture* emptied = topology::find_emptied_master(facts.picture).master)
+        return check.hint(Hint("failover", topology::replace_master_arguments(emptied->name)))
+            .block(emptied->name + " came back empty");
     if (serving_master(facts) != nullptr) return check.good_if(true, facts.picture.master);
     const auto masters = std::ranges::count_if(facts.picture.nodes, &topology::NodePicture::is_master);
     if (masters > 1)

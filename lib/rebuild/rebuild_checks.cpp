@@ -3,6 +3,8 @@
 #include "base/text.h"
 #include "failover/checks/pre_checks_parts.h"
 #include "redis/info_fields.h"
+#include "topology/emergency_findings.h"
+#include "topology/surviving_data.h"
 
 #include <fmt/core.h>
 
@@ -29,13 +31,18 @@ void check_damage(const std::string& node, const Result<redis::FatalLine>& fatal
     check.good_if(fatal->damage != redis::DamagedFile::none, quoted);
 }
 
+Hint promote_replica_of(const Facts& facts, const std::string& node) {
+    const std::string silent = topology::find_silent_master(facts.picture);
+    return Hint("failover", topology::replace_master_arguments(silent.empty() ? node : silent));
+}
+
 std::string ways_without_source(const Facts& facts, const std::string& node, const Result<redis::FatalLine>& fatal) {
     std::string hint;
     const bool has_master = std::ranges::any_of(facts.picture.nodes, &topology::NodePicture::is_master);
     if (has_master)
         hint = "first restore one master that all follow: " + Hint("heal") + "\n";
     else if (std::ranges::any_of(facts.picture.nodes, &topology::NodePicture::is_replica))
-        hint = "first promote a replica: " + Hint("failover", "--accept-data-loss") + "\n";
+        hint = "first promote a replica: " + promote_replica_of(facts, node) + "\n";
     if (fatal && fatal->damage == redis::DamagedFile::rdb)
         return hint + "an RDB cannot be repaired; to restore a backup after an empty start: " + Hint("backup list");
     return hint + "to repair a copy of its AOF instead: " + Hint("rebuild", node, "--repair");
@@ -51,6 +58,9 @@ void check_other_copy(const Facts& facts, const std::string& node, const Result<
     const failover::NodeFacts& master = *facts.find(source->name);
     if (source->view->loading == true)
         return check.hint(Hint("wait", "--for", "healthy")).block("the master is loading");
+    if (topology::find_emptied_master(facts.picture).master != nullptr)
+        return check.hint(Hint("failover", topology::replace_master_arguments(source->name)))
+            .block(source->name + " came back empty");
     const int64_t keys = redis::count_keys(master.info);
     if (keys > 0) return check.good_if(true, fmt::format("{} has {}", source->name, counted(keys, "key")));
     check.hint("to keep the files, copy them from the pod's volume first")
@@ -69,7 +79,7 @@ void check_replica_data(const Facts& facts, const std::string& node, std::vector
     }
     const bool has_master = std::ranges::any_of(facts.picture.nodes, &topology::NodePicture::is_master);
     Verdicts(checks, "replica-data", {}, fmt::format("no data that a sync from {} would overwrite", node),
-             has_master ? Hint("heal") : Hint("failover", "--accept-data-loss"))
+             has_master ? Hint("heal") : promote_replica_of(facts, node))
         .block_if_any(at_risk, "none");
 }
 

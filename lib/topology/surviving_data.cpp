@@ -28,10 +28,16 @@ std::optional<int64_t> seconds_since_contact(const NodeView& replica) {
     return replica.link_up == true ? replica.last_io_seconds : replica.link_down_seconds;
 }
 
+// Clients begin to fill an empty master at once, so it need not have zero keys.
+bool lacks_most_keys_of(const NodeView& node, const NodeView& other) {
+    return 2 * key_count(node) < key_count(other);
+}
+
 // Whether `ranked` has at least the data of `reloaded`, which has no history.
 bool is_ahead_of_reloaded(const NodeView& ranked, const NodeView& reloaded) {
     const std::optional<int64_t> silence = seconds_since_contact(ranked);
-    if (!silence) return false;
+    // Its last master may have come back empty.
+    if (!silence || lacks_most_keys_of(ranked, reloaded)) return false;
     const bool was_linked_after_restart = reloaded.sync_in_progress != true && *silence + 1 < reloaded.uptime_seconds;
     return was_linked_after_restart || key_count(ranked) >= key_count(reloaded);
 }
@@ -122,8 +128,7 @@ bool restarted_since_link_loss(const NodeView& master, const NodeView& replica) 
 bool has_data_that_master_lost(const NodeView& replica, const NodeView& master) {
     if (master.role != redis::Role::master || master.loading == true || !master.data) return false;
     if (replica.role != redis::Role::replica || replica.link_up == true || redis::is_parked(replica)) return false;
-    // Clients begin to fill an empty master at once.
-    if (2 * key_count(master) >= key_count(replica)) return false;
+    if (!lacks_most_keys_of(master, replica)) return false;
     const redis::Divergence divergence = redis::compare(replica, master);
     if (divergence.only_first == 0) return false;
     const bool is_empty_and_unrelated = key_count(master) == 0 && divergence.replid.empty();

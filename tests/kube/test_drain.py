@@ -60,6 +60,15 @@ class Evacuate(Draining):
         self.server(SECOND).command("REPLICAOF", "NO", "ONE")
         self.assert_says(self.evacuate("machine-2", code=6, outcome="refused"), "CHECK_FAILED", NAME, "2 masters", "heal")
 
+    def test_the_last_copy_of_the_data_is_not_drained(self):
+        master = self.server(FIRST)
+        master.command("SET", "kept", 1)
+        self.server(THIRD).wait_linked()
+        master.options += ["repl-diskless-sync yes", "repl-diskless-sync-delay 60"]
+        master.stop()
+        master.start()
+        self.assert_says(self.evacuate("machine-2", code=6, outcome="refused"), "CHECK_FAILED", NAME, "came back empty", f"--failed {FIRST}")
+
     def test_all_instances(self):
         single, = self.system(password=PASSWORD, replicas=0)
         pod = self.cluster.pod_of(0, single)

@@ -44,7 +44,7 @@ class Hints(Asking):
         answer = self.ask("status", *target, "--json", code=1)
         hint = next(finding["hint"] for finding in answer.document["findings"] if finding["code"] == "NO_MASTER")
         words = shlex.split(hint)
-        self.assertEqual(words, ["redisctl", "failover", "--accept-data-loss", *target])
+        self.assertEqual(words, ["redisctl", "failover", "--accept-data-loss", "--failed", master.address, *target])
         for line in lines(answer):
             self.assertEqual(shlex.split(line)[-len(target):], target, line)
         # The same for people.

@@ -286,6 +286,8 @@ TEST_CASE("Replicas without a replication history are ranked only where the evid
     CHECK(chosen(world.facts, options, Mode::emergency) == "redis-1");
     world.view("redis-2").uptime_seconds = 60;  // redis-1 was still linked after that restart
     CHECK(chosen(world.facts, {}, Mode::emergency) == "redis-1");
+    world.view("redis-1").data->databases["db0"].keys = 3;  // it has copied a master that came back empty
+    CHECK(chosen(world.facts, {}, Mode::emergency).ends_with("--promote redis-2"));
 
     restart("redis-1", std::string(40, 'd'), 0);
     CHECK(chosen(world.facts, {}, Mode::emergency) == "redis-2");
