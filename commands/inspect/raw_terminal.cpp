@@ -1,6 +1,7 @@
 #include "commands/inspect/raw_terminal.h"
 
 #include "base/fd.h"
+#include "base/platform.h"
 
 #include <array>
 #include <atomic>
@@ -90,7 +91,7 @@ RawTerminal::~RawTerminal() {
 
 ResizeSignal::ResizeSignal() {
     int ends[2];
-    if (::pipe2(ends, O_CLOEXEC | O_NONBLOCK) != 0) return;  // the size stays what it was
+    if (platform::open_pipe(ends, platform::Io::nonblocking) != 0) return;  // the size stays what it was
     resized = {Fd(ends[0]), Fd(ends[1])};
     struct sigaction action {};
     action.sa_handler = tell_of_size;

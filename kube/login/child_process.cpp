@@ -1,6 +1,7 @@
 #include "kube/login/child_process.h"
 
 #include "base/fd.h"
+#include "base/platform.h"
 #include "base/reasons.h"
 #include "base/text.h"
 
@@ -108,7 +109,7 @@ class Running {
 Result<ChildResult> run_child(const Child& child, size_t max_bytes, Deadline deadline, int interrupt_fd) {
     const std::string name = printable(child.command);
     std::array<int, 2> ends{};
-    if (::pipe2(ends.data(), O_CLOEXEC) != 0)
+    if (platform::open_pipe(ends.data(), platform::Io::blocking) != 0)
         return fail(ErrorCode::io, fmt::format("{} cannot be started", name), std::strerror(errno));
     Fd read_end(ends[0]), write_end(ends[1]);
     ::fcntl(read_end.get(), F_SETFL, O_NONBLOCK);

@@ -1,10 +1,10 @@
 #include "backup/private_folder.h"
 
+#include "base/platform.h"
 #include "base/reasons.h"
 #include "base/text.h"
 
 #include <fmt/core.h>
-#include <sys/prctl.h>
 #include <sys/statvfs.h>
 #include <sys/wait.h>
 
@@ -26,11 +26,11 @@ namespace {
 // Runs in the child. It has a session and a name of its own, so that the signal for its parent does not reach it.
 [[noreturn]] void remove_when_closed(int pipe, const std::string& path) {
     ::setsid();
-    ::prctl(PR_SET_NAME, "remove-tmpdir");
+    platform::name_process("remove-tmpdir");
     for (const int number : {SIGINT, SIGTERM, SIGHUP}) std::signal(number, SIG_IGN);
     ::dup2(pipe, STDIN_FILENO);
     ::close(STDOUT_FILENO);
-    ::close_range(STDERR_FILENO + 1, ~0U, 0);
+    platform::close_from(STDERR_FILENO + 1);
     char byte = 0;
     while (::read(STDIN_FILENO, &byte, 1) < 0 && errno == EINTR) {
     }
@@ -48,7 +48,7 @@ namespace {
 
 PrivateFolder::PrivateFolder(std::string path) : path_(std::move(path)) {
     std::array<int, 2> ends{};
-    if (::pipe2(ends.data(), O_CLOEXEC) != 0) return;
+    if (platform::open_pipe(ends.data(), platform::Io::blocking) != 0) return;
     const Fd waiting(ends[0]);
     alive_ = Fd(ends[1]);
     remover_ = ::fork();
@@ -68,7 +68,9 @@ Result<PrivateFolder> PrivateFolder::create(const std::string& above, std::strin
 }
 
 PrivateFolder::PrivateFolder(PrivateFolder&& other) noexcept
-    : path_(std::exchange(other.path_, {})), alive_(std::move(other.alive_)), remover_(std::exchange(other.remover_, -1)) {}
+    : path_(std::exchange(other.path_, {})),
+      alive_(std::move(other.alive_)),
+      remover_(std::exchange(other.remover_, -1)) {}
 
 PrivateFolder::~PrivateFolder() {
     std::error_code gone;
@@ -101,7 +103,7 @@ Result<void> ScratchFile::write(std::string_view bytes) {
 }
 
 std::string ScratchFile::path() const {
-    return fmt::format("/proc/self/fd/{}", file_.get());
+    return platform::descriptor_path(file_.get());
 }
 
 std::string work_directory(const Environment& environment, const std::string& chosen) {

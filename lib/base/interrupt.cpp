@@ -1,5 +1,7 @@
 #include "base/interrupt.h"
 
+#include "base/platform.h"
+
 #include <atomic>
 #include <cerrno>
 
@@ -34,7 +36,7 @@ void handle(int signal) {
 void install() {
     if (read_end >= 0) return;
     int ends[2];
-    if (::pipe2(ends, O_CLOEXEC | O_NONBLOCK) != 0)
+    if (platform::open_pipe(ends, platform::Io::nonblocking) != 0)
         return;  // without it the default handlers stay, and Ctrl-C still ends us
     write_end = ends[1];
     read_end = ends[0];

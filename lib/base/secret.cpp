@@ -1,5 +1,7 @@
 #include "base/secret.h"
 
+#include "base/platform.h"
+
 #include <string.h>
 
 #include <utility>
@@ -26,8 +28,8 @@ Secret& Secret::operator=(Secret&& other) noexcept {
 }
 
 void Secret::wipe() {
-    // explicit_bzero is not optimised away; a moved-from short string keeps its bytes in place, so the whole capacity goes.
-    explicit_bzero(text_.data(), text_.capacity());
+    // A moved-from short string keeps its bytes in place, so the whole capacity goes.
+    platform::wipe(text_.data(), text_.capacity());
     text_.clear();
 }
 

@@ -1,9 +1,9 @@
 #include "drain/evacuation_process.h"
 
+#include "base/platform.h"
 #include "base/text.h"
 
 #include <fmt/core.h>
-#include <sys/mman.h>
 #include <sys/wait.h>
 
 #include <array>
@@ -25,7 +25,7 @@ Error evacuation_start_error(int number) {
 }
 
 Result<Fd> memory_file(std::string_view content = {}) {
-    Fd file(::memfd_create("redisctl", MFD_CLOEXEC));
+    Fd file = platform::anonymous_file();
     if (file.get() < 0 || ::pwrite(file.get(), content.data(), content.size(), 0) < 0)
         return fail(evacuation_start_error(errno));
     return file;
@@ -101,12 +101,13 @@ Result<std::unique_ptr<EvacuationProcess>> EvacuationProcess::start(const Contex
     ::posix_spawn_file_actions_adddup2(&actions, input.get(), STDIN_FILENO);
     ::posix_spawn_file_actions_adddup2(&actions, output.get(), STDOUT_FILENO);
     ::posix_spawn_file_actions_adddup2(&actions, errors.get(), STDERR_FILENO);
-    ::posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
+    platform::close_from(STDERR_FILENO + 1, actions);
     posix_spawnattr_t attributes;
     ::posix_spawnattr_init(&attributes);
     ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID);
     pid_t process = 0;
-    const int failure = ::posix_spawn(&process, "/proc/self/exe", &actions, &attributes, argv.data(), ::environ);
+    const int failure =
+        ::posix_spawnp(&process, platform::own_program(), &actions, &attributes, argv.data(), ::environ);
     ::posix_spawnattr_destroy(&attributes);
     ::posix_spawn_file_actions_destroy(&actions);
     if (failure != 0) return fail(evacuation_start_error(failure));

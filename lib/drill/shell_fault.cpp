@@ -1,8 +1,8 @@
 #include "drill/shell_fault.h"
 
+#include "base/platform.h"
 #include "base/text.h"
 
-#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 
@@ -36,15 +36,15 @@ constexpr size_t longest_line = 300;
 
 Result<ShellFault> ShellFault::begin(const std::string& fault, const std::string& undo) {
     int to[2], from[2];
-    if (::pipe2(to, O_CLOEXEC) != 0)
+    if (platform::open_pipe(to, platform::Io::blocking) != 0)
         return fail(ErrorCode::io, "cannot create a pipe to the shell", std::strerror(errno));
     Fd read_end(to[0]), line(to[1]);
-    if (::pipe2(from, O_CLOEXEC) != 0)
+    if (platform::open_pipe(from, platform::Io::blocking) != 0)
         return fail(ErrorCode::io, "cannot create a pipe from the shell", std::strerror(errno));
     Fd told(from[0]), write_end(from[1]);
     ::fcntl(told.get(), F_SETFL, O_NONBLOCK);
     // Do not pass on stderr: a command that outlives redisctl would keep its reader from seeing EOF.
-    Fd log(::memfd_create("output", MFD_CLOEXEC | MFD_ALLOW_SEALING));
+    Fd log = platform::anonymous_file();
     if (!log) return fail(ErrorCode::io, "cannot create a buffer for the shell's output", std::strerror(errno));
     const pid_t shell = ::fork();
     if (shell < 0) return fail(ErrorCode::io, "cannot start the shell", std::strerror(errno));
@@ -64,7 +64,7 @@ Result<ShellFault> ShellFault::begin(const std::string& fault, const std::string
 ShellFault::~ShellFault() {
     line_.reset();
     // Seal the buffer, so that later output is discarded and uses no memory.
-    if (log_) ::fcntl(log_.get(), F_ADD_SEALS, F_SEAL_GROW);
+    if (log_) platform::forbid_growth(log_.get());
 }
 
 std::optional<int> ShellFault::fault_code() {

@@ -1,5 +1,6 @@
 #include "net/http_server.h"
 
+#include "base/platform.h"
 #include "base/text.h"
 #include "net/listener.h"
 
@@ -160,7 +161,7 @@ Interest HttpServer::interest() const {
 void HttpServer::advance() {
     connections_.remove_if([](const Connection& one) { return one.over(); });
     while (connections_.size() < max_connections) {
-        Fd socket(::accept4(socket_.get(), nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK));
+        Fd socket = platform::accept_connection(socket_.get(), nullptr, nullptr);
         if (!socket) return;
         connections_.emplace_back(loop_, *this, std::move(socket));
     }

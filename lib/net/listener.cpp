@@ -1,5 +1,7 @@
 #include "net/listener.h"
 
+#include "base/platform.h"
+
 #include <fmt/core.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -27,7 +29,7 @@ Result<Listener> listen_on(const HostPort& address, int queue) {
         return fail(ErrorCode::usage, fmt::format("{} is not a valid listen address", address.host),
                     ::gai_strerror(code));
     const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owned(is_local ? nullptr : found, &::freeaddrinfo);
-    Fd socket(::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    Fd socket = platform::open_socket(found->ai_family, SOCK_STREAM, platform::Io::nonblocking);
     const int on = 1;
     if (socket) ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
     if (!socket || ::bind(socket.get(), found->ai_addr, found->ai_addrlen) != 0 || ::listen(socket.get(), queue) != 0) {
@@ -50,7 +52,7 @@ Result<Listener> listen_on(const HostPort& address, int queue) {
 Incoming accept_from(const Fd& listener) {
     sockaddr_storage peer{};
     socklen_t size = sizeof peer;
-    Fd socket(::accept4(listener.get(), reinterpret_cast<sockaddr*>(&peer), &size, SOCK_CLOEXEC | SOCK_NONBLOCK));
+    Fd socket = platform::accept_connection(listener.get(), reinterpret_cast<sockaddr*>(&peer), &size);
     // Else a small write waits for the peer's delayed acknowledgement of the one before: 40 ms.
     const int yes = 1;
     if (socket) ::setsockopt(socket.get(), IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);

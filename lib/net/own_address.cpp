@@ -1,6 +1,7 @@
 #include "net/own_address.h"
 
 #include "base/fd.h"
+#include "base/platform.h"
 #include "net/listener.h"
 
 #include <fmt/core.h>
@@ -23,7 +24,7 @@ Result<Route> route_to(const HostPort& peer) {
     if (const int code = ::getaddrinfo(peer.host.c_str(), std::to_string(peer.port).c_str(), &hints, &found); code != 0)
         return failed(::gai_strerror(code));
     const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> held(found, &::freeaddrinfo);
-    const Fd socket(::socket(found->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+    const Fd socket = platform::open_socket(found->ai_family, SOCK_DGRAM, platform::Io::blocking);
     sockaddr_storage own{};
     socklen_t size = sizeof own;
     auto* generic = reinterpret_cast<sockaddr*>(&own);

@@ -2,13 +2,13 @@
 
 #include "base/fd.h"
 #include "base/new_password.h"
+#include "base/platform.h"
 #include "base/text.h"
 #include "storage/storage.h"
 
 #include <arpa/inet.h>
 #include <fmt/core.h>
 #include <netinet/in.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -37,7 +37,7 @@ tl::unexpected<Error> cannot(std::string_view what, int number) {
 }
 
 Result<uint16_t> free_port() {
-    const Fd socket(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+    const Fd socket = platform::open_socket(AF_INET, SOCK_STREAM, platform::Io::blocking);
     sockaddr_in address{};
     address.sin_family = AF_INET;
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
@@ -52,7 +52,7 @@ Result<uint16_t> free_port() {
 [[noreturn]] void become(const char* path, const std::string& folder, int log, pid_t parent) {
     // Ctrl-C is for us to answer, and so it is out of the terminal's group; whoever kills us ends it too.
     ::setpgid(0, 0);
-    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    platform::die_with_parent();
     if (::getppid() != parent) ::_exit(127);
     ::umask(S_IRWXG | S_IRWXO);
     sigset_t none;
@@ -63,7 +63,7 @@ Result<uint16_t> free_port() {
     ::dup2(nothing, STDIN_FILENO);
     ::dup2(log, STDOUT_FILENO);
     ::dup2(log, STDERR_FILENO);
-    ::close_range(STDERR_FILENO + 1, ~0U, 0);
+    platform::close_from(STDERR_FILENO + 1);
     if (::chdir(folder.c_str()) == 0) {
         ::setenv("LC_ALL", "C", 1);
         ::unsetenv("REDISCLI_AUTH");

@@ -1,6 +1,7 @@
 // The local file system and the standard streams as a storage.
 #include "base/fd.h"
 #include "base/interrupt.h"
+#include "base/platform.h"
 #include "base/reasons.h"
 #include "base/text.h"
 #include "storage/storage.h"
@@ -98,8 +99,7 @@ class LocalUpload final : public Upload {
         }
         // Let the disk work while more data arrives, so that fsync() has little left to do.
         if (written_ - flushed_ >= writeback_bytes)
-            (void)::sync_file_range(file_.get(), static_cast<off_t>(std::exchange(flushed_, written_)), 0,
-                                    SYNC_FILE_RANGE_WRITE);
+            platform::start_writeback(file_.get(), static_cast<off_t>(std::exchange(flushed_, written_)));
         return {};
     }
 

@@ -1,6 +1,7 @@
 #include "changes/plan/journal.h"
 
 #include "base/json_values.h"
+#include "base/platform.h"
 #include "base/reasons.h"
 #include "base/text.h"
 #include "base/time.h"
@@ -109,7 +110,7 @@ Result<void> Journal::append(Json record, bool sync) {
     record["at"] = rfc3339_now();
     // The leading newline separates this record from a truncated one.
     const std::string line = "\n" + record.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
-    if (!write_whole(file_, line) || (sync && ::fdatasync(file_.get()) != 0))
+    if (!write_whole(file_, line) || (sync && platform::sync_data(file_.get()) != 0))
         return fail(state_write_error("the journal " + path_, errno));
     return {};
 }

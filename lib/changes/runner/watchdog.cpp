@@ -1,10 +1,10 @@
 #include "changes/runner/watchdog.h"
 
+#include "base/platform.h"
 #include "base/time.h"
 #include "changes/plan/journal.h"
 
 #include <fmt/core.h>
-#include <sys/mman.h>
 #include <sys/wait.h>
 
 #include <algorithm>
@@ -41,7 +41,7 @@ void detach_from_parent(int read_end) {
     for (const int fd : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO})
         if (null_fd >= 0) ::dup2(null_fd, fd);
     ::dup2(read_end, watchdog_pipe_fd);
-    ::close_range(watchdog_pipe_fd + 1, ~0U, 0);
+    platform::close_from(watchdog_pipe_fd + 1);
 }
 
 // Blocks until the parent ends. True if it closed the pipe without reporting that it is done.
@@ -59,11 +59,9 @@ std::string recovery_command(const std::string& journal) {
 }
 
 void put_on_stdin(const Secret& password) {
-    const int file = ::memfd_create("stdin", 0);
+    const Fd file = platform::anonymous_file();
     const std::string_view text = password.reveal();
-    if (file < 0 || ::write(file, text.data(), text.size()) < 0 || ::lseek(file, 0, SEEK_SET) != 0) return;
-    ::dup2(file, STDIN_FILENO);
-    ::close(file);
+    if (file && ::pwrite(file.get(), text.data(), text.size(), 0) >= 0) ::dup2(file.get(), STDIN_FILENO);
 }
 
 [[noreturn]] void exec_redisctl(std::vector<std::string>& words, const Secret& password) {
@@ -74,7 +72,7 @@ void put_on_stdin(const Secret& password) {
     argv.reserve(words.size());
     for (std::string& word : words) argv.push_back(word.data());
     argv.push_back(nullptr);
-    ::execv("/proc/self/exe", argv.data());
+    ::execvp(platform::own_program(), argv.data());
     ::_exit(127);
 }
 
@@ -114,7 +112,7 @@ bool Watchdog::is_this_process(const Environment& environment) {
 
 Result<Watchdog> Watchdog::start(const Context& context, const std::string& operation) {
     int ends[2];
-    if (::pipe2(ends, O_CLOEXEC) != 0) return fail(watchdog_start_error("pipe"));
+    if (platform::open_pipe(ends, platform::Io::blocking) != 0) return fail(watchdog_start_error("pipe"));
     Fd read_end(ends[0]), write_end(ends[1]);
     std::vector<std::string> words{"redisctl", "resume", operation, "--yes"};
     const std::vector<std::string>& typed = context.globals().typed;
