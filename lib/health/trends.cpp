@@ -74,6 +74,10 @@ std::string slow_reader_hint(const SampledNode& at) {
     return "repair or stop the client that does not read its replies: " + at.hints.command("clients", at.node.name);
 }
 
+std::string client_memory_hint(const SampledNode& at) {
+    return "raise maxmemory-clients, or " + slow_reader_hint(at);
+}
+
 constexpr std::array rejections{
     Rejection{"errorstat_READONLY", "WRITES_TO_REPLICA", "writes with READONLY, because a client writes to a replica",
               address_hint},
@@ -85,6 +89,10 @@ constexpr std::array rejections{
     Rejection{"errorstat_WRONGPASS", "COMMANDS_REJECTED", "logins with WRONGPASS", login_hint, 3},
     Rejection{"errorstat_NOAUTH", "COMMANDS_REJECTED", "commands with NOAUTH", login_hint, 3},
     Rejection{"errorstat_NOPERM", "COMMANDS_REJECTED", "commands with NOPERM", permission_hint, 3},
+    Rejection{"evicted_clients", "COMMANDS_REJECTED", "clients whose buffers exceed maxmemory-clients",
+              client_memory_hint},
+    Rejection{"client_output_buffer_limit_disconnections", "COMMANDS_REJECTED",
+              "clients whose replies exceed client-output-buffer-limit", slow_reader_hint},
 };
 
 std::optional<Trend> rejected_requests(const SampledNode& at) {
@@ -198,6 +206,21 @@ std::optional<Trend> unbounded_aof(const SampledNode& at) {
                  at.hints.command("config set", "auto-aof-rewrite-percentage", 100)};
 }
 
+// Unlike a latency event, this needs no setting. The server counts each write that has waited 2 s for an fsync.
+std::optional<Trend> slow_fsync(const SampledNode& at) {
+    constexpr int64_t least_delays = 3;
+    const int64_t delays = at.latest("aof_delayed_fsync");
+    const auto is_syncing = [](const redis::Statistics& sample) {
+        return sampled_value(sample, "aof_pending_bio_fsync") > 0;
+    };
+    if (!at.is_frequent(delays, least_delays) || !std::ranges::all_of(at.samples, is_syncing)) return std::nullopt;
+    return Trend{"SERVER_STALLS",
+                 fmt::format("the disk of {} is too slow for its AOF: an fsync has blocked writes {}", at.node.name,
+                             counted(delays, "time")),
+                 "move the AOF to a faster disk; if that happens only during saves: " +
+                     at.hints.command("config set", "no-appendfsync-on-rewrite", "yes")};
+}
+
 std::optional<Trend> growing_client_buffers(const SampledNode& at) {
     constexpr std::string_view field = "mem_clients_normal";
     // Each idle connection has buffers too.
@@ -232,12 +255,19 @@ struct TrendRule {
 
 // Causes come before their possible effects.
 constexpr std::array trend_rules{
-    TrendRule{logged_slow_commands, 1},     TrendRule{saturating_command, 2},
-    TrendRule{internal_stall, 1},           TrendRule{growing_client_buffers, max_samples},
-    TrendRule{repeated_restarts, 1},        TrendRule{rejected_requests, max_samples},
-    TrendRule{missing_acknowledgements, 1}, TrendRule{lasting_lag, max_samples},
-    TrendRule{repeated_elections, 1},       TrendRule{repeated_resyncs, max_samples},
-    TrendRule{filling_memory, max_samples}, TrendRule{unbounded_aof, 2},
+    TrendRule{logged_slow_commands, 1},
+    TrendRule{saturating_command, 2},
+    TrendRule{slow_fsync, max_samples},
+    TrendRule{internal_stall, 1},
+    TrendRule{growing_client_buffers, max_samples},
+    TrendRule{repeated_restarts, 1},
+    TrendRule{rejected_requests, max_samples},
+    TrendRule{missing_acknowledgements, 1},
+    TrendRule{lasting_lag, max_samples},
+    TrendRule{repeated_elections, 1},
+    TrendRule{repeated_resyncs, max_samples},
+    TrendRule{filling_memory, max_samples},
+    TrendRule{unbounded_aof, 2},
 };
 
 // One stalled Sentinel is harmless, because the others still have a majority.

@@ -165,6 +165,19 @@ std::string hints_of_checks(const Plan& plan, const output::Terminal& terminal) 
     return text;
 }
 
+// Five columns of sentences do not fit a narrow terminal, where the table would take six lines for each check.
+std::string check_lines(const Table& table, const output::Terminal& terminal) {
+    enum Field : size_t { name, verdict, node, value, limit };
+    std::string text;
+    for (const std::vector<output::Cell>& row : table.rows) {
+        const std::string where = row[node].text.empty() ? "" : " on " + row[node].text;
+        const std::string wanted = row[limit].text.empty() ? "" : fmt::format(" (wanted: {})", row[limit].text);
+        const std::string line = fmt::format("{}{}: {}{}", row[name].text, where, row[value].text, wanted);
+        text += output::labelled_lines(fmt::format("{:<5} ", row[verdict].text), line, row[verdict].tone, terminal);
+    }
+    return text;
+}
+
 bool is_verbose(const output::Output& output) {
     return output.settings().verbosity == output::Verbosity::verbose;
 }
@@ -220,10 +233,17 @@ Result<void> show_checks(output::Output& output, const Plan& plan) {
     TRY(output.write(good == plan.checks.size() ? fmt::format("\n{} checks ok\n", good)
                                                 : fmt::format("\n{} of {} checks ok\n", good, plan.checks.size())));
     if (table.rows.empty()) return {};
-    output::Document document("Plan", "");
-    document.add_table(std::move(table));
-    TRY(output.print(document));
-    return output.write(hints_of_checks(plan, output.settings().out));
+    constexpr size_t table_columns = 120;
+    const output::Terminal& terminal = output.settings().out;
+    if (terminal.tty && terminal.columns > 0 && terminal.columns < table_columns &&
+        output.settings().format != output::Format::wide) {
+        TRY(output.write(check_lines(table, terminal)));
+    } else {
+        output::Document document("Plan", "");
+        document.add_table(std::move(table));
+        TRY(output.print(document));
+    }
+    return output.write(hints_of_checks(plan, terminal));
 }
 
 Result<void> show_plan(output::Output& output, const changes::ShownPlan& plan, bool only_plan) {

@@ -51,7 +51,8 @@ Members plan_members() {
                         {"opensWindow", boolean("true if writes are paused or refused from this step on")},
                         {"pointOfNoReturn", boolean()},
                         {"achieved", text("description of the state after the step; may be empty")},
-                        {"essential", boolean()}});
+                        {"essential", boolean()},
+                        {"reroutes", boolean("true if the step moves clients to the target before its promotion")}});
     return {{"command", text()},
             {"instance", text()},
             {"namespace", text()},

@@ -253,7 +253,7 @@ void find_about_nodes(Findings& out, const fleet::Instance& instance, const Pict
         else if (view.loading == true)
             out.add(view.role == Role::master ? Severity::critical : Severity::warning, "LOADING", node.name,
                     fmt::format("{} is loading its data and does not serve commands yet", node.name),
-                    out.command("info", "persistence"));
+                    out.command("wait", "--for", "healthy"));
         if (!view.failover_state.empty() && view.failover_state != "no-failover")
             out.add(Severity::warning, "FAILOVER_IN_PROGRESS", node.name,
                     fmt::format("{} is in the middle of a failover: {}", node.name, view.failover_state),

@@ -88,6 +88,7 @@ class LoadedSystem(contextlib.ExitStack):
 
     def reads_stale_data(self) -> bool:
         """Whether a write is still missing on the replica two seconds later."""
-        self.master.command("SET", "marker", "new")
+        marker = str(time.monotonic()).encode()
+        self.master.command("SET", "marker", marker)
         time.sleep(2)
-        return self.replica.command("GET", "marker") != b"new"
+        return self.replica.command("GET", "marker") != marker

@@ -31,7 +31,7 @@ class Latency(Asking):
     def test_what_made_a_server_wait(self):
         document = self.document("latency", "Latency", *self.hosts, "--duration", "50ms", **self.way)
         nodes = by_name(self.only(document["items"])["nodes"])
-        spike = self.only(nodes[self.master.address]["spikes"])
+        spike = self.only([spike for spike in nodes[self.master.address]["spikes"] if spike["event"] != "fork"])  # a fork is slow on a busy machine
         self.assertEqual((spike["event"], nodes[self.master.address]["thresholdMs"]), ("command", 10))
         self.assertGreaterEqual(spike["worstMs"], 50)
         self.assertRegex(nodes[self.master.address]["doctor"], "(?i)latency")

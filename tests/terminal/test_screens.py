@@ -1,10 +1,13 @@
 """What a person sees first, on a terminal of 80 columns."""
+import contextlib
 import os
 import re
 import select
 import shlex
 import termios
+import threading
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from asking import Asking
 from instance import Instance
@@ -32,8 +35,31 @@ class Screens(Asking):
             self.assertEqual(re.findall(r"(?m)^ +\d\. (\w+):", text), ["prepare", "switch", "redirect", "verify"])
             self.assertIn("hand-over", text)
             verbose = screen(*words, "-v")
-            self.assertLessEqual(max(map(len, verbose)), COLUMNS, "\n".join(verbose))
-            self.assertRegex("\n".join(verbose), r"(?s)offset-gap +ok.*CANDIDATE.*> REPLICAOF ")
+            # A word that is longer than the line stays whole.
+            self.assertEqual([line for line in verbose if len(line) > COLUMNS and len(line.split()) > 1], [])
+            self.assertRegex("\n".join(verbose), r"(?s)ok +offset-gap on .*CANDIDATE.*> REPLICAOF ")
+
+    def test_a_result_names_clients_that_came_back(self):
+        with Server() as master, Server(replica_of=master) as replica, ThreadPoolExecutor() as pool:
+            replica.wait_linked()
+            ended = threading.Event()
+
+            def publish() -> None:
+                while not ended.is_set():
+                    with contextlib.suppress(OSError), master.client() as client:
+                        while not ended.wait(0.002):
+                            client.command("PUBLISH", "news", "text")
+
+            words = ["switchover", "--host", master.address, "--host", replica.address, "--yes", "--override", "latency"]
+            pool.submit(publish)
+            try:
+                first = redisctl(*words)
+            finally:
+                ended.set()
+            self.assertRegex(first.out, rf"1 client came back to the old master {master.address}, from 127.0.0.1;.* redisctl clients ", first)
+            second = redisctl(*words)
+            self.assertEqual(second.code, 0, second)
+            self.assertNotIn("came back", second.out)
 
     def test_a_dead_master_is_one_finding(self):
         # With this quorum the Sentinels never replace the master.

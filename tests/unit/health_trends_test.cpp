@@ -84,6 +84,15 @@ TEST_CASE("A latency event counts while it is recent") {
     CHECK(pods.warnings().empty());
 }
 
+TEST_CASE("Delayed fsyncs count while the disk is still behind") {
+    SampledPods pods;
+    for (size_t i = 0; i < health::max_samples; i++)
+        pods.sample({{"aof_delayed_fsync", "40"}, {"aof_pending_bio_fsync", "1"}});
+    CHECK(pods.warnings() == "SERVER_STALLS");
+    pods.samples[0][1].info["aof_pending_bio_fsync"] = "0";
+    CHECK(pods.warnings().empty());
+}
+
 TEST_CASE("Restarts count while the server is young") {
     SampledPods pods;
     pods.facts.picture.nodes[0].restarts = pods.facts.picture.nodes[1].restarts = 7;

@@ -39,7 +39,8 @@ Json step_json(const Task& step) {
             {"opensWindow", false},
             {"pointOfNoReturn", step.no_return},
             {"achieved", ""},
-            {"essential", true}};
+            {"essential", true},
+            {"reroutes", false}};
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "changes/runner/final_state.h"
 #include "changes/runner/other_choice.h"
 #include "changes/runner/proof.h"
+#include "changes/runner/returned_clients.h"
 
 #include <fmt/core.h>
 
@@ -36,6 +37,8 @@ class StepReporter final : public Observer {
                            : fmt::format("{}: {}", step.id, step.why);
         observer_.step(operation_, ++seq_, report, what);
         if (step.commits && report.status == StepStatus::done && after_commit) after_commit();
+        const bool closes_clients = std::holds_alternative<CloseClients>(step.action);
+        if (closes_clients && report.status == StepStatus::started && before_closing) before_closing();
     }
 
     bool may_continue(const Step& step) override {
@@ -46,7 +49,7 @@ class StepReporter final : public Observer {
         return observer_.may_continue(what).has_value();
     }
 
-    std::function<void()> after_commit;
+    std::function<void()> after_commit, before_closing;
 
   private:
     ChangeObserver& observer_;
@@ -191,6 +194,8 @@ StepsEnded run_plan_steps(const PlanRun& run, Plan& plan, OperationResult& resul
         // A record written on a replica is not replicated, so write it again after the promotion.
         if (is_emergency) reporter.after_commit = [&] { store_switch_record(client, plan.to, plan, connection); };
     }
+    ReturnedClients returned(client, plan.from);
+    reporter.before_closing = [&] { returned.observe(); };
     const std::set<std::string> begun = run.resumed ? run.resumed->intended : std::set<std::string>{};
     Report& report = result.report;
     const Readings known = readings_of(run.resumed);
@@ -210,6 +215,10 @@ StepsEnded run_plan_steps(const PlanRun& run, Plan& plan, OperationResult& resul
     const FinalState state = is_switch ? observe_final_state(client, plan, report) : FinalState();
     measure(client, plan, state, result);
     result.achieved = achieved_by(plan, report);
+    if (is_switch && !is_emergency && report.outcome == Outcome::done) {
+        returned.observe();
+        if (std::optional<std::string> sentence = returned.describe()) result.achieved.push_back(std::move(*sentence));
+    }
 
     const bool abort_came_late = run.how == Continue::backward && report.committed;
     if (!undone && (abort_came_late || report.outcome == Outcome::incomplete || report.outcome == Outcome::unknown))

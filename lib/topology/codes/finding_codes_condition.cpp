@@ -56,8 +56,7 @@ std::vector<FindingCode> condition_finding_codes() {
         {"MEMORY_NEARLY_FULL",
          warning,
          "over 90 % of `maxmemory` is in use, or it will be full within ten minutes, and the policy is `noeviction`: "
-         "at "
-         "the limit, writes are refused (OOM)",
+         "at the limit, writes are refused (OOM)",
          "add memory, or delete keys",
          {"redisctl config set maxmemory SIZE", "redisctl bigkeys"}},
         {"LIMIT_NEARLY_REACHED",
@@ -152,8 +151,7 @@ std::vector<FindingCode> condition_finding_codes() {
         {"REPLICA_LAGS",
          warning,
          "the replica's link is up, but it is over 1 MiB and 2 s behind, or the master has had no acknowledgement from "
-         "it "
-         "for 10 s",
+         "it for 10 s",
          "check for insufficient CPU, a slow disk or network, or more writes than the replica can process",
          {"redisctl replica-lag", "kubectl top pod POD"},
          "info if it is catching up; critical in `doctor` after 30 s without an acknowledgement"},
@@ -173,12 +171,13 @@ std::vector<FindingCode> condition_finding_codes() {
         {"SERVER_STALLS",
          warning,
          "a fork, the disk, expiry or eviction has blocked the server for at least half a second",
-         "follow the hint; except for forks, the server records these stalls only with `latency-monitor-threshold`",
+         "follow the hint; the server records most stalls only with `latency-monitor-threshold`",
          {"redisctl exec -- LATENCY DOCTOR"}},
         {"COMMANDS_REJECTED",
          warning,
-         "the server is refusing several logins or commands per second (WRONGPASS, NOAUTH or NOPERM)",
-         "correct the client's password, or the permissions of its user",
+         "the server is refusing several logins or commands per second (WRONGPASS, NOAUTH or NOPERM), or keeps "
+         "disconnecting clients for the size of their buffers",
+         "correct the client's password, the permissions of its user, or the buffer limit",
          {"redisctl exec -- ACL LOG"}},
         {"FAILOVERS_REPEAT",
          warning,
