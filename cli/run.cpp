@@ -167,7 +167,9 @@ ExitCode run_command(const Invocation& invocation, const Environment& outside, O
                       output);
     }
     // Nodes that were not asked any more did not fail to answer. A change knows by itself what an interrupt means.
-    if (interrupt::count() > 0 && command.group != Group::change && *result != ExitCode::ok)
+    // So does the recorder, for which it is the normal end.
+    const bool handles_interrupt = command.group == Group::change || command.name == "backup aof";
+    if (interrupt::count() > 0 && !handles_interrupt && *result != ExitCode::ok)
         return exit_code({ErrorCode::interrupted, {}, {}, {}, {}}, interrupt::signal_number());
     return *result;
 }

@@ -3,6 +3,7 @@
 #include "backup/backup_source.h"
 #include "backup/backup_writer.h"
 #include "backup/recording/recorder.h"
+#include "base/interrupt.h"
 #include "base/text.h"
 #include "commands/backup/save_flags.h"
 #include "commands/command.h"
@@ -41,7 +42,8 @@ Result<RecorderSettings> recorder_settings(const BackupAofOptions& options) {
     settings.new_base = options.new_base.value_or(settings.new_base);
     if (options.buffer_bytes > 0) settings.buffer_bytes = options.buffer_bytes;
     if (settings.segment <= Millis(0) || settings.segment > std::chrono::minutes(1))
-        return fail(ErrorCode::usage, "--segment must be longer than 0, and at most 1m", {}, Hint::again("--segment", "30s"));
+        return fail(ErrorCode::usage, "--segment must be longer than 0, and at most 1m", {},
+                    Hint::again("--segment", "30s"));
     if (settings.new_base < std::chrono::seconds(1))
         return fail(ErrorCode::usage, "--new-base must be at least 1s", {}, Hint::again("--new-base", "6h"));
     if (settings.buffer_bytes < 1u << 20)
@@ -69,7 +71,8 @@ Result<ExitCode> print_aof_backups(Context& context, const SaveSettings& setting
     add_path_table(document, "DELETED", deleted);
     if (gap) document.add_error({backups.back().manifest.full_name(), backups.back().manifest.node, *gap});
     TRY(context.output().print(document));
-    const bool is_partial = gap || std::ranges::any_of(backups, [](const Saved& one) { return one.not_deleted.has_value(); });
+    const bool is_partial =
+        gap || std::ranges::any_of(backups, [](const Saved& one) { return one.not_deleted.has_value(); });
     return is_partial ? ExitCode::partial : ExitCode::ok;
 }
 
@@ -87,8 +90,7 @@ Result<ExitCode> run(Context& context, const BackupAofOptions& options) {
     TRY_ASSIGN(const BackupSource source, choose_source(instance, picture, wanted, !context.globals().nodes.empty(),
                                                         backup_from(options.save.from)));
     TRY_ASSIGN(backup::BackupWriter writer, begin_backup(context, instance, settings));
-    TRY_ASSIGN(const std::optional<Error> broke,
-               add_aof(context, instance, picture, source, settings.waiting, writer));
+    TRY_ASSIGN(const std::optional<Error> broke, add_aof(context, instance, picture, source, settings.waiting, writer));
     // A backup that ended early must not replace an older one.
     TRY_ASSIGN(Saved done, finish_backup(writer, broke ? backup::Retention{} : settings.retention));
     done.why = source.why;
@@ -96,7 +98,9 @@ Result<ExitCode> run(Context& context, const BackupAofOptions& options) {
         TRY(print_backup_plans(context, {done}));
         return ExitCode::ok;
     }
-    return print_aof_backups(context, settings, {done}, broke);
+    TRY_ASSIGN(const ExitCode code, print_aof_backups(context, settings, {done}, broke));
+    const bool was_interrupted = code != ExitCode::ok && interrupt::count() > 0;
+    return was_interrupted ? interrupt::exit_code(interrupt::signal_number()) : code;
 }
 
 }  // namespace
@@ -108,8 +112,10 @@ void bind_backup_aof(Spec& spec) {
                             "Record timestamped writes for this long (default: stop once in sync)",
                             &options->duration});
     spec.options.push_back({"--follow", "", "Record timestamped writes until stopped", &options->follow});
-    spec.options.push_back({"--segment", "DURATION", "Commit the recorded writes this often (default: 30s)", &options->segment});
-    spec.options.push_back({"--new-base", "DURATION", "Start a new recording this often (default: 6h)", &options->new_base});
+    spec.options.push_back(
+        {"--segment", "DURATION", "Commit the recorded writes this often (default: 30s)", &options->segment});
+    spec.options.push_back(
+        {"--new-base", "DURATION", "Start a new recording this often (default: 6h)", &options->new_base});
     spec.options.push_back({"--buffer", "SIZE", "Space in $TMPDIR for writes that are not stored yet (default: 1GiB)",
                             ByteSize{&options->buffer_bytes}});
     spec.options.push_back(backup_source_option(options->save.from));

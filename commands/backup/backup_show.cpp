@@ -42,7 +42,8 @@ Result<FoundPart> find_part(const std::vector<Named>& named, const BackupShowOpt
         if (!one.manifest_error.empty())
             return fail(Error{ErrorCode::io, "the backup is damaged", one.manifest_error, {}, reasons::damaged});
         for (const Part& part : one.manifest ? one.manifest->files() : std::vector<Part>{{"rdb", "rdb", {}, 0, {}}}) {
-            const bool is_next_segment = std::exchange(previous, part.name) == part.name && part.kind == backup::aof_kind;
+            const bool is_next_segment =
+                std::exchange(previous, part.name) == part.name && part.kind == backup::aof_kind;
             if (!is_next_segment) names += (names.empty() ? "" : ", ") + part.name;
             if (is_next_segment && part.name == wanted)
                 found.back().segments.push_back(part);

@@ -1,7 +1,7 @@
 #include "backup/aof_copy.h"
 #include "backup/aof_set.h"
-#include "backup/recording/point_in_time.h"
 #include "backup/private_folder.h"
+#include "backup/recording/point_in_time.h"
 #include "base/reasons.h"
 #include "base/text.h"
 #include "commands/backup/restore_flags.h"
@@ -120,8 +120,9 @@ class RestoreAof {
     Result<backup::Named> choose(const fleet::Instance& instance) const {
         TRY_ASSIGN(const backup::Named chosen, backup_of(context_, instance, named_));
         if (!until_ || !chosen.manifest) return chosen;
-        const auto latest = std::ranges::find_if(
-            named_, [&](const backup::Named& one) { return one.older && backup::is_named_after(one, *chosen.manifest); });
+        const auto latest = std::ranges::find_if(named_, [&](const backup::Named& one) {
+            return one.older && backup::is_named_after(one, *chosen.manifest);
+        });
         return backup::recording_at(chosen, latest == named_.end() ? chosen : *latest, *until_);
     }
 
@@ -133,7 +134,8 @@ class RestoreAof {
     // A delay matters only if writes arrived at its end.
     const backup::Delay* delay_of(const AofSet& set) const {
         const backup::Delay* delay = until_ && set.manifest ? backup::delay_at(*set.manifest, *until_) : nullptr;
-        const bool has_writes = delay != nullptr && copied_.stopped_at && *copied_.stopped_at - 1 <= parse_rfc3339(delay->to);
+        const bool has_writes =
+            delay != nullptr && copied_.stopped_at && *copied_.stopped_at - 1 <= parse_rfc3339(delay->to);
         return has_writes ? delay : nullptr;
     }
 
@@ -149,12 +151,17 @@ class RestoreAof {
         const auto warn = [&](const char* reason, std::string message, std::string hint = {}) {
             warnings.push_back({ErrorCode::conflict, std::move(message), {}, std::move(hint), reason});
         };
-        const bool ends_later = copied_.stopped_at || (set.manifest && parse_rfc3339(set.manifest->end_time()) > until_);
+        const bool ends_later =
+            copied_.stopped_at || (set.manifest && parse_rfc3339(set.manifest->end_time()) > until_);
         if (until_ && !ends_later)
-            warn("UNTIL_NOT_REACHED", fmt::format("the AOF ends at {}, so any later writes are missing", time_reached(set)));
+            warn("UNTIL_NOT_REACHED",
+                 fmt::format("the AOF ends at {}, so any later writes are missing", time_reached(set)));
         if (const backup::Delay* delay = delay_of(set))
-            warn("WRITES_DELAYED", fmt::format("the writes made from {} to {} were recorded late, so they are missing", delay->from, delay->to),
-                 "to include all of them: " + Hint::again("--until", rfc3339(*copied_.stopped_at)));
+            warn(
+                "WRITES_DELAYED",
+                fmt::format("the writes made from {} to {} were recorded late, so some are missing", delay->from,
+                            delay->to),
+                "to include all of them: " + Hint::again("--until", std::max(rfc3339(*copied_.stopped_at), delay->to)));
         if (copied_.is_truncated) warn("AOF_TRUNCATED", "the AOF's incomplete last command or transaction is missing");
         if (relative_times(set))
             warn("TTLS_RESTARTED",
@@ -163,8 +170,8 @@ class RestoreAof {
         // Redis expires fields while it loads an AOF, before it reads the command that renews them. Valkey does not.
         if (copied_.has_field_expiry && loading_.program.product != "valkey")
             warn("FIELD_EXPIRY",
-                 "a hash field whose expiry was renewed or removed may be missing or have a wrong value, because Redis "
-                 "applies the earlier expiry while it loads an AOF",
+                 "a hash field that had an expiry may be missing or have a wrong value, because Redis applies an "
+                 "earlier expiry while it loads an AOF",
                  "check the hashes that use HEXPIRE or HSETEX");
         return warnings;
     }

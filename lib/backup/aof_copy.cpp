@@ -18,6 +18,24 @@ namespace redisctl::backup {
 
 namespace {
 
+// Redis' RDB_TYPE_HASH_METADATA and RDB_TYPE_HASH_LISTPACK_EX.
+class ExpiringFieldFinder final : public redis::RdbVisitor {
+  public:
+    Result<void> key(const redis::RdbKey& key) override {
+        constexpr uint8_t hash_with_expiry = 24, listpack_with_expiry = 25;
+        found_ = found_ || key.type == hash_with_expiry || key.type == listpack_with_expiry;
+        return {};
+    }
+    Result<void> value(std::string_view /*bytes*/) override { return {}; }
+    Result<void> value_ends() override { return {}; }
+    Result<void> function(std::string_view /*code*/) override { return {}; }
+
+    bool found() const { return found_; }
+
+  private:
+    bool found_ = false;
+};
+
 class AofCopy final : private redis::CommandVisitor {
   public:
     AofCopy(const AofSet& set, storage::Consumer write, std::optional<int64_t> until)
@@ -53,7 +71,8 @@ class AofCopy final : private redis::CommandVisitor {
         std::optional<redis::rdb::Walk> rdb;
         uint64_t offset = 0;
         const auto parse = [&](std::string_view chunk) -> Result<void> {
-            if (offset == 0 && (chunk.starts_with("REDIS") || chunk.starts_with("VALKEY"))) rdb.emplace(base_, nullptr);
+            if (offset == 0 && (chunk.starts_with("REDIS") || chunk.starts_with("VALKEY")))
+                rdb.emplace(base_, &base_fields_);
             if (rdb && rdb->going()) TRY(rdb->feed(chunk));
             // A checksum follows the end mark.
             const uint64_t rdb_end = !rdb ? 0 : rdb->ended() ? rdb->walked() + sizeof(uint64_t) : UINT64_MAX;
@@ -66,12 +85,13 @@ class AofCopy final : private redis::CommandVisitor {
             written_ += buffer_.size();
             return parsed;
         };
-        // The file is read to its end in any case, to compare the very bytes that were copied with the manifest.
+        // With a manifest, the file is read to its end in any case, to compare the very bytes that were copied with the
+        // manifest.
         Result<void> parsed;
         TRY_ASSIGN(const storage::FileRead file,
                    storage::read_file(*set_.source.store, path, *set_.source.passphrase, [&](std::string_view chunk) {
                        if (parsed) parsed = parse(chunk);
-                       return Result<void>{};
+                       return set_.manifest || stopped_at_ ? Result<void>{} : parsed;
                    }));
         if (const auto found = parts_.find(storage::name_of(path)); found != parts_.end()) {
             const Part& part = found->second;
@@ -87,7 +107,8 @@ class AofCopy final : private redis::CommandVisitor {
     Result<void> check_time() const {
         const auto saved = base_.notes.contains("ctime") ? parse_int(base_.notes.at("ctime")) : std::nullopt;
         const bool is_recording = set_.manifest && set_.manifest->aof && !set_.manifest->aof->from.empty();
-        const bool is_base_enough = (stopped_at_ || is_recording) && contents_.commands == 0 && saved && *saved <= *until_;
+        const bool is_base_enough =
+            (stopped_at_ || is_recording) && contents_.commands == 0 && saved && *saved <= *until_;
         if (contents_.last_time || is_base_enough) return {};
         if (!stopped_at_)
             return fail(Error{ErrorCode::refused, fmt::format("{} has no timestamps", printable(set_.path)),
@@ -103,6 +124,8 @@ class AofCopy final : private redis::CommandVisitor {
         contents_.commands++;
         // Servers write every command that sets a field's expiry as one of the first two.
         if (name == "HPEXPIREAT" || name == "HSETEX" || name == "HPERSIST") contents_.has_field_expiry = true;
+        // It would create a field of the base again that has expired since.
+        if (name == "HINCRBY" && base_fields_.found()) contents_.has_field_expiry = true;
         if (name == "MULTI" || name == "EXEC" || name == "DISCARD") in_transaction_ = name == "MULTI";
         return {};
     }
@@ -136,6 +159,7 @@ class AofCopy final : private redis::CommandVisitor {
     const std::optional<int64_t> until_;
     redis::CommandStream stream_{*this};
     redis::RdbFacts base_;
+    ExpiringFieldFinder base_fields_;
     std::string buffer_;                   // the output for the current chunk
     uint64_t written_ = 0, complete_ = 0;  // complete_: the last offset at which the copy may end
     std::optional<int64_t> stopped_at_;
@@ -158,7 +182,9 @@ Result<AofContents> copy_for_server(const AofSet& set, const std::string& folder
 }
 
 Result<AofContents> scan_aof(const AofSet& set) {
-    return AofCopy(set, [](std::string_view) { return Result<void>{}; }, std::nullopt).run();
+    return AofCopy(
+               set, [](std::string_view) { return Result<void>{}; }, std::nullopt)
+        .run();
 }
 
 }  // namespace redisctl::backup

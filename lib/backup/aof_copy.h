@@ -16,7 +16,7 @@ struct AofContents {
     std::optional<int64_t> last_time = {};
     std::optional<int64_t> stopped_at = {};  // the first timestamp that was left out; nullopt: the copy has everything
     bool is_truncated = false;               // it ends inside a command or a transaction
-    bool has_field_expiry = false;           // a command sets or removes the expiry of a hash field
+    bool has_field_expiry = false;           // a command depends on the expiry of a hash field, or changes it
 };
 
 // With `until`, the copy ends before the first later timestamp, as with redis-check-aof --truncate-to-timestamp, and

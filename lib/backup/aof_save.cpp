@@ -1,8 +1,8 @@
 #include "backup/aof_save.h"
 
 #include "backup/backup_receive.h"
-#include "backup/recording/incr_file.h"
 #include "backup/private_folder.h"
+#include "backup/recording/incr_file.h"
 #include "backup/transfer_progress.h"
 #include "base/interrupt.h"
 #include "base/text.h"
@@ -155,7 +155,8 @@ class AofSaving {
 
 uint64_t stream_database(const redis::RdbFacts& base) {
     const auto note = base.notes.find("repl-stream-db");
-    return note == base.notes.end() ? 0 : static_cast<uint64_t>(std::max<int64_t>(parse_int(note->second).value_or(0), 0));
+    return note == base.notes.end() ? 0
+                                    : static_cast<uint64_t>(std::max<int64_t>(parse_int(note->second).value_or(0), 0));
 }
 
 Result<std::optional<Error>> add_aof(Context& context, const fleet::Instance& instance,

@@ -73,7 +73,8 @@ Result<redis::RdbFacts> receive_rdb(Context& context, const BackupSource& source
     uint64_t keys = 0;
     for (const auto& [database, count] : start.keys) keys += static_cast<uint64_t>(std::max<int64_t>(count, 0));
     TransferProgress progress(context.messages(), source.node->name, start.length, keys);
-    file.expect_size(start.length.value_or(static_cast<uint64_t>(std::max<int64_t>(manifest.dataset_bytes.value_or(0), 0))));
+    const int64_t dataset_bytes = std::max<int64_t>(manifest.dataset_bytes.value_or(0), 0);
+    file.expect_size(start.length.value_or(static_cast<uint64_t>(dataset_bytes)));
     redis::RdbReader reader;
     std::string bytes;
     while (true) {

@@ -55,7 +55,8 @@ const CatalogEntry* newest_with_data(const Catalog& catalog, const Manifest& ins
 // The time of the newest data in such a backup in the state "ok", in Unix seconds.
 std::optional<int64_t> time_of_last_good(const Catalog& catalog, const Manifest& instance);
 
-// The files first, including those that a killed recording had not listed yet; then their manifest. Errors: those of the storage.
+// The files first, including those that a killed recording had not listed yet; then their manifest. Errors: those of
+// the storage.
 Result<void> remove(const Catalog& catalog, const CatalogEntry& backup);
 
 }  // namespace redisctl::backup

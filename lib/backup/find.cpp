@@ -38,7 +38,9 @@ class BackupFinder {
   public:
     BackupFinder(std::shared_ptr<storage::Storage> store, const std::string& directory,
                  std::shared_ptr<storage::Passphrase> passphrase)
-        : store_(std::move(store)), directory_(directory.empty() ? "." : directory), passphrase_(std::move(passphrase)) {}
+        : store_(std::move(store)),
+          directory_(directory.empty() ? "." : directory),
+          passphrase_(std::move(passphrase)) {}
 
     Result<std::vector<Named>> by_path(const std::string& path, const std::string& name) const {
         const bool is_manifest = may_be_manifest(name);
@@ -178,7 +180,8 @@ Result<std::vector<Named>> find_backups(Context& context, const std::string& wha
                     "stdin is a terminal, or is already used by --password-stdin",
                     "pipe only the backup into the command");
     if (is_stream(what))
-        return std::vector{Named{.path = what, .manifest = {}, .passphrase = std::make_shared<storage::Passphrase>(search.passphrase_file)}};
+        return std::vector{Named{
+            .path = what, .manifest = {}, .passphrase = std::make_shared<storage::Passphrase>(search.passphrase_file)}};
     std::error_code unknown;
     if (what.find('/') != std::string::npos || (what != latest_word && std::filesystem::exists(what, unknown))) {
         const std::string file = what.size() > 1 && what.ends_with('/') ? what.substr(0, what.size() - 1) : what;

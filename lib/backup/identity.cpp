@@ -53,7 +53,9 @@ bool is_of_earlier_installation(const Manifest& backup, const Context& context, 
     if (backup.context == context.kube_context()) return true;
     // A pod does not know the name of its cluster's context.
     const bool context_is_unknown = backup.context == "in-cluster" || context.kube_context() == "in-cluster";
-    const auto is_newer = [&](const kube::Pod* pod) { return parse_rfc3339(pod->created) >= parse_rfc3339(backup.time); };
+    const auto is_newer = [&](const kube::Pod* pod) {
+        return parse_rfc3339(pod->created) >= parse_rfc3339(backup.time);
+    };
     return context_is_unknown && std::ranges::all_of(instance.pods, is_newer);
 }
 

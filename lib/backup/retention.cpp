@@ -26,7 +26,9 @@ class BackupVerifier {
         const bool is_unfinished = aof && (aof->ended == "broken" || aof->is_open());
         if (backup.state != "ok" || is_unfinished || fatal_) return false;
         const auto [known, is_new] = usable_.emplace(&backup, false);
-        if (is_new) known->second = std::ranges::all_of(backup.manifest.files(), std::bind_front(&BackupVerifier::matches, this));
+        if (is_new)
+            known->second =
+                std::ranges::all_of(backup.manifest.files(), std::bind_front(&BackupVerifier::matches, this));
         return known->second;
     }
 
@@ -46,8 +48,9 @@ class BackupVerifier {
         if (!concerns_one_file(error)) fatal_ = error;
         // A file that is gone was deleted by another run.
         if (error.code != ErrorCode::not_found && !unread_)
-            unread_ = Error{error.code, fmt::format("{} cannot be read, so retention did not count it", printable(path)),
-                            error.cause, Hint("backup verify", path), "BACKUP_UNREADABLE"};
+            unread_ =
+                Error{error.code, fmt::format("{} cannot be read, so retention did not count it", printable(path)),
+                      error.cause, Hint("backup verify", path), "BACKUP_UNREADABLE"};
         return false;
     }
 

@@ -35,8 +35,7 @@ Verdict compare(const KeyState& source, const KeyState& target, const Tolerance&
     const bool same_value = source.type == target.type && source.value == target.value;
     const bool same_fields = has_same_field_expiry(source, target, tolerance.expiry_ms);
     // Each node hides an expired field by its own clock, without any replicated command.
-    if ((!same_value || !same_fields) &&
-        (is_due(source.first_field_expiry) || is_due(target.first_field_expiry)))
+    if ((!same_value || !same_fields) && (is_due(source.first_field_expiry) || is_due(target.first_field_expiry)))
         return Verdict::changing;
 
     if (source.exists() != target.exists()) return source.exists() ? Verdict::missing : Verdict::extra;

@@ -12,10 +12,10 @@ namespace redisctl::data_diff {
 inline constexpr size_t most_field_times = 1000;
 
 struct KeyState {
-    std::string type = "none";                  // as TYPE reports it
-    int64_t length = 0;                         // bytes of a string, otherwise elements
-    uint64_t value = 0;                         // digest of the logical value
-    uint64_t field_expiry = 0;                  // digest of the expiry times of hash fields
+    std::string type = "none";  // as TYPE reports it
+    int64_t length = 0;         // bytes of a string, otherwise elements
+    uint64_t value = 0;         // digest of the logical value
+    uint64_t field_expiry = 0;  // digest of the expiry times of hash fields
     // The same times by digest of the field's name, as long as there are at most `most_field_times`.
     std::optional<std::map<uint64_t, int64_t>> field_times = {};
     std::optional<int64_t> expires_at;          // Unix milliseconds, on the node's clock

@@ -156,9 +156,10 @@ class PasswordChange {
 
     Result<void> ask_nodes(PasswordFacts& state) {
         const Facts& facts = state.facts;
-        const std::vector<fleet::Outcome> outcomes = ask_all(
-            facts.instance.nodes, {{"ACL", "GETUSER", state.user}, {"CONFIG", "GET", "aclfile"}, {"CLIENT", "LIST"},
-                                   {"CONFIG", "GET", "requirepass"}});
+        const std::vector<fleet::Outcome> outcomes = ask_all(facts.instance.nodes, {{"ACL", "GETUSER", state.user},
+                                                                                    {"CONFIG", "GET", "aclfile"},
+                                                                                    {"CLIENT", "LIST"},
+                                                                                    {"CONFIG", "GET", "requirepass"}});
         const std::optional<int64_t> since = parse_rfc3339(state.since);
         for (size_t i = 0; i < outcomes.size(); i++) {
             NodeLogins node{logins_of(state, facts.instance.nodes[i], outcomes[i])};

@@ -210,9 +210,10 @@ class PlanBuilder {
 
     // The only replica must have the old password again, to be the holder during the master's trial.
     void try_master_with_only_replica(const std::string& replica, Millis duration) {
-        Step& restore = add_step(plan_, "both-passwords-" + replica,
-                                 fmt::format("Give {} the old password back, so that the next step can be undone.", replica),
-                                 replica, copy_passwords(plan_.master, replica));
+        Step& restore =
+            add_step(plan_, "both-passwords-" + replica,
+                     fmt::format("Give {} the old password back, so that the next step can be undone.", replica),
+                     replica, copy_passwords(plan_.master, replica));
         restore.already = restore.after = {OnePassword{replica, state_.user, false}};
         try_without_old_password(plan_.master, replica, duration);
         Step& last = remove_old_password(replica, false);
@@ -264,9 +265,10 @@ class PlanBuilder {
     }
 
     void watch_logins(const std::string& node, Millis duration) {
-        add_step(plan_, node == plan_.master ? "trial-master" : "trial",
-                 fmt::format("Watch {} for failed logins, such as a proxy's health check, and stop if one occurs.", node),
-                 node, WatchLogins{node, state_.user, duration.count()});
+        add_step(
+            plan_, node == plan_.master ? "trial-master" : "trial",
+            fmt::format("Watch {} for failed logins, such as a proxy's health check, and stop if one occurs.", node),
+            node, WatchLogins{node, state_.user, duration.count()});
     }
 
     Words set_user(std::string rule) const { return {"ACL", "SETUSER", state_.user, std::move(rule)}; }

@@ -33,7 +33,7 @@ struct ProcessLogins {
 };
 struct NodeLogins : ProcessLogins {
     bool has_acl_file = false;
-    Secret requirepass = {};  // a rotation leaves the old password in this setting
+    Secret requirepass = {};                         // a rotation leaves the old password in this setting
     bool differs = false;                            // it refuses the password that the others accept
     std::map<std::string, int> clients_before = {};  // connections older than the second password, by client
 };

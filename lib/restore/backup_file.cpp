@@ -26,11 +26,12 @@ class Survey final : public redis::RdbVisitor {
         RestoreFile::Database& database = file_.databases[key.database];
         (is_over(key, now_) ? database.expired : database.live)++;
         if (file_.first_key.empty()) file_.first_key = key.name;
-        name_ = fmt::format("{} in db{}", printable(key.name.substr(0, 200)), key.database);
-        if (key.type == module_value && file_.of_modules++ == 0) file_.first_of_module = name_;
+        name_.assign(key.name, 0, 200);
+        database_ = key.database;
+        if (key.type == module_value && file_.of_modules++ == 0) file_.first_of_module = key_text();
         if (key.type > file_.newest_type) {
             file_.newest_type = key.type;
-            file_.key_of_newest_type = name_;
+            file_.key_of_newest_type = key_text();
         }
         length_ = 0;
         return {};
@@ -43,7 +44,7 @@ class Survey final : public redis::RdbVisitor {
         if (length_ > held_at_most) file_.large[place_] = length_;
         if (length_ + type_and_footer > file_.largest) {
             file_.largest = length_ + type_and_footer;
-            file_.largest_key = name_;
+            file_.largest_key = key_text();
         }
         place_++;
         return {};
@@ -51,10 +52,12 @@ class Survey final : public redis::RdbVisitor {
     Result<void> function(std::string_view) override { return {}; }
 
   private:
+    std::string key_text() const { return fmt::format("{} in db{}", printable(name_), database_); }
+
     RestoreFile& file_;
     const int64_t now_ = clock_ms();
     std::string name_;
-    uint64_t length_ = 0, place_ = 0;
+    uint64_t database_ = 0, length_ = 0, place_ = 0;
 };
 
 Error not_whole(const std::string& path, std::string cause, const std::string& way_out = {}) {

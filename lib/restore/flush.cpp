@@ -73,10 +73,10 @@ Result<void> choose_flush_command(Context& context, FlushPlan& plan) {
         plan.command = {"UNLINK"};
         return {};
     }
-    return fail(
-        Error{ErrorCode::refused, fmt::format("{} is not available on {}", plan.command.front(), plan.picture().master),
-              "rename-command disabled or renamed it, and also SCAN or UNLINK",
-              "enable the commands (in Bitnami's charts: disableCommands), and restart", "COMMAND_DISABLED"});
+    return fail(Error{ErrorCode::refused,
+                      fmt::format("{} is not available on {}", plan.command.front(), plan.picture().master),
+                      "rename-command disabled or renamed it, and also SCAN or UNLINK",
+                      "enable the commands (in Bitnami's charts: disableCommands), and restart", "COMMAND_DISABLED"});
 }
 
 // The results are those of send_flush().
@@ -165,7 +165,8 @@ std::vector<changes::Task> flush_tasks(Context& context, FlushPlan& plan, std::o
     const auto flush = [&, flushed_at](changes::TaskRun& run) -> Result<void> {
         const interrupt::Patience until_answered(2);
         const bool unlinks = plan.command.front() == "UNLINK";
-        TRY_ASSIGN(unknown, unlinks ? send_unlinks(context, plan, run, *flushed_at) : send_flush(context, plan, *flushed_at));
+        TRY_ASSIGN(unknown,
+                   unlinks ? send_unlinks(context, plan, run, *flushed_at) : send_flush(context, plan, *flushed_at));
         run.mark_changed();
         plan.is_flushed = !unknown;
         return unknown ? fail(*unknown) : Result<void>{};

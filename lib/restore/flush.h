@@ -35,7 +35,7 @@ struct FlushPlan {
     Look seen;
     std::vector<FlushedNode> nodes;   // the master first
     std::optional<int64_t> database;  // nullopt: all
-    redis::Request command;  // UNLINK where the flush command is disabled
+    redis::Request command;           // UNLINK where the flush command is disabled
     bool is_flushed = false;
 
     const topology::Picture& picture() const { return seen.pictures.front(); }

@@ -16,6 +16,22 @@
 
 namespace redisctl {
 
+namespace {
+
+bool has_recorded_writes(const backup::Named& source) {
+    if (!source.manifest || !source.manifest->aof) return false;
+    return source.manifest->aof->commands > 1;  // the first one is a SELECT
+}
+
+Error base_only_warning(const backup::Manifest& manifest, const Hint& restore_aof) {
+    const std::string message =
+        fmt::format("only the base RDB of backup {} is restored, without the writes from {} to {}", manifest.id,
+                    manifest.time, manifest.aof->time);
+    return {ErrorCode::conflict, message, {}, "to include them: " + restore_aof, "BASE_ONLY"};
+}
+
+}  // namespace
+
 Restore::Restore(Context& context, const RestoreOptions& options, changes::ChangeObserver& observer)
     : context_(context),
       options_(options),
@@ -33,7 +49,7 @@ Result<changes::Ended> Restore::run(const FetchBackup& fetch) {
     TRY(ready);
     changes::Plan planned = plan();
     TRY_ASSIGN(planned.checks, checks());
-    for (const Error& warning : change_.result().report.warnings) planned.notes.push_back(warning.message);
+    for (const Error& warning : warnings_) planned.notes.push_back(warning.message);
     changes::Proposal proposed = proposal();
     proposed.about = fmt::format("{} -> {} ({})", printable(result_.source), planned.to, target_->version);
     proposed.baseline = {
@@ -54,8 +70,9 @@ changes::Check Restore::check_safety_backup() const {
                          .limit = "a writable directory"};
     if (writable) return check;
     check.value = writable.error().message + ": " + writable.error().cause;
-    check.hint = "name the backup by its path, and a writable directory with --dir; or keep no copy of the current data: " +
-                 Hint::again("--no-safety-backup");
+    check.hint =
+        "name the backup by its path, and a writable directory with --dir; or keep no copy of the current data: " +
+        Hint::again("--no-safety-backup");
     return check;
 }
 
@@ -91,7 +108,11 @@ Result<void> Restore::load(const backup::Named& source) {
     if (source.manifest) result_.time = source.manifest->time;
     if (source.loaded) {
         result_.time = source.loaded->time;
-        change_.result().report.warnings = source.loaded->warnings;
+        warnings_ = source.loaded->warnings;
+    } else if (has_recorded_writes(source)) {
+        const std::string manifest = storage::join(source.folder(), backup::manifest_name(*source.manifest));
+        const Hint restore_aof = with_options(Hint("restore aof", storage::absolute(manifest), "--replace-all"));
+        warnings_.push_back(base_only_warning(*source.manifest, restore_aof));
     }
     // The safety backup must not be stored unencrypted next to an encrypted backup.
     if (source.passphrase->has_key()) safety_encoding_ = {true, source.passphrase};
@@ -198,6 +219,7 @@ changes::Proposal Restore::proposal() {
 
 void Restore::describe(changes::OperationResult& operation) {
     if (!target_) return;
+    operation.report.warnings.insert(operation.report.warnings.begin(), warnings_.begin(), warnings_.end());
     const auto failed = std::ranges::find_if(operation.report.errors, [&](const Error& error) {
         return error.reason != reasons::refused_keys && operation.new_findings.empty();
     });
@@ -258,8 +280,7 @@ Result<backup::Named> backup_of(const Context& context, const fleet::Instance& i
     const std::vector<backup::Named>& candidates = fit.empty() ? named : fit;
     std::string files;
     for (const backup::Named& one : candidates) files += (files.empty() ? "" : ", ") + one.path;
-    return fail(ErrorCode::not_found,
-                fmt::format("0 of {} backups are from {}", candidates.size(), ours.full_name()),
+    return fail(ErrorCode::not_found, fmt::format("0 of {} backups are from {}", candidates.size(), ours.full_name()),
                 "the files are: " + files, "specify the file");
 }
 

@@ -116,6 +116,7 @@ class Restore {
     std::set<uint64_t> recorded_in_;  // databases with a restore record
     bool has_begun_ = false, has_emptied_ = false;
     RestoreResult result_;
+    std::vector<Error> warnings_;  // how the restored data may differ from what was asked for
 };
 
 // Errors, all before planning: usage; those of the observation; those of `fetch`; those of the file; those of the

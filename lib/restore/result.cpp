@@ -75,7 +75,8 @@ std::vector<std::string> sentences_of(const RestoreResult& result) {
     if (result.begun && !result.time.empty()) {
         const std::optional<backup::Manifest>& manifest = result.file->manifest;
         const bool has_id = manifest && !manifest->id.empty();
-        say(fmt::format("the data is that of {}, from {}", result.time, printable(has_id ? "backup " + manifest->id : result.source)));
+        say(fmt::format("the data is that of {}, from {}", result.time,
+                        printable(has_id ? "backup " + manifest->id : result.source)));
     }
     if (result.begun && result.resumed && result.resumed->behind > 0)
         say(fmt::format("resumed, skipping {} keys that were already restored", result.resumed->behind));

@@ -87,7 +87,8 @@ Result<void> Restore::delete_keys_one_by_one(changes::TaskRun& run) {
     if (target_->functions && !target_->functions->empty()) {
         run.mark_changed();
         const fleet::Call call{master_, {{"FUNCTION", "FLUSH"}}};
-        TRY_ASSIGN(const auto replies, context_.fleet().exec({&call, 1}, Deadline::after(Millis(30'000))).front().replies);
+        TRY_ASSIGN(const auto replies,
+                   context_.fleet().exec({&call, 1}, Deadline::after(Millis(30'000))).front().replies);
         if (replies.front().is_error()) return fail(redis::reply_error(replies.front(), "FUNCTION"));
     }
     return run.journal() ? note_emptied(*run.journal()) : Result<void>{};

@@ -367,10 +367,14 @@ class Killed(Rotating):
                 self.assert_one_master(nodes, nodes[0])
 
     def test_the_removal_goes_on_only(self):
-        nodes = self.protected()
+        """Only the trials can be undone."""
+        nodes = self.protected(replicas=3)
         self.rotate(nodes)
         self.log_in_with(NEW, nodes)
-        killed = self.change("password rotate", *FINISH, nodes=nodes, code=None, env=dying.at_intent(f"one-password-{nodes[0].address}", "die"))
+        self.change("password rotate", *FINISH, nodes=nodes, code=None, env=dying.at_intent(f"one-password-{nodes[0].address}", "die"))
+        self.change("abort", "--yes", env={"REDISCLI_AUTH": NEW}, outcome="rolled-back")
+        self.assertTrue(all(lets_in(node, PASSWORD) for node in nodes))
+        killed = self.change("password rotate", *FINISH, nodes=nodes, code=None, env=dying.at_intent(f"one-password-{nodes[3].address}", "die"))
         self.assertLess(killed.code, 0)
         change = self.change("abort", "--yes", env={"REDISCLI_AUTH": NEW}, code=6, outcome="refused")
         self.assert_says(change, "REFUSED", "is already done, so the change cannot be undone", hint="redisctl resume")

@@ -118,7 +118,7 @@ class RoundTrip(Aof):
             self.assertTrue(at_source <= left <= 500_000, (left, at_source))
         else:
             self.assertTrue(at_source - 200 <= left <= before + 200, (before, left, at_source))
-        self.assertEqual("start over when it is loaded" in change.answer.err, version == "6.0")
+        self.assertEqual("TTLS_RESTARTED" in [warning["code"] for warning in change.result["warnings"]], version == "6.0")
         if version == (by or version):
             for node in nodes:
                 self.assert_holds(node, source.command("DEBUG", "DIGEST"))

@@ -71,9 +71,9 @@ class Flush(Asking):
             terminal.wait_for("type the name of the instance")
             self.master.stop()
             terminal.type(self.master.address + "\n")
-            terminal.wait_for("Connection refused")
+            terminal.wait_for("no longer responds")
             self.assertNotIn("unknown whether", terminal.shown)
-            self.assertEqual(terminal.end(), 4)
+            self.assertEqual(terminal.end(), 6)
 
     def test_where_nothing_may_be_changed(self):
         for how in ({"env": {**self.way["env"], "REDISCTL_READ_ONLY": "1"}}, {}):

@@ -50,7 +50,14 @@ class Recorded(Asking):
 
     def moment(self, server: Server = None) -> tuple[int, bytes]:
         """Waits until the current second is committed. Returns it, and the digest of the data."""
-        digest, second = (server or self.source).command("DEBUG", "DIGEST"), int(time.time() + 0.3)
+        server = server or self.source
+        digest, offset = server.command("DEBUG", "DIGEST"), int(server.info()["master_repl_offset"])
+
+        def is_committed(items: list) -> bool:
+            return bool(items) and items[-1]["aof"]["ended"] == "open" and items[-1]["aof"]["offset"] >= offset
+
+        eventually("the writes are committed", lambda: is_committed(self.listed()), 40, 0.1)
+        second = int(time.time())
         eventually("the second is committed", lambda: any(seconds(item["aof"]["time"]) > second for item in self.listed()), 40, 0.3)
         return second, digest
 
@@ -103,7 +110,7 @@ class Local(Recorded):
     def test_a_recording_of_the_first_format_is_restored(self):
         process = self.record(segment="1m")
         self.source.command("SET", "a", 1)
-        moment = int(time.time() + 0.3), self.source.command("DEBUG", "DIGEST")
+        moment = int(time.time()) + 2, self.source.command("DEBUG", "DIGEST")
         eventually("the second is over", lambda: time.time() > moment[0] + 1.2)
         path = Path(self.only(self.stop(process)["items"])["manifest"])
         manifest = json.loads(path.read_text())
@@ -155,16 +162,72 @@ class Local(Recorded):
         self.only(self.listed())
         self.check_moment(moment)
 
+    def test_the_master_continues_what_a_replica_cannot(self):
+        replica = self.enterContext(Server(DEBUG, replica_of=self.source)).wait_linked()
+        process = self.record()
+        self.moment()
+        process.send_signal(signal.SIGSTOP)
+        replica.stop()
+        self.source.command("INCR", "a")
+        (replica.folder / "dump.rdb").unlink(missing_ok=True)
+        replica.start()
+        replica.wait_linked()
+        process.send_signal(signal.SIGCONT)
+        self.logged(f" from {self.source.address}")
+        moment = self.moment()
+        self.only(self.stop(process)["items"])
+        self.check_moment(moment)
+
+    def test_writes_that_arrive_late_are_a_warning(self):
+        process = self.record()
+        self.moment()
+        process.send_signal(signal.SIGSTOP)
+        self.source.command("CLIENT", "KILL", "TYPE", "replica")
+        self.source.command("SET", "late", 1)
+        written = int(time.time())
+        eventually("the write is late", lambda: time.time() > written + 3)
+        process.send_signal(signal.SIGCONT)
+        moment = self.moment()
+        self.assertEqual([warning["code"] for warning in self.restore("--until", written + 1)["warnings"]], ["WRITES_DELAYED"])
+        self.check_moment(moment)
+
+    def test_a_changed_password_is_read_again(self):
+        password = self.home / "password"
+        password.write_text("pa55-old")
+        self.source.command("ACL", "SETUSER", "recorder", "on", ">pa55-old", "~*", "+@all")
+        process = self.record("--user", "recorder", "--password-file", password)
+        password.write_text("pa55-new")
+        self.source.command("ACL", "SETUSER", "recorder", "resetpass", ">pa55-new")
+        self.source.command("CLIENT", "KILL", "USER", "recorder")
+        self.source.command("INCR", "a")
+        self.logged(" from 127", 2)
+        moment = self.moment()
+        self.stop(process)
+        self.only(self.listed())
+        self.check_moment(moment)
+
+    def test_restoring_only_the_base_is_a_warning(self):
+        self.record()
+        self.source.command("SET", "a", 1)
+        self.moment()
+        answer = self.ask("restore", "rdb", "latest", "--dir", self.dir, "--host", self.target.address, "--confirm", self.target.address, "--json")
+        warning = self.only(json.loads(answer.out.splitlines()[-1])["warnings"])
+        self.assertEqual(warning["code"], "BASE_ONLY")
+        self.assertIn("restore aof", said(warning))
+
     def test_hash_fields_with_an_expiry_are_a_warning(self):
         self.source, self.target = (self.enterContext(Server(DEBUG, version="8.0")) for _ in range(2))
-        self.record()
-        self.source.command("HSET", "h", "a", 1)
-        self.source.command("HEXPIRE", "h", 1000, "FIELDS", 1, "a")
-        self.moment()
         server = self.home / "server"
         server.write_text(f'#!/bin/sh\nexec {" ".join(map(str, self.source.program))} "$@"\n')
         server.chmod(0o755)
-        self.assertEqual([warning["code"] for warning in self.restore("--server", server)["warnings"]], ["FIELD_EXPIRY"])
+        self.source.command("HSET", "h", "a", 1)
+        # In the second recording, the expiry is in the base.
+        for words in ("HEXPIRE", "h", 1000, "FIELDS", 1, "a"), ("HINCRBY", "h", "a", 1):
+            process = self.record()
+            self.source.command(*words)
+            self.moment()
+            self.stop(process)
+            self.assertEqual([warning["code"] for warning in self.restore("--server", server)["warnings"]], ["FIELD_EXPIRY"])
 
 
 class InBucket(Recorded):
@@ -176,7 +239,7 @@ class InBucket(Recorded):
         self.moment()
         outage.set()
         self.source.command("SET", "during", 1)
-        during = int(time.time() + 0.3), self.source.command("DEBUG", "DIGEST")
+        during = int(time.time()) + 2, self.source.command("DEBUG", "DIGEST")
         self.logged("SlowDown")
         eventually("the second is over", lambda: time.time() > during[0] + 1.2)
         self.source.command("SET", "later", 1)

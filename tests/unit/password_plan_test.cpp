@@ -68,9 +68,9 @@ TEST_CASE("Only the newest password is kept, and only if the user's replicas log
 TEST_CASE("The old password is removed on trial from one replica, and then from the master") {
     const Plan plan = plan_finish(with_passwords(FactsWorld(), {"old", "new"}), keeping("new"));
     const std::vector<std::string> ids = step_ids(plan);
-    CHECK(std::vector(ids.begin(), ids.begin() + 5) ==
-          std::vector<std::string>{"one-password-redis-1", "trial", "one-password-redis-0", "trial-master",
-                                   "one-password-redis-2"});
+    CHECK(std::vector(ids.begin(), ids.begin() + 5) == std::vector<std::string>{"one-password-redis-1", "trial",
+                                                                                "one-password-redis-0", "trial-master",
+                                                                                "one-password-redis-2"});
     CHECK_FALSE(plan.steps.front().undo.empty());
     CHECK(commit_step(plan)->id == "one-password-redis-2");
 }

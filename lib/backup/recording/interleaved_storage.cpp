@@ -62,7 +62,8 @@ class InterleavedStorage final : public storage::Storage {
 
 }  // namespace
 
-std::shared_ptr<storage::Storage> interleaved(std::shared_ptr<storage::Storage> store, std::function<void()> meanwhile) {
+std::shared_ptr<storage::Storage> interleaved(std::shared_ptr<storage::Storage> store,
+                                              std::function<void()> meanwhile) {
     return std::make_shared<InterleavedStorage>(std::move(store), std::move(meanwhile));
 }
 

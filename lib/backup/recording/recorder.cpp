@@ -4,13 +4,13 @@
 #include "backup/backup_receive.h"
 #include "backup/catalog.h"
 #include "backup/identity.h"
-#include "backup/recording/interleaved_storage.h"
 #include "backup/private_folder.h"
+#include "backup/recording/interleaved_storage.h"
+#include "backup/recording/recorder_sources.h"
 #include "backup/recording/recording.h"
 #include "base/interrupt.h"
 #include "base/reasons.h"
 #include "base/text.h"
-#include "session/look.h"
 
 #include <fmt/core.h>
 
@@ -31,16 +31,18 @@ using std::chrono::seconds;
 
 constexpr Millis recorder_tick{100}, between_reconnects{1'000}, between_failed_commits{2'000};
 constexpr Millis last_commit_timeout{60'000}, source_check_timeout{2'000};
-constexpr Millis recordings_overlap{2'000};  // the old recording continues while the new one catches up
+// The old recording continues until a moment after the new one has caught up.
+constexpr Millis recordings_overlap{2'000}, longest_overlap = minutes(5);
+constexpr Millis caught_up_within{500};
 constexpr Millis shortest_fork_interval{1'000}, longest_fork_interval = minutes(5);
+constexpr Millis between_credential_reads{10'000};
 constexpr uint64_t largest_segment = 64u << 20;
 constexpr size_t most_segments = 1'000;  // bounds the manifest, which each commit writes again
 
-// The snapshot refers to a node of `seen`.
-struct RecorderLink {
-    Look seen;
-    BackupSource source = {};
-    std::optional<fleet::Snapshot> snapshot = {};
+// An offset that the source has reported. A recording that reaches it soon afterwards has caught up.
+struct CatchUpTarget {
+    int64_t offset;
+    Deadline expires;
 };
 
 struct ActiveRecording {
@@ -49,18 +51,19 @@ struct ActiveRecording {
     std::string replid, why;
     Deadline next_commit, new_base_at;
     Deadline replaced_at = Deadline::never();
+    std::optional<CatchUpTarget> catch_up = {};
     bool is_failing = false;  // its last commit
 };
 
 class Recorder {
   public:
     Recorder(Context& context, const SaveSettings& save, const RecorderSettings& settings)
-        : context_(context), save_(save), settings_(settings) {}
+        : context_(&context), save_(save), settings_(settings) {}
 
     Result<RecorderResult> run() {
         TRY(start());
         const Deadline end = settings_.duration ? Deadline::after(*settings_.duration) : Deadline::never();
-        while (context_.loop().pause(Deadline::after(std::min(recorder_tick, settings_.segment)).earlier(end)) &&
+        while (context_->loop().pause(Deadline::after(std::min(recorder_tick, settings_.segment)).earlier(end)) &&
                !end.passed() && interrupt::count() == 0) {
             commit_due();
             retire_complete();
@@ -72,14 +75,10 @@ class Recorder {
 
   private:
     Result<void> start() {
-        TRY_ASSIGN(std::unique_ptr<RecorderLink> link, find_source());
-        const fleet::Instance& instance = link->seen.found.inventory.instances.front();
-        instance_name_ = instance.name;
-        if (context_.in_kubernetes()) context_.choose(instance.ns, instance.name);
-        TRY_ASSIGN(const auto store, backup::open_storage(context_, save_.dir));
-        place_ = {backup::interleaved(store, [this] { receive_meanwhile(); }), save_.dir,
-                  backup::work_directory(context_.environment()), save_.encodings.data};
-        slow_store_ = backup::interleaved(place_.store, [this] { commit_due(); });
+        TRY_ASSIGN(std::unique_ptr<RecorderLink> link, find_source(settings_.from));
+        instance_name_ = link->instance().name;
+        place_ = {nullptr, save_.dir, backup::work_directory(context_->environment()), save_.encodings.data};
+        TRY(use_storage_of(*context_));
         TRY_ASSIGN(auto base, begin_base(*link));
         // A container may have no writable directory but the one for its backups.
         if (!storage::is_url(save_.dir) && !backup::ScratchFile::create(place_.buffer_directory))
@@ -90,28 +89,37 @@ class Recorder {
         const interrupt::Patience until_second_signal(2);
         Result<void> committed = first.commit();
         if (!committed) remove_base(first);
+        active_.back().next_commit = Deadline::after(settings_.segment);
         return committed;
     }
 
-    Result<std::unique_ptr<RecorderLink>> find_source() {
-        TRY_ASSIGN(Look seen, look_at_one(context_));
-        auto link = std::make_unique<RecorderLink>(RecorderLink{std::move(seen)});
-        const fleet::Instance& instance = link->seen.found.inventory.instances.front();
-        TRY_ASSIGN(const NodeNames wanted, NodeNames::among(link->seen.found, {}, context_.globals().nodes));
-        TRY_ASSIGN(link->source, choose_source(instance, link->seen.pictures.front(), wanted,
-                                               !context_.globals().nodes.empty(), settings_.from));
-        link->snapshot = context_.fleet().snapshot(*link->source.node, {Deadline::never(), save_.waiting.idle});
-        remember_hosts(instance);
-        return link;
+    Result<std::unique_ptr<RecorderLink>> find_source(BackupFrom from) {
+        return find_recorder_source(*context_, from, save_.waiting.idle);
     }
 
-    // The host that the user named may be the one that fails.
-    void remember_hosts(const fleet::Instance& instance) {
-        if (context_.in_kubernetes() || !context_.globals().sentinels.empty()) return;
-        std::vector<net::HostPort> hosts = context_.globals().hosts;
-        for (const fleet::Node& node : instance.nodes)
-            if (!net::is_socket_path(node.name)) hosts.push_back(node.address);
-        context_.aim_at_hosts(hosts, {}, instance.name);
+    // The storage must wait in the loop that receives the commands.
+    Result<void> use_storage_of(Context& context) {
+        TRY_ASSIGN(const auto store, backup::open_storage(context, save_.dir));
+        place_.store = backup::interleaved(store, [this] { receive_meanwhile(); });
+        slow_store_ = backup::interleaved(place_.store, [this] { commit_due(); });
+        for (ActiveRecording& active : active_) active.recording->use_storage(place_.store);
+        return {};
+    }
+
+    // The connections belong to the old context, so the recording continues by a partial resync.
+    void renew_credentials() {
+        if (!next_credential_read_.passed()) return;
+        std::unique_ptr<Context> renewed = context_with_new_credentials(*context_, settings_.from);
+        next_credential_read_ = Deadline::after(between_credential_reads);
+        if (!renewed || !use_storage_of(*renewed)) return;
+        for (ActiveRecording& active : active_) {
+            if (&active != &active_.back()) stop(active, "new-base");
+            active.link.reset();
+        }
+        renewed_context_ = std::move(renewed);
+        context_ = renewed_context_.get();
+        context_->messages().note("the credentials have changed, and were read again");
+        next_attempt_ = Deadline::after(Millis(0));
     }
 
     struct Base {
@@ -121,7 +129,7 @@ class Recorder {
 
     // Before the server forks, so that an outage of the storage costs it nothing.
     Result<Base> begin_base(const RecorderLink& link) {
-        backup::Manifest manifest = backup::manifest_for(context_, link.seen.found.inventory.instances.front());
+        backup::Manifest manifest = backup::manifest_for(*context_, link.instance());
         manifest.id = backup::new_id();
         manifest.instance = instance_name_;
         manifest.file = backup::aof_folder_name(manifest) + "/" + backup::aof_base_name + place_.encoding.ending();
@@ -134,22 +142,24 @@ class Recorder {
 
     Result<void> receive_base(std::unique_ptr<RecorderLink> link, Base base) {
         const BackupSource& source = link->source;
-        note_of_source(context_, link->seen.found.inventory.instances.front(), source);
-        measure_data(context_, source, base.manifest);
-        const auto facts = receive_rdb(context_, source, *link->snapshot, fleet::SnapshotOf::rdb_and_commands,
+        note_of_source(*context_, link->instance(), source);
+        measure_data(*context_, source, base.manifest);
+        const auto facts = receive_rdb(*context_, source, *link->snapshot, fleet::SnapshotOf::rdb_and_commands,
                                        *base.file, base.manifest);
-        if (!facts) return fail(explained(context_, facts.error(), source));
+        if (!facts) return fail(explained(*context_, facts.error(), source));
         // A server clock that is ahead must not hide the first timestamps.
         const int64_t now = std::time(nullptr);
         const auto saved_at = facts->notes.contains("ctime") ? parse_int(facts->notes.at("ctime")) : std::nullopt;
-        const int64_t base_time = std::clamp(saved_at.value_or(now), std::min(now, *parse_rfc3339(base.manifest.time)), now);
+        const int64_t base_time =
+            std::clamp(saved_at.value_or(now), std::min(now, *parse_rfc3339(base.manifest.time)), now);
         TRY_ASSIGN(auto recording, backup::Recording::begin(place_, base.manifest, stream_database(*facts), base_time));
-        ActiveRecording active{std::move(recording), nullptr, base.manifest.replid, source.why, Deadline::after(Millis(0)),
-                               Deadline::after(settings_.new_base)};
+        ActiveRecording active{std::move(recording),       nullptr,
+                               base.manifest.replid,       source.why,
+                               Deadline::after(Millis(0)), Deadline::after(settings_.new_base)};
         TRY(follow(active, std::move(link)));
         const interrupt::Patience until_second_signal(2);
         TRY(base.file->commit());
-        if (!active_.empty()) active_.back().replaced_at = Deadline::after(recordings_overlap);
+        if (!active_.empty()) active_.back().replaced_at = Deadline::after(longest_overlap);
         active_.push_back(std::move(active));
         return {};
     }
@@ -158,14 +168,17 @@ class Recorder {
         backup::Recording* recording = active.recording.get();
         const auto append = [this, recording](std::string_view bytes) -> Result<int64_t> {
             if (buffered_bytes() >= settings_.buffer_bytes)
-                return fail(Error{ErrorCode::io, fmt::format("the buffer of {} is full", human_bytes(settings_.buffer_bytes)),
+                return fail(Error{ErrorCode::io,
+                                  fmt::format("the buffer of {} is full", human_bytes(settings_.buffer_bytes)),
                                   "the storage is unavailable or too slow", "raise --buffer", reasons::no_space});
             TRY(recording->append(bytes, std::time(nullptr)));
             return recording->received();
         };
-        recording->note_delay(std::time(nullptr));
+        recording->fall_behind();
+        active.catch_up.reset();
         TRY(link->snapshot->stream_commands(append, recording->received()));
-        context_.messages().note(fmt::format("recording {} from {}", recording->manifest().id, link->source.node->name));
+        context_->messages().note(
+            fmt::format("recording {} from {}", recording->manifest().id, link->source.node->name));
         active.link = std::move(link);
         disconnected_by_.reset();
         return {};
@@ -178,22 +191,35 @@ class Recorder {
         if (!next_attempt_.passed() || (!is_connected && buffered_bytes() > settings_.buffer_bytes / 2)) return {};
         if ((is_connected || current == nullptr) && !next_fork_.passed()) return {};
         next_attempt_ = Deadline::after(between_reconnects);
-        TRY_ASSIGN(std::unique_ptr<RecorderLink> link, find_source());
-        if (current != nullptr && !is_connected) {
-            TRY_ASSIGN(const auto replid, link->snapshot->resume(current->replid, current->recording->received()));
-            current->replid = replid.value_or("");
-            if (replid) return follow(*current, std::move(link));
-            end_as_broken(*current);
-            next_attempt_ = Deadline::after(Millis(0));
-            return {};
+        Result<std::unique_ptr<RecorderLink>> link = find_source(settings_.from);
+        if (!link) {
+            renew_credentials();
+            return fail(link.error());
         }
-        TRY_ASSIGN(Base base, begin_base(*link));
-        Result<void> received = receive_base(std::move(link), std::move(base));
+        if (current != nullptr && !is_connected) return resume(*current, std::move(*link));
+        TRY_ASSIGN(Base base, begin_base(**link));
+        Result<void> received = receive_base(std::move(*link), std::move(base));
         // Forks cost the server, so they become rarer while recordings keep failing.
-        const bool was_stable = SteadyClock::now() - next_fork_.at() > longest_fork_interval || (is_connected && received);
+        const bool was_stable =
+            SteadyClock::now() - next_fork_.at() > longest_fork_interval || (is_connected && received);
         fork_interval_ = was_stable ? shortest_fork_interval : std::min(2 * fork_interval_, longest_fork_interval);
         next_fork_ = Deadline::after(fork_interval_);
         return received;
+    }
+
+    Result<void> resume(ActiveRecording& active, std::unique_ptr<RecorderLink> link) {
+        TRY_ASSIGN(const auto replid, link->snapshot->resume(active.replid, active.recording->received()));
+        if (replid) {
+            active.replid = *replid;
+            return follow(active, std::move(link));
+        }
+        // A replica may be behind the recording, or have lost its backlog in a restart.
+        const bool is_replica = link->source.picture->view->role == redis::Role::replica;
+        if (is_replica && settings_.from == BackupFrom::best)
+            if (auto master = find_source(BackupFrom::master)) return resume(active, std::move(*master));
+        end_as_broken(active);
+        next_attempt_ = Deadline::after(Millis(0));
+        return {};
     }
 
     void end_as_broken(ActiveRecording& active) {
@@ -214,18 +240,37 @@ class Recorder {
         if (active.recording->has_ended()) end_as_broken(active);
     }
 
+    Result<redis::NodeView> source_view(const ActiveRecording& active) {
+        const fleet::Call call{active.link->source.node, redis::node_view_requests()};
+        const auto outcomes = context_->fleet().exec({&call, 1}, Deadline::after(source_check_timeout));
+        return outcomes.front().replies.and_then(redis::parse_node_view);
+    }
+
+    void check_caught_up(ActiveRecording& active) {
+        if (!active.link || !active.recording->is_behind()) return;
+        const auto is_reached = [&] { return active.recording->received() >= active.catch_up->offset; };
+        if (active.catch_up && !is_reached()) return;
+        if (!active.catch_up || active.catch_up->expires.passed()) {
+            // If the source does not tell, the stream alone decides.
+            const Result<redis::NodeView> view = source_view(active);
+            active.catch_up = {view ? view->master_offset.value_or(0) : 0, Deadline::after(caught_up_within)};
+            // A replica without its master does not know the latest writes.
+            if (view && view->role == redis::Role::replica && view->link_up != true) active.catch_up->offset++;
+        }
+        if (is_reached()) active.recording->confirm(std::time(nullptr));
+    }
+
     // Silence does not prove that nothing was written, so the source is asked.
     void confirm_coverage(ActiveRecording& active) {
         if (!active.link) return;
         const int64_t now = std::time(nullptr);
         const fleet::Node& node = *active.link->source.node;
-        const fleet::Call call{&node, redis::node_view_requests()};
-        const auto outcomes = context_.fleet().exec({&call, 1}, Deadline::after(source_check_timeout));
-        const Result<redis::NodeView> view = outcomes.front().replies.and_then(redis::parse_node_view);
+        const Result<redis::NodeView> view = source_view(active);
         if (!view) return;
         if (view->role == redis::Role::replica && view->link_up != true)
             return disconnect(active, {ErrorCode::conflict, node.name + " has lost its master", {}, {}, "NO_LINK"});
-        if (view->replid == active.replid && view->master_offset && *view->master_offset <= active.recording->received())
+        if (view->replid == active.replid && view->master_offset &&
+            *view->master_offset <= active.recording->received())
             active.recording->confirm(now);
     }
 
@@ -233,7 +278,11 @@ class Recorder {
         for (ActiveRecording& active : active_) {
             if (active.link && active.link->snapshot->stream_error())
                 disconnect(active, Error(*active.link->snapshot->stream_error()));
-            const bool is_large = active.recording->buffered_bytes() >= std::min<uint64_t>(largest_segment, settings_.buffer_bytes / 4);
+            check_caught_up(active);
+            if (&active != &active_.back() && !active_.back().recording->is_behind())
+                active.replaced_at = active.replaced_at.earlier(Deadline::after(recordings_overlap));
+            const bool is_large =
+                active.recording->buffered_bytes() >= std::min<uint64_t>(largest_segment, settings_.buffer_bytes / 4);
             const bool is_replaced = active.replaced_at.passed() && !active.recording->has_ended();
             if (is_replaced) stop(active, "new-base");
             if (is_replaced || active.next_commit.passed() || (is_large && !active.is_failing)) (void)commit(active);
@@ -257,12 +306,13 @@ class Recorder {
         const seconds silence(std::time(nullptr) - *parse_rfc3339(recording.manifest().end_time()));
         const bool needs_base = silence > backup::recording_abandoned_after / 2 && recording.is_stored() &&
                                 !recording.manifest().parts.empty();
-        if (needs_base || recording.manifest().parts.size() >= most_segments) active.new_base_at = Deadline::after(Millis(0));
+        if (needs_base || recording.manifest().parts.size() >= most_segments)
+            active.new_base_at = Deadline::after(Millis(0));
         active.next_commit = Deadline::after(settings_.segment);
         confirm_coverage(active);
         Result<void> committed = recording.commit();
         if (active.link && recording.buffer_error()) disconnect(active, *recording.buffer_error());
-        if (committed && active.is_failing) context_.messages().note("the storage works again");
+        if (committed && active.is_failing) context_->messages().note("the storage works again");
         if (!committed && !active.is_failing) note_once(committed.error());
         if (!committed) active.next_commit = Deadline::after(std::min(between_failed_commits, settings_.segment));
         active.is_failing = !committed;
@@ -278,7 +328,7 @@ class Recorder {
             if (saved.not_deleted || saved.manifest.aof->ended == "broken" || !save_.retention.deletes()) continue;
             const interrupt::Patience until_next_signal(interrupt::count() + 1);
             const Result<void> pruned = prune_older(slow_store_, save_.dir, save_.retention, false, saved);
-            for (const std::string& path : saved.deleted) context_.messages().note("deleted " + printable(path));
+            for (const std::string& path : saved.deleted) context_->messages().note("deleted " + printable(path));
             if (pruned) continue;
             saved.not_deleted = pruned.error();
             note_once(pruned.error());
@@ -289,7 +339,8 @@ class Recorder {
         if (!settings_.duration) result_.recordings.clear();
         const backup::Manifest& manifest = active.recording->manifest();
         return result_.recordings.emplace_back(Saved{manifest, storage::join(save_.dir, manifest.file),
-                                                     storage::join(save_.dir, backup::manifest_name(manifest)), active.why});
+                                                     storage::join(save_.dir, backup::manifest_name(manifest)),
+                                                     active.why});
     }
 
     void finish(const char* how) {
@@ -298,10 +349,12 @@ class Recorder {
         for (ActiveRecording& active : active_) stop(active, &active == &active_.back() ? how : "new-base");
         for (ActiveRecording& active : active_) {
             Result<void> committed = commit(active);
-            while (!committed && !give_up.passed() && context_.loop().pause(active.next_commit)) committed = commit(active);
+            while (!committed && !give_up.passed() && context_->loop().pause(active.next_commit))
+                committed = commit(active);
             if (committed) continue;
-            result_.gap = Error{ErrorCode::io, "the writes after " + active.recording->manifest().end_time() + " were not stored",
-                                committed.error().message + ": " + committed.error().cause, committed.error().hint, "AOF_ENDS_EARLY"};
+            result_.gap = Error{
+                ErrorCode::io, "the writes after " + active.recording->manifest().end_time() + " were not stored",
+                committed.error().message + ": " + committed.error().cause, committed.error().hint, "AOF_ENDS_EARLY"};
         }
         retire_complete();
         for (const ActiveRecording& active : active_) {
@@ -322,7 +375,7 @@ class Recorder {
     // A local file is read and written without the loop, which receives the commands.
     void receive_meanwhile() {
         if (active_.empty() || !next_receive_.passed()) return;
-        (void)context_.loop().pause(Deadline::after(Millis(2)));
+        (void)context_->loop().pause(Deadline::after(Millis(2)));
         next_receive_ = Deadline::after(Millis(5));
     }
 
@@ -336,10 +389,12 @@ class Recorder {
         const bool is_repeated = std::exchange(last_note_, error.message) == error.message && !repeat_note_.passed();
         if (is_repeated || error.code == ErrorCode::interrupted) return;
         repeat_note_ = Deadline::after(minutes(1));
-        context_.messages().note(printable("warning: " + error.message + (error.cause.empty() ? "" : ": " + error.cause)));
+        context_->messages().note(
+            printable("warning: " + error.message + (error.cause.empty() ? "" : ": " + error.cause)));
     }
 
-    Context& context_;
+    Context* context_;
+    std::unique_ptr<Context> renewed_context_;  // outlives the storage and the links, which use its loop
     const SaveSettings& save_;
     const RecorderSettings& settings_;
     std::string instance_name_;
@@ -348,7 +403,7 @@ class Recorder {
     std::list<ActiveRecording> active_;             // the oldest first; all that are not completely stored
     std::optional<Error> disconnected_by_;
     Deadline next_attempt_{SteadyClock::now()}, next_fork_ = next_attempt_, next_receive_ = next_attempt_,
-             repeat_note_ = next_attempt_;
+                                                repeat_note_ = next_attempt_, next_credential_read_ = next_attempt_;
     Millis fork_interval_ = shortest_fork_interval;
     std::string last_note_;
     RecorderResult result_;

@@ -26,7 +26,8 @@ class Recording::SegmentUpload final : public storage::Upload {
 Recording::Recording(RecordingPlace place, Manifest base, int64_t base_time)
     : place_(std::move(place)), stored_(std::move(base)), covered_until_(base_time) {
     const std::string time = rfc3339(base_time);
-    stored_.aof = Aof{.offset = stored_.offset, .time = time, .ended = "open", .version = recording_version, .from = time};
+    stored_.aof =
+        Aof{.offset = stored_.offset, .time = time, .ended = "open", .version = recording_version, .from = time};
     pending_ = Pending{stored_, nullptr};
 }
 
@@ -47,8 +48,10 @@ Result<std::unique_ptr<Recording::Segment>> Recording::new_segment() const {
 }
 
 Result<void> Recording::append(std::string_view bytes, int64_t now) {
-    if (has_ended()) return fail(buffer_error_.value_or(Error{ErrorCode::conflict, "the recording has ended", {}, {}, {}}));
+    if (has_ended())
+        return fail(buffer_error_.value_or(Error{ErrorCode::conflict, "the recording has ended", {}, {}, {}}));
     Result<void> fed = commands_->feed(bytes, now);
+    if (fed && is_behind_) return fed;
     if (fed)
         confirm(now);
     else if (fed.error().code == ErrorCode::protocol)
@@ -66,12 +69,11 @@ void Recording::discard_buffer(const Error& why) {
 }
 
 void Recording::confirm(int64_t now) {
-    if (!has_ended()) covered_until_ = std::max(covered_until_, now);
-}
-
-// Timestamps are whole seconds, so a shorter delay cannot be told from none.
-void Recording::note_delay(int64_t now) {
-    if (now - covered_until_ > 1) delays_.push_back({rfc3339(covered_until_), rfc3339(now)});
+    if (has_ended()) return;
+    // Timestamps are whole seconds, so a shorter delay cannot be told from none.
+    const bool was_delayed = std::exchange(is_behind_, false) && now - covered_until_ > 1;
+    if (was_delayed) delays_.push_back({rfc3339(covered_until_), rfc3339(now)});
+    covered_until_ = std::max(covered_until_, now);
 }
 
 void Recording::end(const std::string& how) {
@@ -96,8 +98,10 @@ Result<void> Recording::commit() {
 Result<void> Recording::cut_segment(Pending& next) {
     TRY_ASSIGN(const storage::Digest digest, commands_->finish());
     std::vector<Part>& parts = next.manifest.parts;
-    const std::string file = aof_folder_name(stored_) + "/" + aof_segment_name(parts.size() + 1) + place_.encoding.ending();
-    parts.push_back({std::string(aof_kind), std::string(aof_incr), file, digest.bytes, digest.sha256, stored_.encrypted});
+    const std::string file =
+        aof_folder_name(stored_) + "/" + aof_segment_name(parts.size() + 1) + place_.encoding.ending();
+    parts.push_back(
+        {std::string(aof_kind), std::string(aof_incr), file, digest.bytes, digest.sha256, stored_.encrypted});
     next.manifest.aof->commands = commands_->commands();
     next.segment = std::move(filling_);
     next.segment->writer.reset();

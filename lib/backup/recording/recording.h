@@ -3,9 +3,9 @@
 // A commit stores the segment first and then replaces the manifest, so the recording can be restored at any moment.
 #pragma once
 
-#include "backup/recording/incr_file.h"
 #include "backup/manifest.h"
 #include "backup/private_folder.h"
+#include "backup/recording/incr_file.h"
 #include "base/result.h"
 #include "storage/file.h"
 #include "storage/storage.h"
@@ -15,6 +15,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace redisctl::backup {
@@ -37,14 +38,17 @@ class Recording {
     Result<void> append(std::string_view bytes, int64_t now);
     // The source had no further commands at this time.
     void confirm(int64_t now);
-    // The stream flows again, and first delivers what was written since the last contact.
-    void note_delay(int64_t now);
+    // The stream first delivers what was written since the last contact. That covers no time, until confirm().
+    void fall_behind() { is_behind_ = true; }
+    bool is_behind() const { return is_behind_; }
     // `how`: see Aof::ended. The first call counts.
     void end(const std::string& how);
 
     // Stores everything that has arrived. append() may be called meanwhile, and a failed commit can be repeated.
     // Errors: those of the storage.
     Result<void> commit();
+    // Another client of the same storage. Not during a commit.
+    void use_storage(std::shared_ptr<storage::Storage> store) { place_.store = std::move(store); }
 
     int64_t received() const { return commands_->received(); }  // the replication offset
     uint64_t buffered_bytes() const;
@@ -74,7 +78,7 @@ class Recording {
     Result<storage::Digest> store_text(const std::string& name, const std::string& text) const;
     void discard_buffer(const Error& why);
 
-    const RecordingPlace place_;
+    RecordingPlace place_;
     Manifest stored_;
     std::vector<Delay> delays_;
     std::unique_ptr<Segment> filling_;  // null after the last cut
@@ -84,7 +88,7 @@ class Recording {
     int64_t covered_until_;
     std::string ended_;
     std::optional<Error> buffer_error_;
-    bool is_stored_ = false;
+    bool is_stored_ = false, is_behind_ = false;
 };
 
 }  // namespace redisctl::backup

@@ -1,0 +1,46 @@
+#include "backup/recording/recorder_sources.h"
+
+#include "fleet/fleet.h"
+#include "session/node_names.h"
+
+#include <utility>
+#include <vector>
+
+namespace redisctl {
+
+namespace {
+
+void remember_recorded_instance(Context& context, const fleet::Instance& instance) {
+    if (context.in_kubernetes()) return context.choose(instance.ns, instance.name);
+    if (!context.globals().sentinels.empty()) return;
+    std::vector<net::HostPort> hosts = context.globals().hosts;
+    for (const fleet::Node& node : instance.nodes)
+        if (!net::is_socket_path(node.name)) hosts.push_back(node.address);
+    context.aim_at_hosts(hosts, {}, instance.name);
+}
+
+}  // namespace
+
+Result<std::unique_ptr<RecorderLink>> find_recorder_source(Context& context, BackupFrom from,
+                                                           std::optional<Millis> idle_timeout) {
+    TRY_ASSIGN(Look seen, look_at_one(context));
+    auto link = std::make_unique<RecorderLink>(RecorderLink{std::move(seen)});
+    const bool is_named = !context.globals().nodes.empty();
+    TRY_ASSIGN(const NodeNames wanted, NodeNames::among(link->seen.found, {}, context.globals().nodes));
+    TRY_ASSIGN(link->source, choose_source(link->instance(), link->seen.pictures.front(), wanted, is_named, from));
+    link->snapshot = context.fleet().snapshot(*link->source.node, {Deadline::never(), idle_timeout});
+    remember_recorded_instance(context, link->instance());
+    return link;
+}
+
+std::unique_ptr<Context> context_with_new_credentials(Context& context, BackupFrom from) {
+    const Globals& globals = context.globals();
+    if (globals.redis.from_stdin || globals.sentinel.from_stdin) return nullptr;
+    auto renewed = std::make_unique<Context>("backup aof", globals, context);
+    if (!find_recorder_source(*renewed, from, {})) return nullptr;
+    // The source may simply have come back.
+    if (find_recorder_source(context, from, {})) return nullptr;
+    return renewed;
+}
+
+}  // namespace redisctl

@@ -1,0 +1,35 @@
+// Finds the node that a recorder reads from, again and again, for as long as it runs.
+#pragma once
+
+#include "backup/backup_source.h"
+#include "base/result.h"
+#include "base/time.h"
+#include "fleet/node.h"
+#include "fleet/snapshot.h"
+#include "session/context.h"
+#include "session/look.h"
+
+#include <memory>
+#include <optional>
+
+namespace redisctl {
+
+// `source` and `snapshot` refer to a node of `seen`.
+struct RecorderLink {
+    Look seen;
+    BackupSource source = {};
+    std::optional<fleet::Snapshot> snapshot = {};
+
+    const fleet::Instance& instance() const { return seen.found.inventory.instances.front(); }
+};
+
+// Also makes the context's later observations find the same instance, even if the named host fails.
+// Errors: those of look_at_one() and choose_source().
+Result<std::unique_ptr<RecorderLink>> find_recorder_source(Context& context, BackupFrom from,
+                                                           std::optional<Millis> idle_timeout);
+
+// A context reads passwords and certificates only once. Returns one that has read them again, if that one finds a
+// source and `context` does not; otherwise nullptr.
+std::unique_ptr<Context> context_with_new_credentials(Context& context, BackupFrom from);
+
+}  // namespace redisctl
