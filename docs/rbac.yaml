@@ -38,7 +38,7 @@ rules:
 - apiGroups: [""]
   resources: [secrets]
   verbs: [get]
-# To read the start scripts of an unknown chart, which show whether a restart makes pod 0 the master again.
+# To read probe and start scripts, which show what Kubernetes would do to a promoted pod.
 - apiGroups: [""]
   resources: [configmaps]
   verbs: [get]
@@ -97,10 +97,15 @@ rules:
 - apiGroups: [discovery.k8s.io]
   resources: [endpointslices]
   verbs: [list, watch]
-# Only if a pod label, such as isMaster or redis-role, marks the master.
+# To move a role label such as isMaster, to label a Deployment's pod, and to make the kubelet update patched scripts.
 - apiGroups: [""]
   resources: [pods]
   verbs: [get, patch]
+# Only if probes or start scripts name the initial master, as in Bitnami's chart without Sentinel: to patch them until
+# return-home. To restrict this, add resourceNames: [my-redis-health, my-redis-scripts].
+- apiGroups: [""]
+  resources: [configmaps]
+  verbs: [patch]
 # To warn about a drain that is in progress. Optional, as is a ClusterRole with `get` on nodes for the same check.
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]

@@ -3,9 +3,10 @@
 #include "failover/await_sentinels.h"
 #include "failover/candidates.h"
 #include "failover/checks/emergency_checks.h"
+#include "failover/node_selection.h"
+#include "failover/script_steps.h"
 #include "topology/emergency_findings.h"
 #include "topology/surviving_data.h"
-#include "failover/node_selection.h"
 #include "topology/system.h"
 
 #include <fmt/core.h>
@@ -50,6 +51,20 @@ Refuse refuse_bootstrap(const Facts& facts) {
         "remove bootstrapNode from the RedisFailover: the operator then makes the oldest pod the master");
 }
 
+// A restarted replica runs until its probe has failed several times, which is long enough to promote it.
+Decision without_running_replica(const SwitchOptions& options, const SwitchProgress& progress) {
+    constexpr Millis longest_back_off{330'000};  // the kubelet's five minutes, and the start of the container
+    constexpr const char* cause =
+        "the kubelet keeps killing the replicas, because their liveness probe pings the master";
+    const bool may_wait = options.accept_data_loss && !options.only_plan;
+    if (may_wait && may_retry(progress, Retry::Reason::replica_restart, longest_back_off))
+        return Retry{Retry::Reason::replica_restart, fmt::format("{}; waiting up to {} s for one to start again", cause,
+                                                                 longest_back_off.count() / 1'000)};
+    return refuse_switch("NO_MASTER", "no replica is running", cause,
+                         may_wait ? Hint("doctor").text()
+                                  : "to wait for a replica and promote it: " + Hint("failover", "--accept-data-loss"));
+}
+
 // During a Sentinel's failover, some replicas still follow the old master although a new one exists.
 Decision without_master(const Facts& facts, const SwitchOptions& options, const SwitchProgress& progress) {
     const bool is_being_replaced =
@@ -57,6 +72,7 @@ Decision without_master(const Facts& facts, const SwitchOptions& options, const 
     if (is_being_replaced && !options.only_plan && may_retry(progress, Retry::Reason::election, election_limit))
         return Retry{Retry::Reason::election, fmt::format("the Sentinels are replacing {}; waiting up to {} s",
                                                           progress.failed_master, election_limit.count() / 1'000)};
+    if (no_node_read(facts) && has_replica_killed_by_probe(facts)) return without_running_replica(options, progress);
     if (const std::optional<Error> unread = no_node_read(facts)) return Refuse{*unread};
     std::string hint = topology::way_to_one_master(facts.picture.system);
     if (const std::optional<size_t> denying = keeps_us_out(facts)) hint = facts.nodes[*denying].view.error().hint;
@@ -108,6 +124,14 @@ Result<Decision> with_live_master(const Facts& facts, const SwitchRequest& reque
 std::optional<Decision> wait_before_emergency(const Facts& facts, const SwitchOptions& options,
                                               const SwitchProgress& progress) {
     if (options.only_plan || is_master_emptied(facts)) return std::nullopt;
+    // The kubelet kills and restarts all replicas at about the same time, and any of them may have the most data.
+    constexpr Millis restart_spread{15'000};
+    const bool has_waited = progress.first_retry.contains(Retry::Reason::replica_restart);
+    if (has_waited && has_replica_killed_by_probe(facts) &&
+        may_retry(progress, Retry::Reason::other_restarts, restart_spread))
+        return Retry{Retry::Reason::other_restarts,
+                     fmt::format("waiting up to {} s for the other replicas to start", restart_spread.count() / 1'000)};
+
     std::vector<Evidence> alive = hear_evidence(facts);
     std::erase_if(alive, [](const Evidence& one) { return one.says_dead != SaysDead::no; });
     const bool seen_only_by_others = !alive.empty() && std::ranges::count(alive, "redisctl", &Evidence::witness) == 0;
@@ -233,6 +257,11 @@ Result<Decision> decide(const Facts& facts, const SwitchRequest& request, const 
     if (has_other_master)
         return refuse_switch("OTHER_MASTER", fmt::format("the master is {}, not {}", facts.master, options.from), "",
                              Hint("status"));
+    const bool has_home = facts.picture.traits().home != topology::Home::none && facts.sentinels.empty();
+    if (options.to_home && options.promote.empty() && has_home)
+        return refuse_switch("HOME_MISSING", fmt::format("the initial master pod of {} is missing", facts.picture.name),
+                             fmt::format("{} remains the master until that pod is back and in sync", facts.master),
+                             Hint::kubectl("get statefulsets,deployments,pods", "-n", facts.picture.ns));
     if (options.to_home && options.promote.empty())
         return fail(ErrorCode::refused, fmt::format("{} has no pod that always starts as master", facts.picture.name),
                     fmt::format("its deployment type is {}, which has no fixed master pod", facts.picture.system));

@@ -28,7 +28,14 @@ struct AlreadyReplaced {};
 
 // Pause, and observe again.
 struct Retry {
-    enum class Reason { recent_contact, replication_ping, election, sentinels_converge };
+    enum class Reason {
+        recent_contact,
+        replication_ping,
+        election,
+        sentinels_converge,
+        replica_restart,
+        other_restarts
+    };
     Reason reason;
     std::string note;  // for the user, the first time
 };

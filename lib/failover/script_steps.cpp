@@ -82,7 +82,12 @@ ScriptPatches script_patches(const Facts& facts, const std::string& master) {
     };
     const std::vector<DependentProbe> probes = topology::dependent_probes(facts.instance, *pod);
     for (const DependentProbe& probe : probes) {
-        if (probe.is_suspended || !probe.obstacle.empty() || !is_permitted(probe.script)) continue;
+        if (probe.is_suspended) continue;
+        if (!probe.obstacle.empty() || !is_permitted(probe.script)) {
+            patches.notes.push_back(fmt::format("the {} probe of {} cannot be suspended, and fails while {} is away",
+                                                probe.kind, master, printable(probe.host)));
+            continue;
+        }
         // The value must differ from an earlier one, which stays when Helm resets the ConfigMap.
         add_script_file(facts, patches.suspend, probe.script,
                         script_change(topology::suspend_line, topology::probes_annotation, pod->meta.resource_version));
@@ -103,9 +108,10 @@ ScriptPatches script_patches(const Facts& facts, const std::string& master) {
             add_script_file(facts, patches.redirect, start.script,
                             script_change(line, topology::start_annotation, pod->meta.name));
         else
-            patches.notes.push_back(fmt::format(
-                "you may not patch ConfigMap {}: if {} restarts, it resyncs from the initial master and loses its writes",
-                start.script.config_map, master));
+            patches.notes.push_back(
+                fmt::format("you may not patch ConfigMap {}: if {} restarts, it resyncs from the initial master and "
+                            "loses its writes",
+                            start.script.config_map, master));
     }
 
     if (!probes.empty() || !starts.empty()) return patches;
@@ -117,6 +123,17 @@ ScriptPatches script_patches(const Facts& facts, const std::string& master) {
     return patches;
 }
 
+bool has_replica_killed_by_probe(const Facts& facts) {
+    const auto was_restarted = [](const kube::ContainerStatus& status) { return status.restarts > 0; };
+    return std::ranges::any_of(facts.names(), [&](const std::string& name) {
+        const kube::Pod* pod = pod_of_node(facts, name);
+        if (pod == nullptr || name == facts.master || facts.view_of(name) != nullptr) return false;
+        const std::vector<DependentProbe> probes = topology::dependent_probes(facts.instance, *pod);
+        return std::ranges::any_of(pod->statuses, was_restarted) &&
+               std::ranges::count(probes, "liveness", &DependentProbe::kind) > 0;
+    });
+}
+
 void add_probe_suspension(Plan& plan, const ScriptPatches& patches) {
     for (PatchScripts patch : patches.suspend) {
         // While the old master is away, a probe that is already running can still have the pod killed.
@@ -126,9 +143,9 @@ void add_probe_suspension(Plan& plan, const ScriptPatches& patches) {
                                      "Suspend the liveness and readiness checks that ping the initial master, so that "
                                      "the kubelet does not kill the new master.",
                                      patch);
-        plan.notes.push_back(
-            fmt::format("a helm upgrade or a GitOps sync reverts the patch of ConfigMap {}, or fails on it; first run: {}",
-                        patch.config_map, Hint("return-home")));
+        plan.notes.push_back(fmt::format(
+            "a helm upgrade or a GitOps sync reverts the patch of ConfigMap {}, or fails on it; first run: {}",
+            patch.config_map, Hint("return-home")));
         // Without a master the patch stays in any case: it keeps the replicas alive for the next attempt.
         if (is_emergency) {
             step.after.insert(step.after.end(), patches.unchanged.begin(), patches.unchanged.end());

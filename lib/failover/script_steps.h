@@ -20,8 +20,12 @@ struct ScriptPatches {
     std::vector<std::string> notes;
 };
 
-// What is to be patched if this node is the master. Patches that are not permitted are left out; check_probes() refuses.
+// What is to be patched if this node is the master. Patches that are not permitted are left out; check_probes()
+// refuses.
 ScriptPatches script_patches(const Facts& facts, const std::string& master);
+
+// Whether a node does not respond that the kubelet keeps killing, for a probe that pings the missing master.
+bool has_replica_killed_by_probe(const Facts& facts);
 
 // Call it after Plan::mode is set.
 void add_probe_suspension(Plan& plan, const ScriptPatches& patches);

@@ -16,7 +16,6 @@ namespace redisctl::topology {
 
 namespace {
 
-
 std::string script_code(std::string_view script) {
     std::string code;
     const std::string original = with_added_line(script, "");
@@ -60,7 +59,8 @@ class ContainerScripts {
     std::set<std::string> config_maps_in(std::string_view command) const {
         std::set<std::string> names;
         for (const kube::VolumeMount& mount : container_.mounts)
-            if (const std::string name = config_map_of(mount); !name.empty() && command.find(mount.path) != std::string_view::npos)
+            if (const std::string name = config_map_of(mount);
+                !name.empty() && command.find(mount.path) != std::string_view::npos)
                 names.insert(name);
         return names;
     }
@@ -179,8 +179,9 @@ void find_dependent_probes(Findings& out, const fleet::Instance& instance, const
             break;
         }
     if (!first) return;
-    const std::string outlook = first->obstacle.empty() ? "a failover has to patch ConfigMap " + first->script.config_map
-                                                        : "a failover would not last";
+    const std::string outlook = first->obstacle.empty()
+                                    ? "a failover has to patch ConfigMap " + first->script.config_map
+                                    : "a failover would not last";
     out.add(Severity::warning, "PROBE_DEPENDS_ON_POD", "",
             fmt::format("the {} probe of {} fails while {} is away, even on a promoted pod: {}", first->kind,
                         some_of(pods), printable(first->host), outlook),

@@ -33,8 +33,8 @@ struct ScriptFile {
 struct DependentProbe {
     std::string kind, host;
     int64_t timeout_seconds = 1;
-    ScriptFile script = {};      // where the host is named; empty if that is the pod's spec
-    std::string obstacle = {};   // why it cannot be suspended; empty if it can
+    ScriptFile script = {};     // where the host is named; empty if that is the pod's spec
+    std::string obstacle = {};  // why it cannot be suspended; empty if it can
     bool is_suspended = false;
 };
 std::vector<DependentProbe> dependent_probes(const fleet::Instance& instance, const kube::Pod& pod);

@@ -1,14 +1,19 @@
 """Bitnami's chart without Sentinel, when something happens to it: its master's process is killed, its master's pod is gone, a replica strays. It gives out the
 roles at every start, and its master's Service never moves by itself."""
+import json
 import os
 import signal
 import time
+from pathlib import Path
 
-from world import charts, looking, systems
+from onenode.places import ROOT
+from world import charts, looking, people, systems
 from world.charts import SHOP_PODS, SHOP_SERVICE, Switching
-from world.kubectl import eventually, kubectl, pods, ready
+from world.kubectl import eventually, get, kubectl, pods, ready
+from world.program import environment
+from world.switching import ORIGINAL_SELECTOR, PATCH_MARK, POD_NAME
 
-from failures import known_fault
+from walking import Walk
 
 MASTER, *REPLICAS = SHOP_PODS
 LIVENESS_SECONDS = 60  # more than the probe's initial delay of 20 s and five failures 5 s apart
@@ -44,7 +49,7 @@ class Healthy(Shop):
             looking.check_healthy(self, looking.Healthy(
                 self.shop.namespace, "shop", "bitnami-replication", MASTER, REPLICAS, password=systems.PASSWORD,
                 services={SHOP_SERVICE: "master", "shop-redis-replicas": "replicas", "shop-redis-headless": "headless"},
-                doctor=[("DATA_WITHOUT_VOLUME", pod) for pod in SHOP_PODS]))
+                doctor=[("PROBE_DEPENDS_ON_POD", ""), *(("DATA_WITHOUT_VOLUME", pod) for pod in SHOP_PODS)]))
             self.assertEqual(writer.stop(f"{self.shop.ip(MASTER)}:6379").lost, 0)
 
 
@@ -92,22 +97,19 @@ class Killed(Shop):
             eventually("all follow it", lambda: self.shop.roles() == self.shop.settled(new), 30)
             self.shop.wait_until_online(new)
             self.assertEqual(self.shop.leads_to(SHOP_SERVICE), [new])
-            self.assertEqual(self.codes(1), {"HOME_DRIFT"})
+            self.assertEqual(self.codes(1), {"HOME_DRIFT", "SCRIPTS_PATCHED"})
             eventually("its pod is ready", lambda: ready(pods(self.shop.namespace)[MASTER]), 60)
             self.check_lossless(self.change("return-home"), new, MASTER)
             self.until_healthy(MASTER)
-            self.assertEqual(self.shop.selectors(SHOP_SERVICE), self.shop.home)
+            self.assertEqual((self.shop.selectors(SHOP_SERVICE), self.shop.patched_scripts()), (self.shop.home, []))
             written = writer.stop(f"{self.shop.ip(MASTER)}:6379")
         self.assertLessEqual(written.lost, 20, written)
         self.assertGreater(written.acked, 500)
 
 
 class Promoted(Shop):
-    @known_fault("the replicas' liveness probe pings master-0, so the kubelet kills the promoted replica while that pod is away", "the kubelet restarted")
     def test_it_stays_the_master_while_the_old_pod_is_away(self):
-        self.addCleanup(self.restore)
-        self.scale(0)
-        eventually("both have noticed", lambda: {self.shop.field(pod, "replication", "master_link_status") for pod in REPLICAS} == {"down"}, 30)
+        self.remove_master()
         done = self.change("failover", "--accept-data-loss", "--confirm", "shop")
         self.check_result(done, 0, "done", True)
         new = done.result["to"]
@@ -117,12 +119,98 @@ class Promoted(Shop):
             self.assertEqual(self.restarts(new), restarts, f"the kubelet restarted {new}")
             time.sleep(1)
         self.assertEqual((self.shop.roles()[new], self.shop.leads_to(SHOP_SERVICE)), ("master", [new]))
+        self.assertEqual(self.change("return-home").result["errors"][0]["code"], "HOME_MISSING")
+
+    def test_the_engineer_arrives_when_the_replicas_are_in_a_crash_loop(self):
+        self.remove_master()
+        # The probes take minutes to cause a back-off that is long enough.
+        for _ in range(3):
+            eventually("both replicas run", lambda: all(self.shop.roles()[pod] for pod in REPLICAS), 90)
+            for pod in REPLICAS:
+                self.shop.kill(pod)
+        refused = self.change("failover")
+        self.check_result(refused, 6, "refused", False)
+        self.assertIn("--accept-data-loss", refused.result["errors"][0]["hint"], refused)
+        Walk(["-n", self.shop.namespace], environment(XDG_STATE_HOME=self.state)).follow(refused.result["errors"][0]["hint"])
+        new = self.only(self.shop.leads_to(SHOP_SERVICE))
+        self.assertEqual((self.shop.roles()[new], self.shop.ask(new, "GET", "kept")), ("master", b"1"))
+
+    def test_the_guard_promotes_and_reattaches(self):
+        self.shop.fresh(MASTER)
+        with self.shop.begin("guard", "--failover-after", "10s", XDG_STATE_HOME=self.state) as guard:
+            guard.until_event("watch", "started", MASTER)
+            self.remove_master()
+            new = eventually("a replica is promoted", lambda: next((pod for pod in REPLICAS if self.shop.roles()[pod] == "master"), None), 120)
+            restarts = self.restarts(new)
+            self.shop.ask(new, "SET", "later", "1")
+            time.sleep(LIVENESS_SECONDS)
+            self.scale(1)
+            eventually("all follow it", lambda: self.shop.roles() == self.shop.settled(new), 90)
+        self.assertEqual((self.restarts(new), self.shop.leads_to(SHOP_SERVICE)), (restarts, [new]))
+        self.assertEqual(self.shop.ask(MASTER, "MGET", "kept", "later"), [b"1", b"1"])
+
+    def test_its_writes_survive_its_own_restart(self):
+        """It must not resync from master-0, which has returned empty."""
+        new = REPLICAS[0]
+        self.addCleanup(self.restore)
+        self.check_lossless(self.change("failover", "--promote", new), MASTER, new)
+        self.shop.ask(new, "SET", "kept", "1")
+        self.shop.restart(MASTER)
+        eventually("the empty master has its name", lambda: ready(pods(self.shop.namespace)[MASTER]))
+        self.shop.kill(new)
+        eventually("it is back", lambda: self.shop.roles()[new], 90)
+        self.assertEqual((self.shop.roles()[new], self.shop.ask(new, "GET", "kept")), (f"{new}?", b"1"))
+
+    def test_without_the_permission_to_patch_the_probes(self):
+        namespace = self.shop.namespace
+        kubectl("apply", "-n", namespace, "-f", str(ROOT / "docs" / "rbac.yaml"))
+        kubectl("create", "serviceaccount", "switcher", "-n", namespace)
+        for role in ("redisctl-view", "redisctl-switch", "redisctl-upgrade"):
+            kubectl("create", "rolebinding", role, "-n", namespace, f"--role={role}", f"--serviceaccount={namespace}:switcher")
+        rules = get("role", "redisctl-switch", "-n", namespace)["rules"]
+
+        def change_with(rules: list, *words):
+            kubectl("patch", "role", "redisctl-switch", "-n", namespace, "--type=merge", "-p", json.dumps({"rules": rules}))
+            return self.shop.change(*words, kubeconfig=people.with_token("switcher", namespace), XDG_STATE_HOME=self.state)
+
+        for command in ("failover", "restart"):
+            refused = change_with([rule for rule in rules if rule["resources"] != ["configmaps"]], command)
+            self.check_result(refused, 6, "refused", False)
+            for way_out in ("resources: [configmaps], verbs: [patch]", "customLivenessProbe"):
+                self.assertIn(way_out, self.only(refused.result["errors"])["hint"], refused)
+        self.assertEqual((self.shop.roles(), self.shop.selectors(SHOP_SERVICE)), (self.shop.settled(MASTER), self.shop.home))
+
+        self.check_lossless(change_with(rules, "failover", "--promote", REPLICAS[0]), MASTER, REPLICAS[0])
+        self.assertEqual(self.shop.patched_scripts(), ["ping_liveness_master.sh", "ping_readiness_master.sh", "start-replica.sh"])
+        self.check_backup_is_unpatched()
+        self.check_lossless(change_with(rules, "return-home"), REPLICAS[0], MASTER)
+        self.assertEqual(self.shop.patched_scripts(), [])
+
+    def check_backup_is_unpatched(self) -> None:
+        folder = Path(self.state) / "backups"
+        self.ask("backup", "k8s", "-n", self.shop.namespace, "--dir", folder)
+        saved = "".join(file.read_text() for file in folder.rglob("*.json"))
+        self.assertIn("ping_liveness_master.sh", saved)
+        for trace in (PATCH_MARK, ORIGINAL_SELECTOR, POD_NAME):
+            self.assertNotIn(trace, saved)
+
+    def remove_master(self) -> None:
+        self.addCleanup(self.restore)
+        self.shop.ask(MASTER, "SET", "kept", "1")
+        eventually("both have the key", lambda: all(self.shop.ask(pod, "GET", "kept") for pod in REPLICAS))
+        self.scale(0)
+        eventually("both have noticed", lambda: {self.shop.field(pod, "replication", "master_link_status") for pod in REPLICAS} == {"down"}, 30)
 
     def restarts(self, pod: str) -> int:
         return pods(self.shop.namespace)[pod]["status"]["containerStatuses"][0]["restartCount"]
 
     def restore(self) -> None:
+        """New pods, because the kubelet remembers a crash loop for ten minutes."""
         self.scale(1)
+        self.shop.restore_scripts()
+        for pod in REPLICAS:
+            if self.restarts(pod):
+                self.shop.restart(pod)
         self.shop.reset(MASTER)
 
 

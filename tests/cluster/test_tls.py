@@ -6,12 +6,11 @@ import threading
 
 from world import looking, systems
 from world.charts import Switching
-from world.kubectl import OWN, eventually, kubectl, pods, ready
+from world.kubectl import OWN, eventually
 from world.program import AskingCluster
 from world.switching import Client, Switched
 
 import speed
-from failures import known_fault
 
 FILES = systems.FOLDER
 
@@ -128,7 +127,7 @@ class TlsSwitch(Switching):
         self.redis.fresh(self.MASTER)
         looking.check_healthy(self, looking.Healthy(
             TLS.namespace, "secure", "bitnami-replication", self.MASTER, [self.REPLICA], services={self.SERVICE: "master", "secure-redis-headless": "headless"},
-            doctor=[("DATA_WITHOUT_VOLUME", pod) for pod in (self.MASTER, self.REPLICA)],
+            doctor=[("PROBE_DEPENDS_ON_POD", ""), *(("DATA_WITHOUT_VOLUME", pod) for pod in (self.MASTER, self.REPLICA))],
             flags=self.redis.flags, password=systems.TLS_PASSWORD, reachable=False))
 
     def test_there_and_back(self):
@@ -148,14 +147,6 @@ class TlsSwitch(Switching):
             lost = [number for number in acknowledged if connection.command("GET", f"tls:{number}") != str(number).encode()]
         self.assertEqual(lost, [])
 
-    def replica_failed_a_probe(self) -> bool:
-        events = kubectl("get", "events", "-n", self.redis.namespace, "--field-selector", f"involvedObject.name={self.REPLICA}")
-        is_unready = not ready(pods(self.redis.namespace)[self.REPLICA])
-        return "failed liveness probe" in events or (is_unready and "Readiness probe" in events)
-
-    # This test and its class sort last, because the known fault leaves the system broken.
-    @known_fault("the replica's probes ping the frozen master-0, so the promoted replica leaves its Service and is killed",
-                 replica_failed_a_probe, sometimes=True)
     def test_when_the_master_is_frozen(self):
         """Replaced when its replica has noticed; thawed, it is a second master: attached again, and led home."""
         self.redis.reset(self.MASTER)

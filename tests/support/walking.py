@@ -78,6 +78,17 @@ class Walk:
                 said = self.settled()
         return self
 
+    def follow(self, text: str) -> "Walk":
+        """Pastes the first command in the text, then the first one in its output, until one succeeds."""
+        for _ in range(MOST_PASTED):
+            commands = COMMAND.findall(text)
+            assert commands, f"no command is printed\n{text}\n{self}"
+            said = self.paste(commands[0])
+            if said.code == 0:
+                return self
+            text = said.text
+        raise AssertionError(f"more than {MOST_PASTED} commands\n{self}")
+
     def settled(self) -> Pasted:
         """The status once it is good, or as it stays."""
         last = []

@@ -56,11 +56,12 @@ class Switching(AskingCluster):
             # Unknown where our own connections were closed around the promotion: Sentinels do that.
             self.assertEqual(result["engine"], "sentinel", change)
         else:
-            # What takes long is done before: writes wait for these steps only.
+            # What takes long is done before: writes wait for these steps only, and new connections also for the routes.
             names = [step["step"] for step in result["steps"]]
             opens = next(names.index(name) for name in ("hold", "fence", "hand-over") if name in names)
             waited_for = result["steps"][opens:names.index("write") + 1]
-            longest = math.ceil(sum(step["tookMs"] or 0 for step in waited_for)) + 50
+            rerouted = next((i for i, name in enumerate(names[:opens]) if name.startswith(("route-", "unlabel-", "label-"))), opens)
+            longest = math.ceil(sum(step["tookMs"] or 0 for step in result["steps"][rerouted:opens] + waited_for)) + 50
             # If the Sentinels answer late, the result is an upper bound: the whole pause.
             if result["writeOutageIsBound"]:
                 longest = max(longest, DEFAULT_PAUSE_MS)

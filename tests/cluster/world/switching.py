@@ -21,6 +21,8 @@ from .systems import FOLDER, System
 
 DRIFT = "redisctl.io/drift"
 OPERATION = "redisctl.io/operation"
+ORIGINAL_SELECTOR = "redisctl.io/original-selector"
+PATCH_MARK = "# added by redisctl"
 POD_NAME = "statefulset.kubernetes.io/pod-name"
 
 
@@ -129,6 +131,20 @@ class Switched:
 
     def drift(self, name: str) -> str:
         return self.service(name)["metadata"].get("annotations", {}).get(DRIFT)
+
+    def patched_scripts(self) -> list:
+        """The files in ConfigMaps to which redisctl has added a line."""
+        maps = get("configmaps", "-n", self.namespace)["items"]
+        return sorted(name for one in maps for name, text in one.get("data", {}).items() if PATCH_MARK in text)
+
+    def restore_scripts(self) -> None:
+        for one in get("configmaps", "-n", self.namespace)["items"]:
+            data = {name: re.sub(f"(?m)^.*{PATCH_MARK}.*\n", "", text) for name, text in one.get("data", {}).items() if PATCH_MARK in text}
+            if not data:
+                continue
+            kubectl("patch", "configmap", one["metadata"]["name"], "-n", self.namespace, "--type=merge", "-p", json.dumps({"data": data}))
+            # A changed annotation makes the kubelet update the files at once.
+            kubectl("annotate", "pods", "--all", "-n", self.namespace, "--overwrite", f"restored={time.monotonic_ns()}")
 
     def leads_to(self, service: str) -> list:
         slices = get("endpointslices", "-n", self.namespace, "-l", f"kubernetes.io/service-name={service}")["items"]
@@ -251,9 +267,11 @@ class Switched:
         for name, selector in self.home.items():
             if self.selectors(name)[name] != selector or self.drift(name):
                 patch = [{"op": "replace", "path": "/spec/selector", "value": selector}]
-                if self.drift(name):
-                    patch.append({"op": "remove", "path": f"/metadata/annotations/{DRIFT.replace('/', '~1')}"})
+                for key in self.service(name)["metadata"].get("annotations", {}).keys() & {DRIFT, ORIGINAL_SELECTOR}:
+                    patch.append({"op": "remove", "path": f"/metadata/annotations/{key.replace('/', '~1')}"})
                 api.change(KUBECONFIG, "PATCH", "service", name, self.namespace, patch)
+        if self.system.has_probe_scripts:
+            self.restore_scripts()
         self.delete_lease(f"redisctl-{self.instance}")
         self.delete_lease(f"redisctl-guard-{self.instance}")
         eventually(f"all follow {master}", lambda: self.roles() == self.settled(master), 30)

@@ -38,6 +38,11 @@ class System:
     def namespace(self) -> str:
         return f"redisctl-{self.name}{SUFFIX}"
 
+    @property
+    def has_probe_scripts(self) -> bool:
+        """Whether a failover patches its ConfigMaps."""
+        return any(manifest in ("bitnami-replication.yaml", "bitnami-tls.yaml") for manifest, _ in self.parts)
+
 
 def sb(release: str, fullname: str, replicas: int, password: str) -> tuple:
     return "sb-replica.yaml", {"RELEASE": release, "FULLNAME": fullname, "REPLICAS": replicas, "PASSWORD": password, **image("redis:7.0")}
