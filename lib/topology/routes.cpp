@@ -93,7 +93,7 @@ kube::Labels selector_for(const fleet::Instance& instance, const kube::Service& 
     } else {
         kube::Labels original = original_selector(service);
         if (original.empty()) original = unrecorded_selector(instance, service, node);
-        if (selects_only(instance, original, node)) return original;
+        if (!original.empty() && selects_only(instance, original, node)) return original;
     }
     kube::Labels pinned = service.selector;
     for (const std::string& key : unmatched) pinned.erase(key);

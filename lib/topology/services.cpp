@@ -150,9 +150,11 @@ class Viewer {
         if (!ports.empty() && std::ranges::all_of(ports, leads_to_sentinel)) return "sentinel";
         if (!ports.empty() && !redis_port(service, instance_)) return "other";
         if (!pinned_pod(service).empty()) return is_per_pod(service, instance_) ? "other" : "master";
+        const bool is_headless = service.cluster_ip == "None";
+        if (is_used_by_sentinels(service)) return is_headless ? "headless" : "other";
         if (selects_role(service, {"true", "master", "primary"})) return "master";
         if (selects_role(service, {"false", "slave", "replica", "secondary"})) return "replicas";
-        if (service.cluster_ip == "None") return "headless";
+        if (is_headless) return !gives_pod_names(service) && selects_master_alone(service) ? "master" : "headless";
         // Where Sentinels move the master, a fixed label only names the first one.
         if (selects_workload(service, instance_, {"master", "primary", "leader"}))
             return instance_.sentinels.empty() || selects_master_alone(service) ? "master" : "other";
@@ -183,14 +185,26 @@ class Viewer {
         return sole;
     }
 
-    // Whether the Service is a node's own address, which must never lead to another node.
-    bool is_address_of_node(const kube::Service& service, const fleet::Node& node) const {
-        if (sentinel_port(service, instance_) || names_ordinal(service, node.pod)) return true;
+    bool gives_pod_names(const kube::Service& service) const {
+        return service.cluster_ip == "None" &&
+               std::ranges::count(instance_.pods, service.meta.name, &kube::Pod::subdomain) > 0;
+    }
+
+    // Whether the Sentinels reach one node through the Service. If it moved, they would lose that node, or take the
+    // new master for it and demote it.
+    bool is_used_by_sentinels(const kube::Service& service) const {
+        if (instance_.sentinels.empty() || !sole_node(service)) return false;
         for (const SentinelPicture& sentinel : picture_.sentinels) {
             if (!sentinel.view) continue;
             for (const redis::SentinelMaster& master : sentinel.view->masters)
                 if (is_called(service, master.host)) return true;
         }
+        return gives_pod_names(service);
+    }
+
+    // Whether the Service is a node's own address, which must never lead to another node.
+    bool is_address_of_node(const kube::Service& service, const fleet::Node& node) const {
+        if (sentinel_port(service, instance_) || names_ordinal(service, node.pod)) return true;
         std::set<size_t> with_own_service;
         for (const kube::Service& other : instance_.services)
             if (const auto sole = sole_node(other); sole && other.cluster_ip != "None") with_own_service.insert(*sole);

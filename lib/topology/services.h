@@ -27,9 +27,11 @@ bool is_per_pod(const kube::Service& service, const fleet::Instance& instance);
 //  proxy     its Redis port leads to a proxy in other pods
 //  sentinel  all of its ports lead to Sentinel
 //  other     no port leads to Redis (metrics), or it is a per-pod Service
-//  master    it selects one pod by name, or a role label that says master
+//  master    it selects one pod by name
+//  other     the Sentinels reach its only node through it (headless, if it has no cluster IP)
+//  master    it selects a role label that says master
 //  replicas  it selects a role label that says replica
-//  headless  no cluster IP
+//  headless  no cluster IP, unless it selects only the master and gives no pod its name
 //  master    without Sentinels: it selects the master's workload by a fixed label
 //  replicas  it selects the replicas' workload by a fixed label
 //  master    it selects only the node that the others follow, or they follow the Service and it selects nothing

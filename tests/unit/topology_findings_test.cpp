@@ -315,7 +315,11 @@ TEST_CASE("A Service that leads to nothing") {
     auto listed = bitnami_sentinel(2, true);
     for (auto& one : listed.pods) one.meta.labels["isMaster"] = "false";
     make_slices(listed);
-    auto picture = World(std::move(listed)).look();
+    World labelled(std::move(listed));
+    // A label that all pods share could be in the StatefulSet's selector, until that has been read.
+    CHECK(codes(labelled.look()) == Texts{"SERVICE_WITHOUT_ENDPOINTS"});
+    labelled.instance().owner_selectors["redis-node"] = {};
+    auto picture = labelled.look();
     CHECK(codes(picture) == Texts{"SERVICE_WITHOUT_ENDPOINTS", "ROLE_LABEL_MISMATCH redis-node-0"});
     check(picture, {"SERVICE_WITHOUT_ENDPOINTS", Severity::critical, "",
                     "Service redis-master has no ready endpoint, so every write through it fails",
