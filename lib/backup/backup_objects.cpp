@@ -2,6 +2,7 @@
 
 #include "backup/reapply.h"
 #include "backup/redact_objects.h"
+#include "base/shell_script.h"
 #include "base/text.h"
 #include "fleet/grouping.h"
 #include "kube/json_fields.h"
@@ -11,6 +12,7 @@
 #include "redis/sensitive.h"
 #include "session/operators.h"
 #include "topology/home.h"
+#include "topology/routes.h"
 #include "topology/services.h"
 
 #include <fmt/core.h>
@@ -88,6 +90,10 @@ class Adding {
             TRY(read_wanted());
         }
         if (auto listed = kube::await(client_, *budgets, deadline_)) {
+            // A guard's own budget would block drains where no guard runs.
+            std::erase_if(*listed, [](const kube::DisruptionBudget& budget) {
+                return kube::label(budget.meta, "app.kubernetes.io/managed-by") == "redisctl";
+            });
             for (const kube::DisruptionBudget& budget : *listed)
                 if (std::ranges::any_of(instance_.pods, [&](const kube::Pod* pod) {
                         return budget.selector.selects(pod->meta.labels);
@@ -156,9 +162,11 @@ class Adding {
         if (!listed) return miss(policies, "", listed.error());
         const json document = json::parse(*listed, nullptr, false);
         for (json policy : kube::list_at(document, "items")) {
-            const kube::LabelSelector selector = kube::label_selector(kube::member(kube::member(policy, "spec"), "podSelector"));
+            const kube::LabelSelector selector =
+                kube::label_selector(kube::member(kube::member(policy, "spec"), "podSelector"));
             const auto is_selected = [&](const kube::Pod* pod) { return selector.selects(pod->meta.labels); };
-            if (std::ranges::none_of(instance_.pods, is_selected) && std::ranges::none_of(instance_.helpers, is_selected))
+            if (std::ranges::none_of(instance_.pods, is_selected) &&
+                std::ranges::none_of(instance_.helpers, is_selected))
                 continue;
             if (kube::meta_of(policy).labels["app.kubernetes.io/managed-by"] == "redisctl") continue;
             policy["apiVersion"] = "networking.k8s.io/v1";
@@ -171,21 +179,29 @@ class Adding {
 
     // A restored instance starts with its chart's master, so a selector that a failover has moved would be wrong.
     void return_selector_home(json& service) const {
-        const topology::Picture& picture = seen_.pictures.front();
-        const std::string home = topology::home_pod(instance_, picture.system);
-        const std::string name = kube::meta_of(service).name;
-        const auto live = std::ranges::find(instance_.services, name, [](const kube::Service& one) { return one.meta.name; });
-        if (home.empty() || live == instance_.services.end()) return;
-        const std::string_view pinned = topology::pinned_pod(*live);
-        if (pinned.empty() || pinned == home || topology::is_per_pod(*live, instance_)) return;
-        json& selector = service["spec"]["selector"];
-        const std::string pod_label(kube::pod_name_label);
-        selector[pod_label] = home;
-        const auto node = std::ranges::find(instance_.nodes, home, &fleet::Node::pod);
-        if (picture.traits().home != topology::Home::master_component || node == instance_.nodes.end()) return;
-        constexpr const char* component = "app.kubernetes.io/component";
-        selector.erase(pod_label);
-        selector[component] = node->labels.at(component);
+        const auto live = std::ranges::find(instance_.services, kube::meta_of(service).name,
+                                            [](const kube::Service& one) { return one.meta.name; });
+        if (live == instance_.services.end()) return;
+        if (topology::pinned_pod(*live).empty() || topology::is_per_pod(*live, instance_)) return;
+        kube::Labels selector = topology::original_selector(*live);
+        const std::string home = topology::home_pod(instance_, seen_.pictures.front().system);
+        if (selector.empty() && !home.empty()) {
+            // The initial master's pod may be away.
+            fleet::Node absent;
+            absent.pod = home;
+            absent.labels = live->selector;
+            const auto node = std::ranges::find(instance_.nodes, home, &fleet::Node::pod);
+            selector = topology::selector_for(instance_, *live, node == instance_.nodes.end() ? absent : *node);
+        }
+        if (!selector.empty()) service["spec"]["selector"] = selector;
+    }
+
+    // For the same reason, scripts are saved without the line that a failover has added.
+    static void remove_script_patches(json& config_map) {
+        const auto files = config_map.find("data");
+        if (files == config_map.end()) return;
+        for (json& text : *files)
+            if (text.is_string()) text = with_added_line(text.get_ref<const std::string&>(), "");
     }
 
     // An ownerReference names only the kind. The API's discovery document has the resource that goes with it.
@@ -253,6 +269,7 @@ class Adding {
         if (const Result<kube::Meta> meta = kube::parse_meta(one.request->body()); meta && !one.resource->group.empty())
             owners_.insert(owners_.end(), meta->owners.begin(), meta->owners.end());
         if (one.resource == &kube::resource::services) return_selector_home(*object);
+        if (one.resource == &kube::resource::config_maps) remove_script_patches(*object);
         keep(*one.resource, std::move(*object));
         return {};
     }

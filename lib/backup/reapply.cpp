@@ -18,7 +18,8 @@ using nlohmann::json;
 
 constexpr std::array<const char*, 4> kKeptOfMetadata{"annotations", "labels", "name", "namespace"};
 // Controllers write them, and read them as if it had been so.
-constexpr std::array<const char*, 8> kAnnotationsOfServer{"redisctl.io/drift",
+constexpr std::array<const char*, 9> kAnnotationsOfServer{"redisctl.io/drift",
+                                                          "redisctl.io/original-selector",
                                                           "kubectl.kubernetes.io/last-applied-configuration",
                                                           "deployment.kubernetes.io/revision",
                                                           "pv.kubernetes.io/bind-completed",
