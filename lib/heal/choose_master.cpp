@@ -31,7 +31,7 @@ std::string describe_loss(const DivergentWrites& one, const std::string& survivo
     if (one.writes)
         amount += fmt::format(" ({} bytes)", one.bytes.value_or(0));
     else if (!one.bytes)
-        amount += ": " + one.reason;
+        return fmt::format("{} may have writes that {} does not have: {}", one.node, survivor, one.reason);
     return fmt::format("{} has {} that {} does not have", one.node, amount, survivor);
 }
 

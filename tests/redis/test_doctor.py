@@ -53,11 +53,11 @@ class Doctor(Asking):
         for server in (self.master, self.replica):
             server.command("CONFIG", "SET", "save", "")
         hint = self.examined(code=1)["MASTER_NOT_PERSISTENT"]["hint"]
-        for line in hint.split("; "):
+        for line in hint.split(" && "):
             words = shlex.split(line)[1:]
             self.ask(*words, *(["--yes"] if words[0] == "config" else []))
         self.assertEqual(self.examined("--fail-on", "warning"), {})
-        self.assertEqual(self.master.info("persistence")["rdb_changes_since_last_save"], "0")
+        self.assertTrue((self.master.folder / "dump.rdb").exists())
 
     def test_writes_that_a_replica_refused(self):
         with self.assertRaisesRegex(Exception, "READONLY"):

@@ -5,6 +5,7 @@
 
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 using namespace redisctl;
@@ -82,6 +83,23 @@ TEST_CASE("A replica's line is found by its address, by what it announces, or as
     both.push_back(both[0]);
     both[0].state = "wait_bgsave";
     CHECK(line(twice.facts, "redis-1") == "10.0.1.1:6379 online");
+}
+
+TEST_CASE("Replicas are recognized behind a sidecar proxy and by their second address") {
+    FactsWorld mesh;
+    for (redis::AttachedReplica& listed : mesh.view("redis-0").replicas) listed.host = "127.0.0.6";
+    CHECK(line(mesh.facts, "redis-1") == "127.0.0.6:6379 online");
+    CHECK(is_listed_via_sidecar(mesh.facts, "redis-2"));
+    mesh.view("redis-0").replicas[1].state = "wait_bgsave";
+    CHECK(line(mesh.facts, "redis-1") == "127.0.0.6:6379 wait_bgsave");
+
+    fleet::Listed listed = sb_replica();
+    listed.pods[1].other_ips = {"fd00::1"};
+    listed.pods[2].other_ips = {"fd00::2"};
+    FactsWorld dual_stack(std::move(listed));
+    dual_stack.view("redis-0").replicas[0].host = "fd00::2";
+    dual_stack.view("redis-0").replicas[1].host = "fd00::1";
+    CHECK(line(dual_stack.facts, "redis-1") == "fd00::1:6379 online");
 }
 
 TEST_CASE("The write rate and the gap come from two samples on one history") {

@@ -38,6 +38,17 @@ TEST_CASE("Without evidence the cause of a broken link is unknown, and the hint 
     CHECK(fault.fix.starts_with("kubectl logs -n default redis-1"));
 }
 
+TEST_CASE("A pod that has just started is not blamed on DNS") {
+    LinkDown it;
+    it.world.view("redis-1").master_host = "redis-0.redis-headless.default.svc.cluster.local";
+    it.renew();
+    it.of("redis-1").log = {"Unable to connect to MASTER: Name or service not known"};
+    it.of("redis-0").info = {{"uptime_in_seconds", "3600"}};
+    CHECK(it.fault().setting == "replicaof");
+    it.of("redis-0").info = {{"uptime_in_seconds", "5"}};
+    CHECK(it.fault().fix.starts_with("redisctl wait"));
+}
+
 TEST_CASE("The first layer that fails is reported") {
     LinkDown it;
     it.of("redis-1").settings["repl-timeout"] = "5";
