@@ -34,7 +34,7 @@ std::vector<Option> switch_options(SwitchFlags& flags) {
             {"--hold", "", "Pause writes instead of rejecting them (with --engine sentinel)", &flags.options.hold},
             override_option(flags.options.overrides),
             {"--handover-timeout", "DURATION", "Maximum time to pause writes (default: 3s)", &flags.options.timeout},
-            {"--settle", "DURATION", "Time to wait for kube-proxy (default: 1200ms)", &flags.options.settle},
+            {"--settle", "DURATION", "Longest wait for kube-proxy (default: 1200ms)", &flags.options.settle},
             {"--keep-services", "", "Do not change Services and labels", &flags.keep_services},
             {"--no-probe", "", "Do not write probe keys or measure downtime", &flags.no_probe}};
 }

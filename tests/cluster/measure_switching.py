@@ -4,6 +4,7 @@ It judges nothing but losses: machines differ. docs/measurements.md has what it 
 """
 import contextlib
 import os
+import socket
 import statistics
 import time
 import unittest
@@ -15,6 +16,8 @@ from world.kubectl import eventually, pods
 from world.switching import Switched, state_folder
 
 from aware import Aware
+from resp import Client
+from service_client import ServiceClient, log_in
 
 SWITCHES = int(os.environ.get("SWITCHES", "22"))
 ENGINES = os.environ.get("ENGINES", "sentinel sentinel-ahead").split()
@@ -62,6 +65,27 @@ class Switches(unittest.TestCase):
 
     def test_3_writers_through_the_service(self):
         self.measure("redisctl failover through port-forward, writer through the Service", self.redis.writer_inside("my-redis-2", "my-redis"))
+
+    def test_3_new_connections_through_the_service(self):
+        address = self.redis.service("my-redis")["spec"]["clusterIP"]
+
+        def connect() -> Client:
+            return log_in(socket.create_connection((address, 6379), 3), systems.PASSWORD)
+
+        state, gaps, reported = state_folder("measure"), [], []
+        for i in range(SWITCHES - SWITCHES % 2):
+            command = ["return-home"] if i % 2 else ["failover", "--promote", "my-redis-1"]
+            time.sleep(1.5)  # kube-proxy delays a change that follows another within a second
+            with ServiceClient(connect, pooled=False) as per_write, ServiceClient(connect, pooled=True) as pooled:
+                per_write.until_it_writes()
+                done = self.redis.change(*command, XDG_STATE_HOME=state)
+                self.assertEqual((done.code, done.result["lostBytes"]), (0, 0), done)
+                per_write.until_it_writes()
+                pooled.until_it_writes()
+            gaps.append(per_write.longest_gap_ms())
+            reported.append(done.result["writeOutageMs"])
+        print(f"a connection for each write: {len(gaps)} switches; gap p50 {statistics.median(gaps):.0f} ms, max {max(gaps):.0f} ms; "
+              f"redisctl said p50 {statistics.median(reported):.0f} ms, max {max(reported)} ms", flush=True)
 
     def test_4_bitnami_with_sentinels(self):
         redis = Switched(systems.need(systems.ISMASTER), "bee", systems.PASSWORD)

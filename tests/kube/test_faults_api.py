@@ -6,7 +6,7 @@ from pathlib import Path
 import speed
 from changing import is_master
 from cluster import broken, passed, refused
-from servers import Authority
+from servers import Authority, eventually
 from switching import FIRST, Switching
 
 MASTER_SERVICE = "/services/my-redis-master"
@@ -52,10 +52,11 @@ class Answers(Switching):
             request.close_connection = True
             request.connection.sendall(b'HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nConnection: close\r\n\r\n'
                                        b'{"type":"ERROR","object":{"kind":"Status","code":410,"reason":"Expired"}}\n')
+            self.cluster.reconcile()
             return True
 
         # The endpoints follow only when both were seen: a watch is needed, and made anew each time.
-        self.cluster.follow_after = 0.6
+        self.cluster.follow_after = 60
         watches = self.cluster.on("GET", r"/endpointslices\?.*watch=1", refused(410, "Expired"), event)
         self.done(self.switch())
         self.assertEqual(watches, [], "both came up")
@@ -128,6 +129,8 @@ class Login(Switching):
         self.assertIn(why, change.answer.err, change)
         self.assertEqual(is_master(self.server(FIRST)), True, "nobody was promoted by somebody who may not even undo")
         self.log_in_again()
+        # The Services lead to a replica, so the watchdog keeps trying.
+        eventually("the watchdog has rolled it back", lambda: self.journals()[change.operation][-1]["record"] == "end", 90, 0.5)
         self.abort()
 
     def test_the_login_fails(self):

@@ -1,0 +1,22 @@
+"""The life cycle of a RedisFailover."""
+import test_operator
+from world import charts
+from world.life_cycle import NEW_IMAGE, LifeCycle
+
+
+def setUpModule():
+    test_operator.start_operator()
+
+
+class Spotahome(LifeCycle, charts.Switching):
+    system, instance, nodes = test_operator.OPERATED, test_operator.NAME, test_operator.MEMBERS
+    password = test_operator.PASSWORD
+    service = f"rfs-{test_operator.NAME}"
+    has_sentinels = True
+
+    def roll_out(self) -> None:
+        """The operator replaces the pods itself."""
+        for words in (["restart"], ["upgrade", "run", "--image", NEW_IMAGE]):
+            refused = self.change(*words)
+            self.check_result(refused, 6, "refused", False)
+            self.assertIn("redisfailover", refused.result["errors"][0]["hint"].lower(), refused)
