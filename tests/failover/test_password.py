@@ -266,7 +266,8 @@ class Logins(Rotating):
                 self.assertEqual(change.result["errors"][0]["code"], "LOGINS_FAIL", change)
                 self.assertTrue(all(lets_in(node, PASSWORD) and lets_in(node, NEW) for node in nodes))
                 self.change("password rotate", *FINISH, nodes=nodes)
-                self.assertEqual([(lets_in(node, PASSWORD), node.command("CONFIG", "GET", "requirepass")[1]) for node in nodes], [(False, NEW.encode())] * len(nodes))
+                for node in nodes:
+                    self.assertEqual((lets_in(node, PASSWORD), node.command("CONFIG", "GET", "requirepass")[1]), (False, NEW.encode()))
 
 
 class Refused(Rotating):
