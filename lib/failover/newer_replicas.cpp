@@ -20,6 +20,14 @@ bool attaches_replicas(const Step& step) {
     return step.id == "repoint" || std::holds_alternative<SentinelFailover>(step.action);
 }
 
+// A restarted replica may have no common history with the target, and is then saved as a whole. That can take long, so
+// it is left out where it would delay the promotion.
+bool needs_saving(const Plan& plan, const redis::NodeView& replica, const redis::NodeView& target) {
+    if (replica.data && replica.data->databases.empty()) return false;
+    const std::optional<int64_t> ahead = redis::compare(replica, target).only_first;
+    return ahead ? *ahead > 0 : sentinel_failover_of(plan) == nullptr;
+}
+
 void add_return_to_replica(Plan& plan, const SwitchNode& replica) {
     const Words detach = replicaof(redis::parking_host, redis::parking_port);
     Step& step = add_step(plan, "park-" + replica.name,
@@ -36,14 +44,14 @@ void save_newer_replicas(const Facts& facts, const std::string& file_prefix, Pla
     Plan saving;
     for (const std::string& name : plan.others) {
         const redis::NodeView& view = *facts.view_of(name);
-        if (view.role != redis::Role::replica || redis::compare(view, *target).only_first.value_or(0) == 0) continue;
+        if (view.role != redis::Role::replica || !needs_saving(plan, view, *target)) continue;
         const SwitchNode replica = switch_node_for(facts, *facts.index_of(name));
         const size_t first = saving.steps.size();
         add_saving_of_replica(saving, replica, view, *target,
                               {name, plan.to, fmt::format("{}-lost-{}.resp", file_prefix, name)});
         for (Step& step : std::span(saving.steps).subspan(first)) {
             step.already = {Follows{name, plan.to, false}};
-            step.essential = false;  // the user has accepted the loss, and needs a master
+            step.essential = false;  // clients need a master; the safeguard keeps an unsaved replica detached
         }
         add_return_to_replica(saving, replica);
     }

@@ -1,6 +1,7 @@
 #include "guard/attach.h"
 
 #include "base/time.h"
+#include "changes/executor/data_safeguard.h"
 #include "redis/node_view.h"
 #include "redis/reply_error.h"
 
@@ -72,6 +73,12 @@ Result<void> attach(fleet::Fleet& fleet, const fleet::Instance& instance, const 
     if (view.run_id != target.run_id || master.role != redis::Role::master)
         return fail(ErrorCode::conflict,
                     fmt::format("{} or {} changed state in the meantime", target.node, guard.master()));
+    // The guard has found that a second master accepted no writes.
+    const changes::DataExpectation expected{.source_restarted = master.run_id != guard.master_run_id(),
+                                            .demotion_is_planned = target.was_master};
+    if (std::string cause = changes::data_at_risk(target.node, view, guard.master(), master, expected); !cause.empty())
+        return fail(Error{ErrorCode::conflict, fmt::format("{} was not attached to {}", target.node, guard.master()),
+                          std::move(cause), Hint("heal"), changes::data_at_risk_reason});
     const std::vector<fleet::Call> change{{node, std::move(follow)}};
     const std::vector<fleet::Outcome> outcomes = fleet.exec(change, Deadline::after(request_timeout));
     TRY(outcomes[0].replies);

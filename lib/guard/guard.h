@@ -62,6 +62,7 @@ class Guard {
 
     // The node that the others must follow; empty while it is unknown.
     const std::string& master() const { return master_; }
+    const std::string& master_run_id() const { return master_run_id_; }
     bool at_home() const { return master_ == home_; }
     // The master's address for REPLICAOF.
     const std::string& host() const { return host_; }

@@ -2,7 +2,7 @@
 
 #include "base/reasons.h"
 #include "base/text.h"
-#include "changes/runner/node_removal.h"
+#include "changes/runner/data_replacement.h"
 #include "failover/access_needed.h"
 #include "failover/checks/pre_checks.h"
 #include "kube/changes.h"
@@ -131,7 +131,7 @@ class Scale {
         const fleet::Instance& instance = seen.found.inventory.instances.front();
         for (const fleet::Node& node : instance.nodes)
             if (leaves(node.name))
-                TRY(changes::check_node_removal(context_, instance, seen.pictures.front(), node.name));
+                TRY(changes::check_data_replacement(context_, instance, seen.pictures.front(), node.name));
         return {};
     }
 

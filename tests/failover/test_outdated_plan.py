@@ -2,6 +2,7 @@
 import contextlib
 import os
 import signal
+from pathlib import Path
 
 import dying
 from changing import FAILOVER_SENT, Changing, await_master, is_master
@@ -122,6 +123,42 @@ class BetweenSteps(Stopping):
         change = self.read(running.go_on().finish())
         self.assertEqual((error_codes(change), roles(nodes)[2], nodes[2].command("GET", "one")), (["DATA_AT_RISK"], ("slave", "1"), b"1"), change)
         self.assert_journals_closed()
+
+    def test_a_master_that_restarts_during_another_change_is_reported(self):
+        nodes = self.written()
+        nodes[2].command("REPLICAOF", "127.0.0.1", 1)
+        running = self.start("heal", "--apply", "--yes", nodes=nodes, env=dying.at_intent("repoint")).until_stopped()
+        restart_empty(nodes[2])
+        restart_empty(nodes[0])
+        change = self.read(running.go_on().finish())
+        self.assertEqual((change.code, change.result["lostBytes"]), (9, None), change)
+
+    def behind_and_ahead(self):
+        """The master is dead, and only the second replica has its last write."""
+        nodes = self.written()
+        nodes[1].command("REPLICAOF", "127.0.0.1", 1)
+        nodes[0].command("SET", "last-order", "1")
+        nodes[2].wait_linked()
+        nodes[0].stop()
+        nodes[1].command("REPLICAOF", "127.0.0.1", nodes[0].port)
+        self.kill(nodes)
+        return nodes
+
+    def test_a_replica_that_is_ahead_of_the_target_is_saved(self):
+        nodes = self.behind_and_ahead()
+        change = self.emergency(nodes, "--promote", nodes[1].address)
+        [saved] = change.result["unshared"]
+        self.assertIn(b"last-order", Path(saved["file"]).read_bytes(), change)
+        self.assert_one_master(nodes[1:], nodes[1], seconds=15)
+
+    def test_a_replica_that_is_ahead_and_cannot_be_saved_stays_detached(self):
+        nodes = self.behind_and_ahead()
+        arguments = ["--accept-data-loss", "--confirm", nodes[0].address]
+        running = self.failover(nodes, dying.at_intent("promote"), *arguments).until_stopped()
+        nodes[2].command("ACL", "SETUSER", "default", "-psync", "-sync")
+        change = self.finished(running.go_on(), 9, "incomplete")
+        self.assertIn("DATA_AT_RISK", error_codes(change), change)
+        self.assertEqual((is_master(nodes[1]), is_master(nodes[2]), nodes[2].command("GET", "last-order")), (True, False, b"1"), change)
 
     def test_a_rollback_to_a_restarted_master_reports_an_unknown_loss(self):
         nodes = self.written()

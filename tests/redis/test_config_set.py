@@ -58,14 +58,13 @@ class ConfigSet(Asking):
         self.assertEqual((nodes[self.replica.address]["after"], nodes[self.replica.address]["error"]), ("10", None))
         self.assertEqual(self.values("hz"), ["10", "10"])
 
-    def test_a_node_that_is_gone_when_its_turn_comes(self):
-        """It certainly did not hear: the others have their old value again, and that is all."""
+    def test_a_node_that_stops_during_the_prompt(self):
         with Keyboard([REDISCTL, "config", "set", "hz", "20", *self.hosts], environment(REDISCLI_AUTH=PASSWORD, TERM="xterm")) as terminal:
             terminal.wait_for("Apply this setting?")
             self.master.stop()
             terminal.type("y\n")
-            terminal.wait_for("rolled back: every node has its previous value again")
-            self.assertEqual(terminal.end(), 8)
+            terminal.wait_for("no longer responds")
+            self.assertEqual(terminal.end(), 6)
         self.assertEqual(self.replica.command("CONFIG", "GET", "hz")[1], b"10")
 
     def test_a_secret_comes_by_stdin_and_is_never_shown(self):

@@ -122,7 +122,7 @@ std::string Model::info(size_t index, const std::string& section) const {
     if (!node.is_master())
         lines += fmt::format(
             "master_host:{}\nmaster_port:{}\nmaster_link_status:{}\nmaster_sync_in_progress:0\nslave_repl_offset:{}\n"
-            "slave_priority:{}\n{}:{}\n",
+            "slave_read_only:1\nslave_priority:{}\n{}:{}\n",
             node.master, node.master == redis::parking_host ? redis::parking_port : redis_port,
             node.link_up ? "up" : "down", node.writes.size(), node.settings.at("replica-priority"),
             node.link_up ? "master_last_io_seconds_ago" : "master_link_down_since_seconds",

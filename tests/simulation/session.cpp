@@ -1,6 +1,7 @@
 #include "session.h"
 
 #include "changes/runner/continuation.h"
+#include "changes/runner/final_state.h"
 #include "changes/runner/plan_run.h"
 #include "changes/runner/recheck.h"
 #include "changes/runner/watchdog.h"
@@ -55,7 +56,7 @@ Result<Proposed> Session::plan_failover(failover::SwitchOptions options) {
     failover::SwitchProgress progress;
     for (;; client_.model.advance(Millis(1'000))) {
         failover::Facts facts = observe_model(client_);
-        failover::find_lost_master(facts);
+        failover::find_failed_master(facts, request.options);
         const bool closes_open = open_ && made_master(read_operation(), facts.master);
         if (open_ && !closes_open) return refusal("an operation is unfinished", Hint("resume"));
         progress.elapsed = std::chrono::floor<Millis>(SteadyClock::now() - began);
@@ -121,7 +122,7 @@ std::string Session::run(const Proposed& proposed) {
     // The journal holds only the progress, because storing the plan would take most of the time.
     open_ = {plan, Journal::create(environment_, new_operation(), {}).value(), model.nodes.at(master).writes,
              model.acknowledged.at(master).size()};
-    return run_steps(proposed.facts.instance, plan, std::nullopt, Continue::fresh, proposed.abandoned);
+    return run_steps(proposed.facts, plan, std::nullopt, Continue::fresh, proposed.abandoned);
 }
 
 std::string Session::continue_operation(Continue how) {
@@ -130,7 +131,7 @@ std::string Session::continue_operation(Continue how) {
     Recorded recorded = read_operation();
     Result<Plan> plan = plan_to_continue(client_, facts.picture, recorded, true);
     if (!plan) return plan.error().hint;
-    std::string hints = run_steps(facts.instance, std::move(*plan), recorded, how, std::nullopt);
+    std::string hints = run_steps(facts, std::move(*plan), recorded, how, std::nullopt);
     if (open_ && last_outcome_ != Outcome::refused) hints += "\n" + Hint("abort", "--forget");
     return hints;
 }
@@ -178,19 +179,22 @@ Recorded Session::read_operation() const {
     return recorded;
 }
 
-std::string Session::run_steps(const fleet::Instance& instance, Plan plan, const std::optional<Recorded>& resumed,
+std::string Session::run_steps(const failover::Facts& facts, Plan plan, const std::optional<Recorded>& resumed,
                                Continue how, const std::optional<SwitchRecord>& abandoned) {
     // A result is true if it was so after the last step: the final observation cannot see what happens after it.
     bool was_done = false, was_rolled_back = false;
-    AfterEachStep observer([&] {
+    const auto note_truth = [&] {
         was_done = false_claim(plan, Outcome::done, plan.mode == Mode::planned).empty();
         was_rolled_back = false_claim(plan, Outcome::rolled_back, true).empty();
-    });
+    };
+    note_truth();
+    AfterEachStep observer(note_truth);
     OperationResult result;
     const std::string connection = "redisctl:simulated";
     wants_watchdog_ = false;
     const StepsEnded ended = run_plan_steps(
-        {client_, observer, instance, connection, open_->journal, resumed, how, abandoned}, plan, result);
+        {client_, observer, facts.instance, connection, open_->journal, resumed, how, abandoned}, plan, result);
+    if (plan.engine.empty()) observe_master_afterwards(client_, facts.picture, false, result);
     last_outcome_ = result.report.outcome;
     wants_watchdog_ = ended.needs_watchdog;
 
@@ -214,6 +218,8 @@ std::string Session::false_claim(const Plan& plan, Outcome outcome, bool claims_
     const std::string& name = is_done ? plan.to : plan.from;
     const size_t index = node_at(name).value();
     const Node& master = model.nodes.at(index);
+    // The runner's check for new findings, which is not simulated, reports a master that is down after a heal.
+    if (!is_switch && master.is_down()) return {};
     if (!master.is_master()) return "the master is a replica";
     if (master.run_id != plan.baseline.run_ids.at(name)) return "the master was restarted";
     if (master.settings.at("min-replicas-to-write") == "1000") return "the master is fenced";

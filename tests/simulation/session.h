@@ -55,7 +55,7 @@ class Session {
     };
 
     changes::Recorded read_operation() const;
-    std::string run_steps(const fleet::Instance& instance, changes::Plan plan,
+    std::string run_steps(const failover::Facts& facts, changes::Plan plan,
                           const std::optional<changes::Recorded>& resumed, changes::Continue how,
                           const std::optional<changes::SwitchRecord>& abandoned);
     std::string false_claim(const changes::Plan& plan, changes::Outcome outcome, bool claims_no_loss) const;

@@ -103,6 +103,7 @@ class User {
         options.accept_data_loss = true;
         options.promote = value_of(hint, "--promote");
         options.from = value_of(hint, "--from");
+        options.failed = value_of(hint, "--failed");
         return [this, options] { return run_change(session_.plan_failover(options)); };
     }
 

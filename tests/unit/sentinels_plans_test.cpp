@@ -226,7 +226,7 @@ TEST_CASE("a sync points a Sentinel that watches something else at the master") 
     options.overrides = {"majority"};
     CHECK(refusing(sync_checks(facts, agreement, options)) == Lines{});
     const Plan plan = plan_sync(facts, agreement, options);
-    CHECK(steps(plan) == Lines{"monitor-s1", "find-s1", "monitor-s2", "find-s2"});
+    CHECK(steps(plan) == Lines{"monitor-s1", "find-s1", "monitor-s2", "find-s2", "sentinels-agree"});
     CHECK(lines_of(plan.steps[0].action) ==
           Lines{"s1> SENTINEL REMOVE mymaster", "s1> SENTINEL MONITOR mymaster 10.0.0.9 6379 2",
                 "s1> SENTINEL SET mymaster down-after-milliseconds 5000",
@@ -266,7 +266,8 @@ TEST_CASE("a sync corrects Sentinels that were all restarted with the first mast
     options.overrides = {"majority"};
     CHECK(refusing(sync_checks(facts, agreement, options)) == Lines{});
     const Plan plan = plan_sync(facts, agreement, options);
-    CHECK(steps(plan) == Lines{"monitor-s0", "find-s0", "monitor-s1", "find-s1", "monitor-s2", "find-s2"});
+    CHECK(steps(plan) ==
+          Lines{"monitor-s0", "find-s0", "monitor-s1", "find-s1", "monitor-s2", "find-s2", "sentinels-agree"});
     CHECK(lines_of(plan.steps[0].action).at(1) == "s0> SENTINEL MONITOR mymaster 10.0.0.1 6379 2");
     CHECK(lines_of(plan.steps[0].undo.at(0)).at(1) == "s0> SENTINEL MONITOR mymaster 10.0.0.9 6379 2");
 

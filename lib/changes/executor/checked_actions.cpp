@@ -58,7 +58,7 @@ Result<void> CheckedActions::verify(bool needs_answer, bool is_undo) {
 Result<void> CheckedActions::perform_checked(const Action& action, Readings& readings, bool is_undo) {
     const RoleAssumption assumed = assumptions_of(action).roles;
     if (assumed != RoleAssumption::none) TRY(verify(assumed == RoleAssumption::confirmed, is_undo));
-    SafeAction safe = safeguard_data(client_, plan_, action, is_undo);
+    SafeAction safe = safeguard_data(client_, plan_, report_.readings, action, is_undo);
     const auto reverify = [&] {
         roles_ = {};
         return verify(true, is_undo);

@@ -39,19 +39,29 @@ std::string replication_source(const Plan& plan, const std::vector<Words>& comma
     return {};
 }
 
-bool is_saved_by(const Plan& plan, const std::string& node) {
+bool has_save_step(const Plan& plan, const std::string& node) {
     return std::ranges::any_of(plan.steps, [&](const Step& step) {
         const auto* save = std::get_if<SaveDivergentWrites>(&step.action);
         return save != nullptr && save->node == node;
     });
 }
 
+// A failover goes on if it cannot save a replica, so there the save must have happened, and to this process.
+bool is_saved_by(const Plan& plan, const Readings& readings, const std::string& node, const redis::NodeView& view) {
+    if (plan.engine.empty() || node == plan.from) return has_save_step(plan, node);
+    const auto has_its_writes = [&](const DivergentWrites& saved) {
+        return saved.node == node && (saved.writes == 0 || !saved.file.empty());
+    };
+    return view.role == redis::Role::replica && !is_new_process(plan, node, view) &&
+           std::ranges::any_of(readings.saved, has_its_writes);
+}
+
 // The plan has fenced or saved this master, or it is the target of a migration, which the user agreed to overwrite.
-bool is_planned_demotion(const Plan& plan, const std::string& node, const redis::NodeView& view) {
+bool is_planned_demotion(const Plan& plan, const std::string& node, const redis::NodeView& view, bool is_saved) {
     if (is_new_process(plan, node, view)) return false;
     const bool is_fenced = node == plan.from && view.replid == plan.baseline.replid;
     const bool is_migration_target = node == plan.replica && !plan.new_nodes.empty();
-    return is_fenced || is_migration_target || is_saved_by(plan, node);
+    return is_fenced || is_migration_target || is_saved;
 }
 
 Error data_at_risk_error(const Plan& plan, std::string message, std::string cause) {
@@ -59,8 +69,8 @@ Error data_at_risk_error(const Plan& plan, std::string message, std::string caus
     return {ErrorCode::conflict, std::move(message), std::move(cause), hint, data_at_risk_reason};
 }
 
-Result<void> check_attachment(const Plan& plan, const std::string& node, const std::string& source,
-                              const NodeViews& views, bool is_undo) {
+Result<void> check_attachment(const Plan& plan, const Readings& readings, const std::string& node,
+                              const std::string& source, const NodeViews& views, bool is_undo) {
     const Result<redis::NodeView>& own = views.at(node);
     const Result<redis::NodeView>& other = views.at(source);
     if (!own) {
@@ -69,17 +79,19 @@ Result<void> check_attachment(const Plan& plan, const std::string& node, const s
         return fail(may_have_arrived(error) ? uncertain_error(error.message, error.cause) : error);
     }
     const std::string message = fmt::format("{} was not attached to {}", node, source);
-    const bool has_own_writes = own->role == redis::Role::master && !is_planned_demotion(plan, node, *own);
+    const bool is_master = own->role == redis::Role::master;
+    const bool is_saved = is_saved_by(plan, readings, node, *own);
+    const bool has_own_writes = is_master && !is_planned_demotion(plan, node, *own, is_saved);
     if (!other) {
         // An undo restores the previous link. A failover has seen its new master, which may only be cut off from
         // redisctl. If its process has ended, however, it can come back empty.
         const bool may_be_running = !plan.engine.empty() && !fleet::is_refused(other.error());
-        if (!has_own_writes && (is_undo || may_be_running)) return {};
+        const bool awaits_save = !is_saved && has_save_step(plan, node);
+        if (!has_own_writes && (is_undo || (may_be_running && !awaits_save))) return {};
         return fail(uncertain_error(message, "their data cannot be compared: " + other.error().message));
     }
-    const bool is_saved = is_saved_by(plan, node);
-    const bool is_master = own->role == redis::Role::master;
     const DataExpectation expected{.source_restarted = is_new_process(plan, source, *other),
+                                   .needs_common_history = !plan.engine.empty() || is_new_process(plan, node, *own),
                                    .demotion_is_planned = !has_own_writes,
                                    .loss_is_accounted = is_master || is_saved || !plan.unshared.empty(),
                                    .source_may_be_behind = plan.mode == Mode::emergency};
@@ -88,7 +100,8 @@ Result<void> check_attachment(const Plan& plan, const std::string& node, const s
     return fail(data_at_risk_error(plan, message, cause));
 }
 
-SafeAction safeguard_attachments(InstanceClient& client, const Plan& plan, Send send, bool is_undo) {
+SafeAction safeguard_attachments(InstanceClient& client, const Plan& plan, const Readings& readings, Send send,
+                                 bool is_undo) {
     std::set<std::string> nodes;
     for (const Send::To& to : send.to)
         if (const std::string source = replication_source(plan, to.commands); !source.empty())
@@ -100,7 +113,7 @@ SafeAction safeguard_attachments(InstanceClient& client, const Plan& plan, Send 
     std::erase_if(send.to, [&](const Send::To& to) {
         const std::string source = replication_source(plan, to.commands);
         if (source.empty()) return false;
-        const Result<void> safe = check_attachment(plan, to.node, source, views, is_undo);
+        const Result<void> safe = check_attachment(plan, readings, to.node, source, views, is_undo);
         if (!safe && (!withheld || safe.error().reason == data_at_risk_reason)) withheld = safe.error();
         return !safe;
     });
@@ -134,14 +147,18 @@ std::string data_at_risk(const std::string& node, const redis::NodeView& own, co
     if (own.link_up != true && !may_have_keys(other)) return fmt::format("{} is empty, and {} has data", source, node);
     // The offsets are not read at the same moment, so a replica of the source can appear to be ahead of it.
     const bool follows_source = own.link_up == true && own.replid == other.replid;
-    const int64_t ahead = redis::compare(own, other).only_first.value_or(0);
-    if (expected.source_may_be_behind && !follows_source && ahead > 0)
-        return fmt::format("{} has {} bytes that {} lacks", node, ahead, source);
+    if (!expected.source_may_be_behind || follows_source) return {};
+    if (const std::optional<int64_t> ahead = redis::compare(own, other).only_first)
+        return fmt::format("{} has {} bytes that {} lacks", node, *ahead, source);
+    if (expected.needs_common_history)
+        return fmt::format("{} has no common history with {}, and may have other writes", node, source);
     return {};
 }
 
-SafeAction safeguard_data(InstanceClient& client, const Plan& plan, const Action& action, bool is_undo) {
-    if (const auto* send = std::get_if<Send>(&action)) return safeguard_attachments(client, plan, *send, is_undo);
+SafeAction safeguard_data(InstanceClient& client, const Plan& plan, const Readings& readings, const Action& action,
+                          bool is_undo) {
+    if (const auto* send = std::get_if<Send>(&action))
+        return safeguard_attachments(client, plan, readings, *send, is_undo);
     if (const auto* deletion = std::get_if<DeletePod>(&action)) return safeguard_deletion(client, plan, *deletion);
     return {action, std::nullopt};
 }

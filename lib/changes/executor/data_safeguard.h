@@ -2,6 +2,7 @@
 // check withholds the command if a restart or a promotion has put other data at risk since.
 #pragma once
 
+#include "changes/executor/actions.h"
 #include "changes/executor/instance_client.h"
 #include "changes/plan/plan.h"
 #include "redis/node_view.h"
@@ -15,7 +16,8 @@ inline constexpr const char* data_at_risk_reason = "DATA_AT_RISK";
 
 // What the caller knows about a node whose data is about to be replaced by that of its source.
 struct DataExpectation {
-    bool source_restarted = false;  // since the plan was made
+    bool source_restarted = false;      // since the plan was made
+    bool needs_common_history = false;  // with source_may_be_behind: an unknown difference counts as a risk
     bool demotion_is_planned = false;
     bool loss_is_accounted = false;  // the plan has saved or fenced the divergent writes
     // The source may lack writes that a replica has. False where a replica is ahead only by what the Sentinels have
@@ -34,6 +36,7 @@ struct SafeAction {
 };
 
 // Compares the node of each REPLICAOF, and of a pod deletion, with the source of its next data.
-SafeAction safeguard_data(InstanceClient& client, const Plan& plan, const Action& action, bool is_undo);
+SafeAction safeguard_data(InstanceClient& client, const Plan& plan, const Readings& readings, const Action& action,
+                          bool is_undo);
 
 }  // namespace redisctl::changes

@@ -174,7 +174,7 @@ class PlanExecution {
                 fmt::format("step {} is already done, so the change cannot be undone", commit_step(plan_)->id);
         } else {
             error.message = fmt::format("{} is already the master, so the change cannot be undone", plan_.to);
-            error.hint += "\n" + Hint("failover", "--promote", plan_.from);
+            if (!plan_.from.empty()) error.hint += "\n" + Hint("failover", "--promote", plan_.from);
         }
         return error;
     }

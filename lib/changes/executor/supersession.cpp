@@ -62,6 +62,8 @@ class SupersessionRules {
 
     // heal demotes such nodes, or promotes them for a moment to read their data.
     bool is_expected_master(const std::string& node) const {
+        // A failover reads them after its promotion, unless a Sentinel attaches the replicas.
+        if (!plan_.engine.empty() && !promoted_ && sentinel_failover_of(plan_) == nullptr) return false;
         const auto expects_it = [&](const Condition& condition) {
             const auto* role = std::get_if<RoleIs>(&condition);
             return role != nullptr && role->node == node && role->role == "master";

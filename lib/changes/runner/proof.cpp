@@ -2,6 +2,7 @@
 
 #include "base/json_values.h"
 #include "changes/executor/conditions.h"
+#include "changes/executor/supersession.h"
 #include "redis/info_fields.h"
 #include "redis/node_view.h"
 
@@ -77,6 +78,9 @@ Proof prove(InstanceClient& client, const Plan& plan, const Readings& readings) 
         proof.fenced_at_reading = readings.fenced_at_reading;
         // If writes can pass the fence and the old master needed a full resync, its real offset may have been higher.
         if (plan.mode == Mode::planned && !plan.loss_bound) proof.fenced_at_reading.reset();
+        // A restart removes the fence, and Sentinels discard what the node accepts until they demote it.
+        if (plan.mode == Mode::planned && !plan.sentinels.empty() && old && is_new_process(plan, plan.from, *old))
+            proof.fenced_at_reading.reset();
     }
     if (proof.final_offset) proof.final_offset_frozen = true;
     if (proof.final_offset && proof.applied_offset) proof.applied_all = *proof.applied_offset >= *proof.final_offset;

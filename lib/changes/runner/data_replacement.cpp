@@ -1,4 +1,4 @@
-#include "changes/runner/node_removal.h"
+#include "changes/runner/data_replacement.h"
 
 #include "changes/executor/conditions.h"
 #include "changes/executor/data_safeguard.h"
@@ -13,7 +13,7 @@ namespace redisctl::changes {
 
 namespace {
 
-constexpr Millis removal_check_timeout{3'000};
+constexpr Millis replacement_check_timeout{3'000};
 
 // Labels and Sentinels may still be catching up with a switch, so only the nodes' own roles count.
 const topology::NodePicture* master_by_role(const topology::Picture& picture) {
@@ -21,12 +21,12 @@ const topology::NodePicture* master_by_role(const topology::Picture& picture) {
     return &*std::ranges::find_if(picture.nodes, &topology::NodePicture::is_master);
 }
 
-// Empty if the node may be removed.
-std::string removal_risk(InstanceClient& client, const topology::Picture& picture, const std::string& node) {
+// Empty if the node's data may be replaced.
+std::string replacement_risk(InstanceClient& client, const topology::Picture& picture, const std::string& node) {
     const topology::NodePicture* master = master_by_role(picture);
     if (master == nullptr) return "there is no single master that responds";
     if (master->name == node) return fmt::format("{} is the master", node);
-    const NodeViews views = look_at_data(client, {node, master->name}, removal_check_timeout);
+    const NodeViews views = look_at_data(client, {node, master->name}, replacement_check_timeout);
     const Result<redis::NodeView>& own = views.at(node);
     const Result<redis::NodeView>& source = views.at(master->name);
     if (!source) return fmt::format("the master {} does not respond: {}", master->name, source.error().message);
@@ -43,12 +43,12 @@ std::string removal_risk(InstanceClient& client, const topology::Picture& pictur
 
 }  // namespace
 
-Result<void> check_node_removal(Context& context, const fleet::Instance& instance, const topology::Picture& picture,
-                                const std::string& node) {
+Result<void> check_data_replacement(Context& context, const fleet::Instance& instance, const topology::Picture& picture,
+                                    const std::string& node) {
     LiveInstanceClient client(context.loop(), context.fleet(), instance, context.client());
-    std::string cause = removal_risk(client, picture, node);
+    std::string cause = replacement_risk(client, picture, node);
     if (cause.empty()) return {};
-    return fail(Error{ErrorCode::conflict, fmt::format("the pod of {} was not deleted", node), std::move(cause),
+    return fail(Error{ErrorCode::conflict, fmt::format("the data of {} was not replaced", node), std::move(cause),
                       Hint("heal"), data_at_risk_reason});
 }
 
