@@ -36,6 +36,8 @@ struct CommandCost {
 std::map<std::string, CommandCost> command_costs(const redis::InfoFields& info) {
     std::map<std::string, CommandCost> costs;
     for (const std::string& name : redis::commands_run(info)) {
+        // These include the fork of a full resync, and no application sends them.
+        if (name == "psync" || name == "sync") continue;
         CommandCost& cost = costs[name.substr(0, name.find('|'))];
         cost.calls += redis::statistic_of(info, "cmdstat_" + name, "calls");
         cost.micros += redis::statistic_of(info, "cmdstat_" + name, "usec");

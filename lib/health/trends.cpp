@@ -95,12 +95,23 @@ constexpr std::array rejections{
               "clients whose replies exceed client-output-buffer-limit", slow_reader_hint},
 };
 
+// Replicas and Sentinels are refused too while they reconnect, and the counters do not say who was.
+bool has_reconnecting_links(const topology::Picture& picture) {
+    return std::ranges::any_of(picture.findings, [](const Finding& finding) {
+        const std::string& code = finding.code;
+        const bool is_of_sentinels = code.starts_with("SENTINEL_") && finding.severity != Severity::info;
+        return is_of_sentinels || code == "REPLICA_LINK_DOWN" || code == "REPLICA_SYNCING";
+    });
+}
+
 std::optional<Trend> rejected_requests(const SampledNode& at) {
     constexpr int64_t least_count = 10;
     const bool is_first = at.samples.size() == 1;
     const bool is_idle = redis::text_of(at.samples.back().info, "instantaneous_input_kbps") == "0.00";
     for (const Rejection& rejection : rejections) {
         if (!at.is_frequent(sampled_value(at.samples.back(), rejection.field), least_count)) continue;
+        const bool is_about_logins = rejection.hint == login_hint || rejection.hint == permission_hint;
+        if (is_about_logins && has_reconnecting_links(at.picture)) continue;
         if (is_first && is_idle && rejection.field.starts_with("errorstat_")) continue;
         if (!keeps_rising(at.samples, rejection.field, rejection.least_step)) continue;
         return Trend{std::string(rejection.code),

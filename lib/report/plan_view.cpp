@@ -193,7 +193,10 @@ Result<void> print_plan(output::Output& output, const changes::ShownPlan& shown,
     const Plan& plan = shown.plan;
     const output::Terminal& terminal = output.settings().out;
     const bool is_brief = !plan.engine.empty() && shown.steps.empty() && !is_verbose(output);
-    const bool shows_commands = !is_brief && (only_plan || is_verbose(output));
+    // The commands of a plan that can never run would push the reason off the screen, and might be run by hand.
+    const auto is_final = [](const Check& check) { return changes::refuses(check) && !check.overridable; };
+    const bool can_run = std::ranges::none_of(plan.checks, is_final);
+    const bool shows_commands = is_verbose(output) || (only_plan && !is_brief && can_run);
     const PlanDetail detail = shows_commands ? PlanDetail::everything : PlanDetail::summary;
     TRY(output.write(plan_lines("", plan_heading(shown), terminal)));
     if (std::optional<Table> keys = keys_table(shown.baseline)) TRY(print_table(output, std::move(*keys)));

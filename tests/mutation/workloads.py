@@ -122,7 +122,7 @@ WORKLOADS = [
     Workload("rejected.old_password", sends("GET", "key", login=("old",), reconnects=True), "COMMANDS_REJECTED", "WRONGPASS", errors("WRONGPASS")),
     Workload("rejected.no_password", sends("GET", "key", login=()), "COMMANDS_REJECTED", "NOAUTH", errors("NOAUTH")),
     Workload("rejected.permission", both(READER_USER, sends("SET", "key", 1, login=("reader", "secret"))), "COMMANDS_REJECTED", "NOPERM", errors("NOPERM")),
-    Workload("rejected.client_memory", both(once("SETRANGE", "large", MIB // 2, "x"), sends("GET", "large")), "COMMANDS_REJECTED", "maxmemory-clients",
+    Workload("rejected.client_memory", sends("SET", "large", b"x" * 4 * MIB), "COMMANDS_REJECTED", "maxmemory-clients",
              errors("disconnected"), ("maxmemory-clients 400kb",)),
     Workload("lag.slow_link", sends("SET", "key", b"x" * 200 * KIB), "REPLICA_LAGS", "behind", LoadedSystem.reads_stale_data, link_rate=100 * KIB),
     Workload("lag.link_breaks", both(WRITER, cut_links), "REPLICA_RECONNECTS", "reconnected", after_cuts),

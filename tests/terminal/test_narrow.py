@@ -43,7 +43,7 @@ class Narrow(unittest.TestCase):
                 narrow, piped = terminal.shown, redisctl(*words, env=env).out
                 piped = re.sub(r"(?m)^CHECK +VERDICT +NODE +VALUE +LIMIT$", "", piped)  # here each check is a sentence
                 if line.startswith("failover"):
-                    self.assertRegex(narrow, r"(?m)^block maxmemory-policy on ")
+                    self.assertRegex(narrow, r"(?m)^warn +maxmemory-policy on ")
                 self.assertNotIn("…", narrow if "…" not in piped else "")
                 for title in re.split(r"\s{3,}", "   ".join(TITLES.findall(piped)).strip()):
                     self.assertIn(title, narrow)

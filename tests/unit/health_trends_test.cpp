@@ -53,6 +53,14 @@ TEST_CASE("The errors of a failover long ago cost no second sample") {
     CHECK(!pods.trends().needs_sample);
 }
 
+TEST_CASE("The handshakes of a replica that reconnects are no rejected clients") {
+    SampledPods pods;
+    for (const char* count : {"count=100", "count=110", "count=120"}) pods.sample({{"errorstat_NOAUTH", count}});
+    CHECK(pods.warnings() == "COMMANDS_REJECTED");
+    pods.facts.picture.findings.push_back({"REPLICA_LINK_DOWN", Severity::critical, "redis", "redis-1", "", ""});
+    CHECK(pods.warnings().empty());
+}
+
 TEST_CASE("Bytes in flight are no lag") {
     SampledPods pods;
     pods.facts.picture.nodes[1].lag_bytes = 5'000'000;
