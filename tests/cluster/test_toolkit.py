@@ -119,6 +119,8 @@ class Heard(Chart):
 
 @unittest.skipUnless(OWN, "its machine has the program")
 class InCluster(Chart):
+    workload = staticmethod(mounted)
+
     def setUp(self):
         super().setUp()
         for file in (ROOT / "docs/rbac.yaml", ROOT / "docs/kubernetes/account.yaml"):
@@ -144,7 +146,7 @@ class InCluster(Chart):
 
     def test_the_cronjob(self):
         """Its Job succeeds while all follow, and fails when one does not."""
-        self.apply(mounted((MANIFESTS / "cronjob.yaml").read_text(), NAMESPACE))
+        self.apply(self.workload((MANIFESTS / "cronjob.yaml").read_text(), NAMESPACE))
         for job, condition in ("all-follow", "Complete"), ("one-does-not", "Failed"):
             kubectl("create", "job", "-n", NAMESPACE, "--from=cronjob/redisctl-lag", job)
             self.addCleanup(kubectl, "delete", "job", job, "-n", NAMESPACE, "--ignore-not-found")
@@ -170,7 +172,7 @@ class InCluster(Chart):
         eventually("it continues", lambda: len(sources()) > 1, 90, 1)
         self.redis.ask("my-redis-0", "SET", "key", "recorded")
         encrypted = "--dir", url, "--passphrase-file", passphrase
-        eventually("it is committed", lambda: "recorded" in redisctl("backup", "show", "latest", "incr", *encrypted, **store.env).stdout, 60, 1)
+        eventually("it is committed", lambda: "recorded" in redisctl("backup", "show", "latest", "incr", *encrypted, **store.env).out, 60, 1)
         eventually("all follow", lambda: self.redis.roles() == self.redis.settled("my-redis-0"), 90, 1)
 
     def test_the_backup_cronjob(self):
@@ -203,7 +205,7 @@ class InCluster(Chart):
     def test_the_guard_replaces_a_dead_master_with_no_more_rights_than_its_manifest_gives(self):
         *rights, deployment = (MANIFESTS / "guard.yaml").read_text().replace("namespace: default", f"namespace: {NAMESPACE}").replace("30s", "3s").split("\n---\n")
         kubectl("apply", "-n", NAMESPACE, "-f", "-", text_in="\n---\n".join(rights))
-        made = mounted(deployment, NAMESPACE)
+        made = self.workload(deployment, NAMESPACE)
         self.apply(made)
 
         def log() -> str:
