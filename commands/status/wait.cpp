@@ -4,6 +4,8 @@
 #include "base/time.h"
 #include "commands/command.h"
 #include "report/answer.h"
+#include "session/journal_directory.h"
+#include "session/left_changes.h"
 #include "session/look.h"
 
 #include <fmt/core.h>
@@ -135,7 +137,7 @@ class WaitingFor {
             // A look that was cut short saw less than the one before it.
             if (!last || !end.passed() || now.missing.empty()) last = std::move(now);
             if (last->missing.empty()) return say(*last, ExitCode::ok);
-            if (end.passed()) return say(*last, ExitCode::unreachable);
+            if (end.passed()) return report_timeout(*last);
             tell(last->missing);
             // The next poll reports a Ctrl-C.
             (void)context_.loop().pause(Deadline::after(options_.interval).earlier(end));
@@ -172,6 +174,13 @@ class WaitingFor {
                     seen.missing.push_back(fmt::format("{}: not {}: {}", picture.full_name(), condition.text, lack));
         }
         return {};
+    }
+
+    // An interrupted change would refuse the commands in the other findings' hints, so its own hint comes first.
+    Result<ExitCode> report_timeout(SeenState& seen) {
+        const bool has_open_change = !changes::read_unfinished_journals(context_.environment()).empty();
+        if (seen.look && has_open_change) add_left_changes(context_, *seen.look);
+        return say(seen, ExitCode::unreachable);
     }
 
     // Only what is new.

@@ -25,8 +25,9 @@ class EmptiedMasterPlanner : SwitchSteps {
             "the old master was restarted, so it is unknown which of its last writes never reached a replica";
         // The promotion detaches the replica. Until then a resync can erase its data at any moment, so it comes first.
         add_promotion(plan_, cast_.target, second_probe());
-        block_emptied_master();
+        // Sentinels that still monitor the empty master would attach the replica to it again after 8 s.
         notify_sentinels();
+        block_emptied_master();
         repoint_others();
         persist_promotion();
         lower_minimum();

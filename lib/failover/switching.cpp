@@ -135,6 +135,13 @@ class Switch {
         if (result_.mode == Mode::emergency) progress_.failed_master = facts.master;
     }
 
+    static bool has_promoted_silent_node(const changes::Recorded& recorded, const Facts& facts) {
+        const std::string& promoted = recorded.plan.to;
+        const bool has_master = std::ranges::any_of(facts.picture.nodes, &topology::NodePicture::is_master);
+        const bool is_silent = facts.find(promoted) != nullptr && facts.view_of(promoted) == nullptr;
+        return !has_master && is_silent && changes::made_master(recorded, promoted);
+    }
+
     // An interrupted switch can look like a failed master, and must be ended first. The exception is a switch whose new
     // master has failed: this one takes over its remaining work, which its watchdog cannot finish.
     Result<void> check_journals(Facts& facts) {
@@ -143,7 +150,13 @@ class Switch {
         const changes::SystemId system = identify(context_, facts.instance, facts.picture);
         std::set<std::string> operations;
         for (changes::Recorded& recorded : changes::read_open_journals(context_.environment())) {
-            if (!changes::concerns(recorded, system) || !changes::made_master(recorded, facts.master)) continue;
+            if (!changes::concerns(recorded, system)) continue;
+            // While the old master is still detached, only the journal shows which node had become the master.
+            if (facts.master.empty() && has_promoted_silent_node(recorded, facts)) {
+                facts.master = result_.from = recorded.plan.to;
+                result_.mode = Mode::emergency;
+            }
+            if (!changes::made_master(recorded, facts.master)) continue;
             for (failover::NodeFacts& node : facts.nodes)
                 if (node.company) std::erase(node.company->operations, "redisctl:" + recorded.operation);
             operations.insert(recorded.operation);

@@ -26,6 +26,14 @@ std::string dead_master(const topology::Picture& picture) {
     return {};
 }
 
+// The watchdog keeps retrying such a switch, but cannot finish it.
+bool has_lost_new_master(const changes::Recorded& change, const topology::Picture& picture) {
+    const topology::NodePicture* promoted = picture.node(change.plan.to);
+    const bool is_down = promoted != nullptr && promoted->error && promoted->error->code == ErrorCode::unreachable;
+    const bool has_master = std::ranges::any_of(picture.nodes, &topology::NodePicture::is_master);
+    return is_down && !has_master && changes::made_master(change, change.plan.to);
+}
+
 // It has deleted or written keys, and has not sent the last one.
 bool is_partial_restore(const changes::Recorded& one) {
     return changes::restores_keys(one.plan.command) &&
@@ -153,15 +161,18 @@ void add_left_changes(Context& context, Look& seen) {
                 topology::judge(picture);
                 continue;
             }
+            const bool is_stranded = has_lost_new_master(one, picture);
+            const bool is_under_way = one.running && !is_stranded;
+            const std::string dead = is_stranded ? one.plan.to : dead_master(picture);
             const auto finding = [&](std::string message, std::string hint) -> Finding {
-                return {one.running ? "CHANGE_UNDER_WAY" : "CHANGE_UNFINISHED",
-                        one.running ? Severity::warning : Severity::critical,
+                return {is_under_way ? "CHANGE_UNDER_WAY" : "CHANGE_UNFINISHED",
+                        is_under_way ? Severity::warning : Severity::critical,
                         picture.full_name(),
                         "",
                         std::move(message),
                         std::move(hint)};
             };
-            if (one.running)
+            if (is_under_way)
                 findings.push_back(finding(
                     fmt::format("{} {} is running{}: the state shown here will change, and no other change can start",
                                 one.plan.command, one.operation,
@@ -172,7 +183,7 @@ void add_left_changes(Context& context, Look& seen) {
                     fmt::format("no other change can start: {}: {}", one.unreadable->message, one.unreadable->cause),
                     one.unreadable->hint));
             // An emergency failover also ends this change, so the hints of the other findings stay.
-            else if (const std::string dead = dead_master(picture); changes::made_master(one, dead))
+            else if (changes::made_master(one, dead))
                 picture.findings.push_back(finding(fmt::format("{} {} was interrupted when the new master {} went down",
                                                                one.plan.command, one.operation, dead),
                                                    Hint("failover", topology::replace_master_arguments(dead))));

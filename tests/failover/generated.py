@@ -51,10 +51,8 @@ class Case(ExitStack):
             return running.finish(120)
 
 
-def fill(master: Server, first: int, count: int, size: int = 10) -> None:
-    with master.client() as client:
-        for number in range(first, first + count):
-            client.command("SET", f"key:{number}", "x" * size)
+def fill(master: Server, first: int, count: int) -> None:
+    master.command("MSET", *(word for number in range(first, first + count) for word in (f"key:{number}", number)))
 
 
 def ordinary_system(seed: int) -> Outcome:
@@ -111,8 +109,12 @@ def ordinary_system(seed: int) -> Outcome:
 
 def fill_cache(master: Server) -> None:
     with master.client() as client:
-        for number in range(1500):
-            client.command("SET", f"cached:{number}", "x" * 10_000, "EX", 3600)
+        for first in range(0, 1500, 100):
+            batch = range(first, first + 100)
+            for number in batch:
+                client.send("SET", f"cached:{number}", "x" * 10_000, "EX", 3600)
+            for _ in batch:
+                client.reply()
     assert int(master.info("stats")["evicted_keys"]) > 0, "the cache is not full"
 
 
@@ -215,6 +217,6 @@ def paste_hints(case: Case, target: list[str], name: str) -> str:
         answer = case.redisctl(*words, *([] if "--confirm" in words else ["--confirm", name]))
         case.outcome.commands += 1
         transcript += f"\n{answer}"
-        hints = COMMAND.findall(answer.err)[-1:] if answer.code else []
+        hints = COMMAND.findall(answer.out + answer.err)[-1:] if answer.code else []
     case.outcome.seconds = time.monotonic() - began
     return transcript

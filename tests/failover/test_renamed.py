@@ -26,9 +26,11 @@ class Renamed(Watched):
         self.assertEqual(new.command("GET", "one"), b"1")
         self.assert_journals_closed()
 
-    def test_a_planned_switch_is_refused_before_anything_is_changed(self):
+    def test_a_planned_switch_needs_an_engine_that_changes_no_setting(self):
         nodes = self.written('rename-command CONFIG "CONFIG-7f3a"')
-        change = self.change("failover", "--yes", nodes=nodes, code=6, outcome="refused")
-        self.assertRegex(change.result["errors"][0]["cause"], "does not recognize CONFIG GET: the command is renamed or disabled", change)
+        change = self.change("failover", "--engine", "sentinel", "--yes", nodes=nodes, code=6, outcome="refused")
+        self.assertRegex(change.result["errors"][0]["cause"], "renamed or disabled", change)
         self.assertTrue(is_master(nodes[0]))
         self.assertEqual(self.journals(), {})
+        change = self.change("failover", "--promote", nodes[1].address, "--yes", nodes=nodes)
+        self.assertEqual((change.result["lostBytes"], is_master(nodes[1])), (0, True), change)

@@ -36,6 +36,13 @@ bool speaks(const Error& error) {
            error.code == ErrorCode::forbidden || error.code == ErrorCode::protocol;
 }
 
+// The error with which the master replies to every command; nullptr if it serves, or is silent.
+const Error* master_error_reply(const Facts& facts) {
+    const NodeFacts* master = facts.find(facts.master);
+    const bool replies = master != nullptr && !master->view && master->view.error().code == ErrorCode::server;
+    return replies ? &master->view.error() : nullptr;
+}
+
 // A pod that is being deleted is none of the instance any more, and its server may still serve.
 std::string leaving(const Facts& facts) {
     if (!facts.kubernetes || facts.kubernetes->terminating.empty() || facts.find(facts.master)) return {};
@@ -98,8 +105,8 @@ std::optional<Evidence> of_replica(const Facts& facts, size_t i) {
         return Evidence{
             name, SaysDead::no,
             fmt::format("its link is up, and it last received data from the master {} s ago", *view->last_io_seconds)};
-    // The link itself stays up until repl-timeout.
-    const bool missed_ping = view->link_up == true &&
+    // The link itself stays up until repl-timeout. A master that replies BUSY sends no pings either, but is not dead.
+    const bool missed_ping = view->link_up == true && master_error_reply(facts) == nullptr &&
                              std::chrono::seconds(view->last_io_seconds.value_or(0)) >= ping_due_after(facts.nodes[i]);
     return Evidence{name, missed_ping ? SaysDead::yes : SaysDead::unknown,
                     view->link_up == true && view->last_io_seconds
@@ -181,16 +188,17 @@ void judge_evidence(const Facts& facts, Checks& out) {
     if (const std::optional<OpenLink> link = open_link(facts); link && alive.empty())
         alive.push_back(fmt::format("{}: its link is up, and it last received data from the master {} s ago",
                                     link->replica, link->silent_for.count() / 1'000));
+    const Error* reply = master_error_reply(facts);
     Verdicts(out, "witness-alive", {}, "none",
-             master != nullptr && !master->view && master->view.error().code == ErrorCode::server
-                 ? master->view.error().hint
+             reply != nullptr ? reply->hint
              : leaving(facts).empty()
                  ? "the master is up, and only this machine cannot reach it: run redisctl from another machine"
                  : "the master's pod is being deleted and still serves clients: wait until it is gone")
         .block_if_any(alive, "none");
     if (!alive.empty()) return;
     Verdicts(out, "witness-dead", {}, "at least one observer other than redisctl reports the master as down",
-             "add a replica of the master, or a Sentinel: --host HOST:PORT, --sentinel HOST:PORT")
+             reply != nullptr ? reply->hint + "\nor repeat this command after repl-timeout (60 s by default)"
+                              : "add a replica of the master, or a Sentinel: --host HOST:PORT, --sentinel HOST:PORT")
         .good_if(!dead.empty(), join_or(dead, "none"));
 }
 
