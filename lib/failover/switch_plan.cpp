@@ -35,7 +35,9 @@ bool is_listed_by_sentinels(const Facts& facts, size_t node) {
 std::string kept_upstream(const Facts& facts, const std::string& replica, const std::string& target) {
     const size_t index = *facts.index_of(replica);
     const std::string& upstream = facts.picture.nodes[index].master_node;
-    if (upstream == facts.master || upstream == target || facts.view_of(upstream) == nullptr) return {};
+    if (upstream == facts.master || facts.view_of(upstream) == nullptr) return {};
+    // Sentinels discover the target's own replicas only after the promotion, so their steps must not wait for those.
+    if (upstream == target && facts.sentinels.empty()) return {};
     if (is_listed_by_sentinels(facts, index)) return {};
     std::string above = upstream;
     for (size_t depth = 0; depth < facts.nodes.size(); depth++) {

@@ -181,6 +181,12 @@ class WithSentinels(Watched, Outages):
         self.change("heal", "--apply", "--keep", new.address, "--confirm", replicas[0].address, nodes=replicas)
         self.assert_one_master(nodes, new, seconds=10)
 
+    def test_the_target_has_a_replica_that_they_do_not_know(self):
+        _, target, _ = nodes = self.filled()
+        last = self.enterContext(Server(replica_of=target)).wait_linked()
+        self.change("failover", "--engine", "sentinel", "--promote", target.address, "--yes", nodes=nodes)
+        self.assert_one_master([*nodes, last], target, seconds=10)
+
     def test_one_runs_the_reconfig_script_as_the_leader(self):
         calls, script = self.state / "calls", self.state / "script"
         script.write_text(f'#!/bin/sh\necho "$2" >> {calls}\n')
