@@ -5,6 +5,8 @@ target_include_directories(redisctl_settings INTERFACE ${CMAKE_SOURCE_DIR} ${CMA
 target_compile_options(redisctl_settings INTERFACE
   -Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual -Wold-style-cast -Wimplicit-fallthrough
   -fno-strict-overflow -fstack-protector-strong)
+# char is unsigned on arm64 by default, and most tests run where it is signed.
+target_compile_options(redisctl_settings INTERFACE -fsigned-char)
 # g++ 12 and 13 see uninitialised members in moved tl::expected values where there are none.
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   target_compile_options(redisctl_settings INTERFACE -Wno-maybe-uninitialized)

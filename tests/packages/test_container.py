@@ -1,6 +1,6 @@
 """packaging/Dockerfile and docs/kubernetes, as far as they go without an engine and a cluster: the last stage's commands in a bare Debian, and what the manifests say.
 
-Not tried here: the first stage, which is the README's build, and the engine's own work. The manifests run in the cluster layer.
+The first stage is the README's build. `image` builds the image, and runs manifests from it.
 """
 import re
 import subprocess
@@ -31,7 +31,7 @@ class Container(unittest.TestCase):
         for command in commands[:3]:
             self.assertIn(command, (SOURCE / "README.md").read_text())
         self.assertTrue(commands[3].startswith("cd build/release && cpack -G DEB"))
-        self.assertIn("cd build/release && cpack -G 'DEB;TGZ'", (SOURCE / "packaging" / "release").read_text())
+        self.assertIn("cd build/$preset && cpack -G 'DEB;TGZ'", (SOURCE / "packaging" / "release").read_text())
 
     def test_the_last_stage_makes_a_root_in_which_it_runs_as_nobody(self):
         last = dict(stages()[-1])
