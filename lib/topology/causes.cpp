@@ -52,6 +52,7 @@ const std::vector<Causation>& causations() {
         {{"NO_MASTER"}, CauseAt::anywhere, {"ORPHAN"}, Kept::message_and_hint},
         {{"SPLIT_BRAIN"}, CauseAt::anywhere, {"MASTER_DISAGREEMENT", "ROLE_LABEL_MISMATCH", "OPERATOR_STANDS_STILL"}},
         {{"SENTINEL_MASTER_DOWN"}, CauseAt::anywhere, {"SENTINEL_DEAD_ADDRESS"}},
+        {{"LINK_MISCONFIGURED"}, CauseAt::anywhere, {"COMMANDS_REJECTED"}, Kept::message_and_hint},
         {{"OOM_KILLED"}, CauseAt::same_node, {"POD_RESTARTS", "CONTAINER_RESTARTED"}},
         {{"POD_RESTARTS"}, CauseAt::same_node, {"CONTAINER_RESTARTED"}, Kept::message_and_hint},
         {{"REPLICA_RECONNECTS"}, CauseAt::same_node, {"FULL_COPIES", "BACKLOG_SHORT"}, Kept::message_and_hint},
