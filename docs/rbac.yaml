@@ -102,7 +102,7 @@ rules:
   resources: [pods]
   verbs: [get, patch]
 # Only if probes or start scripts name the initial master, as in Bitnami's chart without Sentinel: to patch them until
-# return-home. To restrict this, add resourceNames: [my-redis-health, my-redis-scripts].
+# return-home. A patched script can run any command in the pods. To restrict this, add resourceNames: [my-redis-health, my-redis-scripts].
 - apiGroups: [""]
   resources: [configmaps]
   verbs: [patch]

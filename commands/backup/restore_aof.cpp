@@ -118,7 +118,7 @@ class RestoreAof {
     }
 
     Result<backup::Named> choose(const fleet::Instance& instance) const {
-        TRY_ASSIGN(const backup::Named chosen, backup_of(context_, instance, named_));
+        TRY_ASSIGN(backup::Named chosen, backup_of(context_, instance, named_));
         if (!until_ || !chosen.manifest) return chosen;
         const auto latest = std::ranges::find_if(named_, [&](const backup::Named& one) {
             return one.older && backup::is_named_after(one, *chosen.manifest);

@@ -68,16 +68,17 @@ Result<ExitCode> run(Context& context, const GuardFlags& flags) {
 
 void bind_guard(Spec& spec) {
     auto flags = std::make_shared<GuardFlags>();
-    spec.options = {{"--interval", "DURATION", "Interval between checks (default: 1s)", &flags->options.interval},
-                    {"--failover-after", "DURATION",
-                     "Promote a replica when the master has been down this long; only in Kubernetes without Sentinels "
-                     "(default: never)",
-                     &flags->failover_after},
-                    {"--master-service", "NAME", "Keep this Service pointed at the Sentinels' master; create it if needed",
-                     &flags->options.master_service},
-                    {"--no-evacuate", "", "Do not hold back evictions, or switch over before a drain",
-                     &flags->options.ignores_drains},
-                    override_option(flags->options.overrides)};
+    spec.options = {
+        {"--interval", "DURATION", "Interval between checks (default: 1s)", &flags->options.interval},
+        {"--failover-after", "DURATION",
+         "Promote a replica when the master has been down this long; only in Kubernetes without Sentinels "
+         "(default: never)",
+         &flags->failover_after},
+        {"--master-service", "NAME", "Keep this Service pointed at the Sentinels' master; create it if needed",
+         &flags->options.master_service},
+        {"--no-evacuate", "", "Do not hold back evictions, or switch over before a drain",
+         &flags->options.ignores_drains},
+        override_option(flags->options.overrides)};
     spec.examples = {"redisctl guard", "redisctl guard --instance my-redis --yes --json",
                      "redisctl guard --interval 500ms", "redisctl guard --failover-after 30s --yes",
                      "redisctl guard --master-service redis-writes --yes"};

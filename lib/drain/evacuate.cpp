@@ -2,9 +2,9 @@
 
 #include "drain/drain_checks.h"
 #include "failover/candidates.h"
-#include "failover/node_selection.h"
 #include "failover/checks/pre_checks.h"
 #include "failover/checks/pre_checks_parts.h"
+#include "failover/node_selection.h"
 #include "health/guard_presence.h"
 #include "kube/drain_signs.h"
 #include "observe/observe.h"

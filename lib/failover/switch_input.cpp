@@ -140,7 +140,8 @@ kube::Labels labels_of_master(const Facts& facts, size_t old, size_t target) {
     if (const std::string& says = facts.picture.nodes[old].role_label; topology::says_master(says) == true)
         labels.emplace(says.substr(0, says.find('=')), says.substr(says.find('=') + 1));
     for (const kube::Service* service : master_services(facts)) {
-        const bool keeps_selector = topology::selector_for(facts.instance, *service, nodes[target]) == service->selector;
+        const bool keeps_selector =
+            topology::selector_for(facts.instance, *service, nodes[target]) == service->selector;
         if (!keeps_selector || !fleet::selects(service->selector, nodes[old].labels)) continue;
         for (const std::string& key : topology::unmatched_keys(service->selector, nodes[target].labels))
             labels.emplace(key, service->selector.at(key));
@@ -148,7 +149,8 @@ kube::Labels labels_of_master(const Facts& facts, size_t old, size_t target) {
     return labels;
 }
 
-MovedLabel moved_label(const Facts& facts, size_t old, size_t target, const std::string& key, const std::string& value) {
+MovedLabel moved_label(const Facts& facts, size_t old, size_t target, const std::string& key,
+                       const std::string& value) {
     const std::vector<fleet::Node>& nodes = facts.instance.nodes;
     MovedLabel label;
     label.key = key;

@@ -164,8 +164,8 @@ void SwitchSteps::mark_rerouting(size_t first) {
         if (auto* wait = std::get_if<AwaitEndpoints>(&step.action))
             wait->timeout_ms = (options_.timeout + options_.settle).count();
         const auto* label = std::get_if<PatchLabel>(&step.action);
-        step.reroutes =
-            std::holds_alternative<PatchSelector>(step.action) || (label != nullptr && label->key != kube::pod_name_label);
+        step.reroutes = std::holds_alternative<PatchSelector>(step.action) ||
+                        (label != nullptr && label->key != kube::pod_name_label);
         if (!step.reroutes || std::exchange(is_marked, true)) continue;
         // This undo runs last. A pool would otherwise keep the connections that it has opened to the replica.
         step.undo.emplace_back(CloseClients{cast_.target.name, options_.settle.count() + late_clients_ms});

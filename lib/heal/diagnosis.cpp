@@ -2,9 +2,9 @@
 
 #include "base/text.h"
 #include "changes/executor/divergent_writes.h"
+#include "failover/checks/pre_checks_parts.h"
 #include "failover/election.h"
 #include "failover/planner.h"
-#include "failover/checks/pre_checks_parts.h"
 #include "heal/choose_master.h"
 #include "redis/history.h"
 #include "redis/node_view.h"

@@ -93,7 +93,8 @@ Json backup_list_item() {
 }
 
 Json backup_check_item() {
-    const Json name = one_of({"manifest", "size", "sha256", "rdb", "checksum", "keys", "part", "commands", "complete", "read"});
+    const Json name =
+        one_of({"manifest", "size", "sha256", "rdb", "checksum", "keys", "part", "commands", "complete", "read"});
     const Json check =
         object({{"check", name}, {"ok", boolean_or_null("null if it could not be checked")}, {"says", text()}});
     return object({{"path", text()},

@@ -63,7 +63,8 @@ std::optional<uint16_t> port_to(fleet::NodeKind kind, const kube::Service& servi
 
 bool is_called(const kube::Service& service, const std::string& host) {
     const std::string plain = plain_host(host);
-    return host == service.cluster_ip || plain == service.meta.name || plain == service.meta.name + "." + service.meta.ns;
+    return host == service.cluster_ip || plain == service.meta.name ||
+           plain == service.meta.name + "." + service.meta.ns;
 }
 
 bool names_ordinal(const kube::Service& service, std::string_view pod) {
@@ -220,7 +221,8 @@ class Viewer {
         if (!is_followed || node.is_replica()) return false;
         // While redisctl has pinned a Service, the master is a pod that the replicas' Service selects.
         const auto is_moved = [](const kube::Service& other) { return !original_selector(other).empty(); };
-        return std::ranges::none_of(instance_.services, is_moved) && !is_address_of_node(service, instance_.nodes[*sole]);
+        return std::ranges::none_of(instance_.services, is_moved) &&
+               !is_address_of_node(service, instance_.nodes[*sole]);
     }
 
     // The master's pod is gone, and the replicas still replicate through this Service.

@@ -1,7 +1,7 @@
 #include "upgrade/rolling_update.h"
 
 #include "base/interrupt.h"
-#include "changes/runner/node_removal.h"
+#include "changes/runner/data_replacement.h"
 #include "guard/attach.h"
 #include "guard/guard.h"
 #include "kube/changes.h"
@@ -183,7 +183,8 @@ class Roll {
         TRY(run.wait_until(what, job_.patience, observe, "NOT_CAUGHT_UP"));
         if (pull_failure) return fail(*pull_failure);
         if (!has_lost_master) return {};
-        return fail(Error{ErrorCode::conflict, fmt::format("{} has no master, so all writes fail", picture().full_name()),
+        return fail(Error{ErrorCode::conflict,
+                          fmt::format("{} has no master, so all writes fail", picture().full_name()),
                           "the master was restarted or has failed during the rollout",
                           Hint("heal", "-n", instance().ns, "--instance", instance().name), "NO_MASTER"});
     }
@@ -211,7 +212,9 @@ class Roll {
             const auto repair = [&](changes::TaskRun&) -> Result<void> {
                 if (lacks_login) TRY(set_replication_login(context_.fleet(), node, *login));
                 if (!follows_another) return {};
-                return repoint_replica(context_.fleet(), node, replication_address(instance(), picture(), master->name));
+                TRY(changes::check_data_replacement(context_, instance(), picture(), node.name));
+                return repoint_replica(context_.fleet(), node,
+                                       replication_address(instance(), picture(), master->name));
             };
             if (run.run_one({.id = "reattach-" + name,
                              .why = "Give the new pod the master's address and its replication credentials.",
@@ -251,7 +254,7 @@ class Roll {
         const std::string uid = pod_of(instance(), node)->meta.uid, pod = pod_of(instance(), node)->meta.name;
         replaced_[node] = {uid, read_replication_login(context_.fleet(), node_called(node))};
         TRY(run.lock().check());
-        TRY(changes::check_node_removal(context_, instance(), picture(), node));
+        TRY(changes::check_data_replacement(context_, instance(), picture(), node));
         const auto deleted =
             kube::delete_pod(client(), instance().ns, pod, uid, Deadline::after(roll_request), kube::Grace::own);
         if (!deleted && deleted.error().code != ErrorCode::not_found) return fail(deleted.error());

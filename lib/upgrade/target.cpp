@@ -1,7 +1,7 @@
 #include "upgrade/target.h"
 
-#include "base/reasons.h"
 #include "base/interrupt.h"
+#include "base/reasons.h"
 #include "fleet/grouping.h"
 #include "kube/reads.h"
 #include "kube/request.h"
@@ -31,11 +31,10 @@ Error operated_by(const kube::Owner& owner, bool keeps_image) {
         "\nthe operator may delete the master's pod without a switchover, which LOSES WRITES; as soon as one replica "
         "has been replaced and is in sync, run: " +
         Hint("switchover", "--promote", "NODE");
-    return {
-        ErrorCode::refused, owner.relation(),
-        keeps_image ? "the operator replaces the pods itself, and could undo the switchover"
-                    : "the operator replaces the pods itself, and would restore the previous image",
-        edit + risk, "OPERATOR"};
+    return {ErrorCode::refused, owner.relation(),
+            keeps_image ? "the operator replaces the pods itself, and could undo the switchover"
+                        : "the operator replaces the pods itself, and would restore the previous image",
+            edit + risk, "OPERATOR"};
 }
 
 // The one that listens where the node is asked.

@@ -17,7 +17,7 @@ namespace {
 
 redis::NodeView with_keys(redis::NodeView view, int64_t keys) {
     view.data.emplace();
-    if (keys > 0) view.data->databases[0].keys = keys;
+    if (keys > 0) view.data->databases["db0"].keys = keys;
     return view;
 }
 

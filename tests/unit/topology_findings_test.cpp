@@ -77,11 +77,11 @@ TEST_CASE("Each trouble with a node has its finding") {
          Health::critical},
         {[](auto& w) { w.view("redis-0").loading = true; },
          {"LOADING", Severity::critical, "redis-0", "redis-0 is loading its data and does not serve commands yet",
-          "redisctl info persistence" + at_redis},
+          "redisctl wait --for healthy" + at_redis},
          Health::critical},
         {[](auto& w) { w.view("redis-1").loading = true; },
          {"LOADING", Severity::warning, "redis-1", "redis-1 is loading its data and does not serve commands yet",
-          "redisctl info persistence" + at_redis},
+          "redisctl wait --for healthy" + at_redis},
          Health::degraded},
         {[](auto& w) {
              w.view("redis-1").link_up = false;

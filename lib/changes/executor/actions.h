@@ -23,9 +23,9 @@ Error uncertain_error(std::string message, std::string cause);
 
 // What new connections have met since the routes were changed (rerouting.h).
 struct RouteReadings {
-    std::optional<TimePoint> rerouted;      // the first route was changed, before the promotion
+    std::optional<TimePoint> rerouted;  // the first route was changed, before the promotion
     std::string target;
-    std::optional<int64_t> refusals;        // the target's READONLY errors at that time; nullopt: unknown
+    std::optional<int64_t> refusals;  // the target's READONLY errors at that time; nullopt: unknown
     TimePoint last_without_refusal = {};
     bool has_refused = false;
     std::optional<TimePoint> settled;  // from then on, every kube-proxy is assumed to have the new routes

@@ -1,7 +1,7 @@
 #include "changes/executor/promotion.h"
 
-#include "base/reasons.h"
 #include "base/interrupt.h"
+#include "base/reasons.h"
 #include "changes/executor/actions.h"
 #include "changes/executor/clients.h"
 #include "changes/executor/conditions.h"

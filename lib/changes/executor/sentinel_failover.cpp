@@ -1,10 +1,10 @@
 #include "base/interrupt.h"
+#include "base/reasons.h"
 #include "changes/executor/actions.h"
 #include "redis/info_fields.h"
 #include "redis/reply_error.h"
 #include "redis/sentinel_view.h"
 
-#include "base/reasons.h"
 #include <fmt/format.h>
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 #include "changes/lock/lease_lock.h"
 
-#include "base/reasons.h"
 #include "base/interrupt.h"
+#include "base/reasons.h"
 #include "base/text.h"
 #include "kube/request.h"
 

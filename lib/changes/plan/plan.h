@@ -365,8 +365,9 @@ struct CopyKeys {
     std::string secret;
     std::map<std::string, std::string> to_from;
 };
-// Puts one line at the top of shell scripts in a ConfigMap, in place of an earlier one (topology/pod_scripts.h). An empty
-// line only removes that. Then it changes an annotation of the pods, which makes the kubelet update their files at once.
+// Puts one line at the top of shell scripts in a ConfigMap, in place of an earlier one (topology/pod_scripts.h). An
+// empty line only removes that. Then it changes an annotation of the pods, which makes the kubelet update their files
+// at once.
 struct PatchScripts {
     std::string ns, config_map;
     std::vector<std::string> files;

@@ -136,13 +136,15 @@ Step& add_save_step(Plan& plan, const SaveDivergentWrites& save) {
 }
 
 Step& add_route(Plan& plan, const MovedService& service, const std::string& target) {
-    if (const std::string& pod = service.pod_to_label; !pod.empty() && std::ranges::count(plan.steps, "name-" + pod, &Step::id) == 0)
-        add_label_step(plan, "name-" + pod, fmt::format("Label pod {} with its name, so that a Service can select it.", pod),
+    if (const std::string& pod = service.pod_to_label;
+        !pod.empty() && std::ranges::count(plan.steps, "name-" + pod, &Step::id) == 0)
+        add_label_step(plan, "name-" + pod,
+                       fmt::format("Label pod {} with its name, so that a Service can select it.", pod),
                        {pod, std::string(kube::pod_name_label), "", pod}, true);
     if (!service.original.empty()) {
         const std::string key = topology::original_selector_annotation;
-        Step& record = add_step(plan, "record-" + service.name, "Record the Service's selector, to restore it later.", "",
-                                Annotate{service.name, {{key, service.original}}});
+        Step& record = add_step(plan, "record-" + service.name, "Record the Service's selector, to restore it later.",
+                                "", Annotate{service.name, {{key, service.original}}});
         record.already = record.after = {AnnotationIs{service.name, key, service.original}};
         record.undo = {Annotate{service.name, {{key, ""}}}};
         record.undone = {AnnotationIs{service.name, key, ""}};

@@ -4,8 +4,8 @@
 #include "base/text.h"
 #include "changes/plan/engines.h"
 #include "failover/checks/check_names.h"
-#include "failover/engine_choice.h"
 #include "failover/checks/pre_checks_parts.h"
+#include "failover/engine_choice.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -106,8 +106,12 @@ Result<void> apply_overrides(std::vector<Check>& checks, const std::vector<std::
 Result<std::vector<Check>> pre_checks(const Facts& facts, const SwitchOptions& options, const std::string& target) {
     const NodeFacts nobody = absent_node();
     const NodeFacts *master = facts.find(facts.master), *replica = facts.find(target);
-    const Pair pair{facts, options, target, master != nullptr ? *master : nobody,
-                    replica != nullptr ? *replica : nobody, choose_engine(facts, options, target).engine};
+    const Pair pair{facts,
+                    options,
+                    target,
+                    master != nullptr ? *master : nobody,
+                    replica != nullptr ? *replica : nobody,
+                    choose_engine(facts, options, target).engine};
     std::vector<Check> checks;
     check_master(pair, checks);
     check_target(pair, checks);
