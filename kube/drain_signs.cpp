@@ -49,7 +49,7 @@ std::string drain_sign(const K8sNode& node, const std::vector<Toleration>& toler
 
 Result<std::string> read_drain_sign(Client& client, const K8sNode& node, const std::string& ns, const std::string& pod,
                                     Deadline deadline) {
-    const std::string untolerated = drain_sign(node, {});
+    std::string untolerated = drain_sign(node, {});
     if (untolerated.empty() || node.unschedulable) return untolerated;
     TRY_ASSIGN(const auto tolerations,
                await(client, read_one(client, resource::pods, ns, pod, deadline, parse_tolerations), deadline));

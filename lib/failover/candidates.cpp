@@ -323,6 +323,7 @@ Result<std::string> pick(const Facts& facts, const SwitchOptions& options, const
     }
     if (!scores.empty() && scores.front().eligible) return scores.front().node;
     std::vector<std::string> reasons;
+    reasons.reserve(scores.size());
     for (const Score& score : scores) reasons.push_back(fmt::format("{}: {}", score.node, score.why));
     if (const topology::SurvivingHistory history = history_of(facts); !history.likeliest.empty())
         reasons.insert(reasons.begin(), history.why_not + ", so choose one with --promote");

@@ -156,8 +156,8 @@ class Rebuild {
     }
 
     Result<void> replace_pod(changes::TaskRun&) {
-        const Result<void> deleted = kube::delete_pod(*context_.client(), node_.ns, node_.pod, node_.uid,
-                                                      Deadline::after(rebuild_request_timeout), kube::Grace::own);
+        Result<void> deleted = kube::delete_pod(*context_.client(), node_.ns, node_.pod, node_.uid,
+                                                Deadline::after(rebuild_request_timeout), kube::Grace::own);
         if (!deleted && deleted.error().code != ErrorCode::not_found) return deleted;
         return {};
     }

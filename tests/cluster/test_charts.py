@@ -92,7 +92,8 @@ class Charts(AskingCluster):
         for command in ("status", "doctor"):
             answer = redisctl(command, "--json", *release.target)
             # Bitnami's default probes deserve their warning.
-            loud = [f"{one['code']}: {one['message']}" for one in answer.document["findings"] if one["severity"] != "info" and one["code"] != "PROBE_DEPENDS_ON_POD"]
+            loud = [f"{one['code']}: {one['message']}" for one in answer.document["findings"]
+                    if one["severity"] != "info" and one["code"] != "PROBE_DEPENDS_ON_POD"]
             self.assertEqual((answer.code, loud), (0, []), answer)
 
     def settle(self, release: "Release") -> None:

@@ -151,11 +151,13 @@ class Credentials(InBucket):
         def answer(_method: str, path: str, _forward):
             if path == "/v1/credentials":
                 issued.append(f"pa55-session-{len(issued)}")
-                return 200, [], json.dumps({"AccessKeyId": KEY_ID, "SecretAccessKey": SECRET_KEY, "Token": issued[-1], "Expiration": "2999-01-01T00:00:00Z"}).encode()
+                return 200, [], json.dumps({"AccessKeyId": KEY_ID, "SecretAccessKey": SECRET_KEY, "Token": issued[-1],
+                                            "Expiration": "2999-01-01T00:00:00Z"}).encode()
             return s3_error(400, "ExpiredToken") if len(issued) == 1 else (200, [], b"<ListBucketResult/>")
 
         with FaultyProxy(STORE, answer) as proxy:
-            self.ask("backup", "list", "--dir", self.dir, env={"AWS_ENDPOINT_URL": proxy.endpoint, "AWS_CONTAINER_CREDENTIALS_FULL_URI": f"{proxy.endpoint}/v1/credentials",
+            self.ask("backup", "list", "--dir", self.dir, env={"AWS_ENDPOINT_URL": proxy.endpoint,
+                                                               "AWS_CONTAINER_CREDENTIALS_FULL_URI": f"{proxy.endpoint}/v1/credentials",
                                                                "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE": str(self.local / "token")})
         self.assertEqual([headers["x-amz-security-token"] or headers["Authorization"] for _, _, headers in proxy.requests],
                          ["pa55-of-the-pod", issued[0], "pa55-of-the-pod", issued[1]])
@@ -201,7 +203,8 @@ class Faults(InBucket):
         self.server.command("FLUSHALL")
         self.back_up()
         for file in full["file"], Path(full["manifest"]).name:
-            with FaultyProxy(STORE, lambda method, path, _, file=file: method == "GET" and path.endswith(file) and s3_error(403, "InvalidObjectState")) as proxy:
+            archived = s3_error(403, "InvalidObjectState")
+            with FaultyProxy(STORE, lambda method, path, _, file=file, error=archived: method == "GET" and path.endswith(file) and error) as proxy:
                 self.back_up("--retain", 2, env=proxy.env)
                 checked = self.document("backup verify", "BackupCheck", "--dir", self.dir, env=proxy.env, code=7)["items"]
                 self.assertEqual(collections.Counter(item["whole"] for item in checked), {True: 2, None: 1})

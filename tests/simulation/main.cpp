@@ -185,7 +185,7 @@ bool all_pass(const Extent& extent, const Environment& environment) {
         if (running >= std::max(1U, std::thread::hardware_concurrency())) await_one();
         running++;
         if (::fork() != 0) continue;
-        const bool has_passed = [&]() noexcept { return passes(scenario, extent, environment); }();
+        const bool has_passed = passes(scenario, extent, environment);
         (void)std::fflush(stdout);
         ::_exit(has_passed ? 0 : 1);
     }

@@ -53,9 +53,10 @@ fleet::Instance kubernetes_instance(const Model& model) {
 }
 
 failover::NodeFacts node_facts(const Node& node, const changes::Answer& answer) {
-    Result<redis::NodeView> view = answer.and_then(redis::parse_node_view);
-    if (!view) return {.view = std::move(view), .info = {}, .info_before = {}};
-    failover::NodeFacts facts = testing::healthy_node(*view);
+    const Result<redis::NodeView> view = answer.and_then(redis::parse_node_view);
+    failover::NodeFacts facts = view ? testing::healthy_node(*view) : failover::NodeFacts();
+    facts.view = view;
+    if (!view) return facts;
     facts.info.merge(redis::parse_info(answer->at(2).text));
     for (const auto& [name, value] : node.settings) facts.settings->values[name] = value;
     return facts;

@@ -126,6 +126,7 @@ class User {
     void trace(const std::string& command, const std::string& output) const {
         if (!is_traced_) return;
         std::vector<std::string> roles;
+        roles.reserve(node_count);
         for (const Node& node : model_.nodes)
             roles.push_back(fmt::format("{}{}:{}", node.responds() ? "" : "silent ",
                                         node.is_master() ? "master" : node.master, node.writes.size()));

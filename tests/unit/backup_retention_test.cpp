@@ -28,6 +28,7 @@ class FlakyStorage final : public storage::Storage {
 
     Result<std::vector<storage::Entry>> list(const std::string& /*directory*/) override {
         std::vector<storage::Entry> entries;
+        entries.reserve(files.size());
         for (const auto& [name, content] : files) entries.push_back({name, false, content.size()});
         return entries;
     }

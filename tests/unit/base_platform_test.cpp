@@ -100,6 +100,6 @@ TEST_CASE("Only base/platform has calls that exist only on Linux") {
             const std::string text = whole_file(entry.path());
             for (const char* name : {"pipe2(", "accept4(", "SOCK_CLOEXEC", "memfd_create(", "close_range(", "prctl(",
                                      "/proc/self", "fdatasync(", "sync_file_range(", "explicit_bzero(", "<linux/"})
-                if (text.find(name) != std::string::npos) FAIL_CHECK(entry.path().string(), " has ", name);
+                CHECK_MESSAGE(text.find(name) == std::string::npos, entry.path().string(), " has ", name);
         }
 }

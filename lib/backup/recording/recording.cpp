@@ -133,7 +133,7 @@ Result<storage::Digest> Recording::store_text(const std::string& name, const std
     TRY_ASSIGN(auto upload, place_.store->create(place_.directory, name));
     storage::FileWriter file(std::move(upload));
     TRY(file.write(text));
-    TRY_ASSIGN(const storage::Digest digest, file.finish());
+    TRY_ASSIGN(storage::Digest digest, file.finish());
     TRY(file.commit());
     return digest;
 }

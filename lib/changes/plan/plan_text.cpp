@@ -31,6 +31,7 @@ std::string probe_line(const std::string& node, const std::string& key) {
 
 std::string list_of(const std::map<std::string, std::string>& known) {
     std::vector<std::string> addresses;
+    addresses.reserve(known.size());
     for (const auto& [address, id] : known) addresses.push_back(address);
     return fmt::format("{}", fmt::join(addresses, ", "));
 }
@@ -105,6 +106,7 @@ Words reset_words(const std::string& master) {
 
 std::vector<Words> monitor_words(const Monitor& monitor) {
     std::vector<Words> commands;
+    commands.reserve(monitor.forget.size() + 1 + monitor.settings.size());
     for (const std::string& name : monitor.forget) commands.push_back({"SENTINEL", "REMOVE", name});
     const auto quorum = monitor.settings.find("quorum");
     commands.push_back({"SENTINEL", "MONITOR", monitor.master, monitor.host, std::to_string(monitor.port),

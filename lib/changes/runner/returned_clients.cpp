@@ -42,7 +42,7 @@ void ReturnedClients::observe() {
 std::optional<std::string> ReturnedClients::describe() const {
     if (most_ == 0) return std::nullopt;
     return fmt::format("{} came back to the old master {}, from {}; restart any that still write or publish there: {}",
-                       counted(most_, "client"), old_master_,
+                       counted(static_cast<int64_t>(most_), "client"), old_master_,
                        topology::some_of(std::vector<std::string>(hosts_.begin(), hosts_.end())),
                        Hint("clients", old_master_));
 }
