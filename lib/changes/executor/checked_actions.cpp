@@ -10,7 +10,7 @@ namespace redisctl::changes {
 namespace {
 
 // Short, because one hung node must not delay the others.
-constexpr Millis roles_timeout{250}, slow_roles_timeout{2'000};
+constexpr Millis roles_timeout{250}, distant_roles_timeout{1'000}, slow_roles_timeout{2'000};
 // A node that has just timed out would time out again.
 constexpr Millis reuse_after_timeout{1'000};
 // Covers the default outage limit. The steps in the outage check the old and the new master themselves.
@@ -40,15 +40,24 @@ void CheckedActions::observe(Millis timeout) {
     }
 }
 
+// If only this gets answers, the round trip is long. Each further timeout would also cost new connections.
+void CheckedActions::observe_slowly() {
+    observe(slow_roles_timeout);
+    is_distant_ = is_distant_ || !roles_.empty();
+}
+
 bool CheckedActions::detect_supersession() {
-    if (can_be_superseded(plan_) && !is_superseded() && !can_reuse_observation()) observe(roles_timeout);
+    if (!can_be_superseded(plan_) || is_superseded() || can_reuse_observation()) return is_superseded();
+    const bool is_first = observed_at_ == TimePoint();
+    observe(is_distant_ ? distant_roles_timeout : roles_timeout);
+    if (is_first && roles_.empty() && roles_.has_timeout) observe_slowly();
     return is_superseded();
 }
 
 Result<void> CheckedActions::verify(bool needs_answer, bool is_undo) {
     if (!can_be_superseded(plan_)) return {};
     detect_supersession();
-    if (needs_answer && roles_.empty()) observe(slow_roles_timeout);
+    if (needs_answer && roles_.empty()) observe_slowly();
     if (found_ && !(is_undo && found_->can_undo)) return fail(superseded_error(plan_, *found_, roles_));
     if (!needs_answer || !roles_.empty()) return {};
     return fail(ErrorCode::timeout, "no node responds", "a role is changed only while the current roles are known",

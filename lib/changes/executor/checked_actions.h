@@ -36,6 +36,7 @@ class CheckedActions {
     bool is_promoted() const { return report_.committed || report_.readings.promoted; }
     bool can_reuse_observation() const;
     void observe(Millis timeout);
+    void observe_slowly();
 
     InstanceClient& client_;
     const Plan& plan_;
@@ -44,6 +45,7 @@ class CheckedActions {
     TimePoint observed_at_{};
     std::optional<Supersession> found_;
     bool has_data_at_risk_ = false;
+    bool is_distant_ = false;
 };
 
 }  // namespace redisctl::changes

@@ -57,6 +57,7 @@ class LockConnection {
             pipeline_ = request_.connect(node_);
             requests.insert(requests.begin(), {"CLIENT", "SETNAME", lock_connection_name(request_.holder)});
         }
+        is_write_ = requests.back().front() == "SET";
         for (const redis::Request& request : requests) (void)pipeline_->put(redis::encode(request));
         awaited_ += requests.size();
         replies_.clear();
@@ -88,6 +89,7 @@ class LockConnection {
 
     bool is_open() const { return pipeline_ != nullptr; }
     bool is_waiting() const { return awaited_ > 0; }
+    bool is_writing() const { return is_waiting() && is_write_; }
     TimePoint sent_at() const { return sent_at_; }
 
     bool has_key = false;  // the node is the master that the key is renewed on
@@ -98,6 +100,7 @@ class LockConnection {
     std::unique_ptr<fleet::Pipeline> pipeline_;
     std::vector<redis::Value> replies_;
     size_t awaited_ = 0;
+    bool is_write_ = false;
     TimePoint sent_at_{};
 };
 
@@ -144,11 +147,13 @@ class HostLock final : public Lock, private net::Task {
         const TimePoint asked = SteadyClock::now();
         if (!lost_ && asked - confirmed_ > lock_confirmed_for) {
             wanted_since_ = confirmed_ = asked;
+            // A renewal follows a read of the key, and the change's own write pause may hold it back.
+            const auto is_unconfirmed = [&](const LockConnection& one) {
+                return one.has_key && one.is_open() && !one.is_writing() && (one.is_waiting() || one.sent_at() < asked);
+            };
             const auto answered = [&] {
                 advance();
-                return lost_ || (renewed_ >= asked && std::ranges::none_of(connections_, [&](const auto& one) {
-                                     return one.has_key && one.is_open() && (one.is_waiting() || one.sent_at() < asked);
-                                 }));
+                return lost_ || (renewed_ >= asked && std::ranges::none_of(connections_, is_unconfirmed));
             };
             (void)loop_.run(answered, Deadline::after(request_.timeout));
         }
