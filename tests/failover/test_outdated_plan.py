@@ -121,17 +121,18 @@ class BetweenSteps(Stopping):
         running = self.start("heal", "--apply", "--yes", nodes=nodes, env=dying.at_intent("repoint")).until_stopped()
         restart_empty(nodes[0])
         change = self.read(running.go_on().finish())
-        self.assertEqual((error_codes(change), roles(nodes)[2], nodes[2].command("GET", "one")), (["DATA_AT_RISK"], ("slave", "1"), b"1"), change)
+        self.assertEqual((change.code, error_codes(change), change.result["lostBytes"]), (9, ["DATA_AT_RISK", "MASTER_RESTARTED"], None), change)
+        self.assertEqual((roles(nodes)[2], nodes[2].command("GET", "one")), (("slave", "1"), b"1"), change)
         self.assert_journals_closed()
 
-    def test_a_master_that_restarts_during_another_change_is_reported(self):
+    def test_heal_does_not_succeed_with_a_restarted_master(self):
         nodes = self.written()
         nodes[2].command("REPLICAOF", "127.0.0.1", 1)
         running = self.start("heal", "--apply", "--yes", nodes=nodes, env=dying.at_intent("repoint")).until_stopped()
+        nodes[0].stop()
         restart_empty(nodes[2])
         restart_empty(nodes[0])
-        change = self.read(running.go_on().finish())
-        self.assertEqual((change.code, change.result["lostBytes"]), (9, None), change)
+        self.assert_superseded(running.go_on())
 
     def behind_and_ahead(self):
         """The master is dead, and only the second replica has its last write."""

@@ -187,7 +187,8 @@ FinalState observe_final_state(InstanceClient& client, const Plan& plan, Report&
 void observe_master_afterwards(InstanceClient& client, const topology::Picture& before, bool restarts_nodes,
                                OperationResult& result) {
     Report& report = result.report;
-    const topology::NodePicture* master = before.node(before.master);
+    // Before a heal, the nodes may disagree about the master.
+    const topology::NodePicture* master = before.node(before.master.empty() ? result.to : before.master);
     if (!report.changed || report.superseded || master == nullptr || !master->view) return;
     if (restarts_nodes && report.outcome == Outcome::done) return;
     const Result<redis::NodeView> now = look_at_data(client, {master->name}, final_probe_timeout).at(master->name);
