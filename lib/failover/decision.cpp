@@ -123,7 +123,7 @@ Result<Decision> with_live_master(const Facts& facts, const SwitchRequest& reque
 // Waits for evidence that the master is down, or for the Sentinels.
 std::optional<Decision> wait_before_emergency(const Facts& facts, const SwitchOptions& options,
                                               const SwitchProgress& progress) {
-    if (options.only_plan || is_master_emptied(facts)) return std::nullopt;
+    if (is_master_emptied(facts)) return std::nullopt;
     // The kubelet kills and restarts all replicas at about the same time, and any of them may have the most data.
     constexpr Millis restart_spread{15'000};
     const bool has_waited = progress.first_retry.contains(Retry::Reason::replica_restart);
@@ -141,6 +141,8 @@ std::optional<Decision> wait_before_emergency(const Facts& facts, const SwitchOp
             fmt::format(
                 "{} does not respond, but {} was in contact with it a moment ago; checking again for up to {} s",
                 facts.master, alive.back().witness, recent_contact_limit.count() / 1'000)};
+    // A dry run repeats only that check: a Sentinel drops the flag `disconnected` during each attempt to reconnect.
+    if (options.only_plan) return std::nullopt;
 
     if (alive.empty() && !options.waited && watched_by_sentinels(facts))
         if (const std::optional<Awaited> awaited = outlook(facts).awaited) return decision::AwaitSentinels{*awaited};
