@@ -1,5 +1,6 @@
 #include "backup/backup_source.h"
 
+#include "redis/keyspace.h"
 #include "session/freshest_replica.h"
 #include "topology/data_difference.h"
 #include "topology/surviving_data.h"
@@ -27,12 +28,12 @@ std::string why_this(const NodePicture& node, size_t replicas, size_t passed_ove
 // The disconnected replica with the most keys; nullptr if none has any.
 const NodePicture* fullest_disconnected_replica(const fleet::Instance& instance, const topology::Picture& picture,
                                                 const NodeNames& wanted) {
-    const auto rank = [](const NodePicture& node) { return std::pair(topology::key_count(*node.view), node.offset); };
+    const auto rank = [](const NodePicture& node) { return std::pair(redis::key_count(*node.view), node.offset); };
     const NodePicture* fullest = nullptr;
     for (const NodePicture& node : picture.nodes) {
         if (!node.is_replica() || node.view->link_up == true || node.view->loading == true) continue;
         if (!wanted.has(node.name) || instance.stranger_over(node.name) != nullptr) continue;
-        if (topology::key_count(*node.view) > 0 && (fullest == nullptr || rank(node) > rank(*fullest))) fullest = &node;
+        if (redis::key_count(*node.view) > 0 && (fullest == nullptr || rank(node) > rank(*fullest))) fullest = &node;
     }
     return fullest;
 }

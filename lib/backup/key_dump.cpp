@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "redis/crc64.h"
 #include "redis/dump_payload.h"
+#include "redis/keyspace.h"
 #include "redis/rdb_reader.h"
 #include "redis/reply_error.h"
 #include "topology/surviving_data.h"
@@ -49,7 +50,7 @@ class KeyDump {
           waiting_(waiting),
           file_(file),
           progress_(context.messages(), source.node->name, std::nullopt,
-                    static_cast<uint64_t>(topology::key_count(*source.picture->view))) {}
+                    static_cast<uint64_t>(redis::key_count(*source.picture->view))) {}
 
     Result<redis::RdbFacts> run() {
         context_.fleet().keep_connections();
@@ -173,7 +174,7 @@ class KeyDump {
 
 bool needs_key_dump(const BackupSource& source) {
     const redis::NodeView& view = *source.picture->view;
-    return view.role == redis::Role::replica && view.link_up != true && topology::key_count(view) > 0;
+    return view.role == redis::Role::replica && view.link_up != true && redis::key_count(view) > 0;
 }
 
 Result<void> dump_keys_as_rdb(Context& context, const BackupSource& source, const fleet::Waiting& waiting,

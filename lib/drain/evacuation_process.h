@@ -35,7 +35,7 @@ class EvacuationProcess {
 
     EvacuationProcess(pid_t process, Fd output, Fd errors);
 
-    // nullopt while the process runs. Call it no more after it has returned the report.
+    // nullopt while the process runs. Must not be called again after it has returned the report.
     std::optional<EvacuationReport> poll();
     // The process is in a group of its own, so signals from the terminal do not reach it.
     void send(int signal) const;

@@ -5,6 +5,7 @@
 #include "failover/checks/pre_checks.h"
 #include "failover/checks/pre_checks_parts.h"
 #include "health/comparison.h"
+#include "redis/keyspace.h"
 #include "topology/data_difference.h"
 
 #include <fmt/format.h>
@@ -136,7 +137,7 @@ class Scores {
         }
         if (view.loading == true) list.emplace_back("it is loading its dataset");
         // A replica keeps its old data until it loads the new.
-        const bool has_old_data = topology::key_count(view) > 0 || accepts_no_data_;
+        const bool has_old_data = redis::key_count(view) > 0 || accepts_no_data_;
         if (view.sync_in_progress == true && (mode_ == Mode::planned || !has_old_data))
             list.emplace_back("a full resync is running: it has only part of the data");
         if (view.priority == 0 &&
@@ -159,7 +160,7 @@ class Scores {
     std::string why_not_its_data(size_t i) const {
         const NodeView& replica = view(i);
         if (accepts_no_data_) return {};
-        if (!topology::has_replication_history(replica) && topology::key_count(replica) == 0)
+        if (!topology::has_replication_history(replica) && redis::key_count(replica) == 0)
             return "it has no data from the master";
         if (is_master_emptied(facts_) && replica.replid == facts_.view_of(facts_.master)->replid)
             return "it has already copied the empty master";
@@ -364,7 +365,7 @@ topology::SurvivingHistory history_of(const Facts& facts) {
 
 bool has_no_data(const Facts& facts) {
     return std::ranges::none_of(facts.nodes, [](const NodeFacts& node) {
-        return node.view && (!node.view->data || node.view->loading == true || topology::key_count(*node.view) > 0);
+        return node.view && (!node.view->data || node.view->loading == true || redis::key_count(*node.view) > 0);
     });
 }
 

@@ -3,6 +3,7 @@
 #include "changes/executor/divergent_writes.h"
 #include "failover/planner.h"
 #include "redis/history.h"
+#include "redis/keyspace.h"
 #include "redis/node_view.h"
 #include "topology/emergency_findings.h"
 #include "topology/role_labels.h"
@@ -81,7 +82,7 @@ class MasterChooser {
             const int64_t priority = view.priority.value_or(100);
             // After a restart from an AOF, only the keys show what a replica has.
             const bool has_history = topology::has_replication_history(view);
-            const int64_t amount = has_history ? redis::offset_of(view).value_or(-1) : topology::key_count(view);
+            const int64_t amount = has_history ? redis::offset_of(view).value_or(-1) : redis::key_count(view);
             return std::tuple(has_history, amount, priority != 0, -priority);
         };
         const std::string& best = *std::ranges::max_element(ready, {}, rank);

@@ -7,6 +7,7 @@
 #include "failover/planner.h"
 #include "heal/choose_master.h"
 #include "redis/history.h"
+#include "redis/keyspace.h"
 #include "redis/node_view.h"
 #include "topology/emergency_findings.h"
 #include "topology/graph.h"
@@ -155,7 +156,7 @@ class Diagnoser {
         if (emptied.master == nullptr || emptied.master->name == input_.keep) return;
         const std::string& master = emptied.master->name;
         add_problem("{} came back empty, and {} still has the data", master, emptied.holders.front().name);
-        block("master-emptied", master, counted(topology::key_count(*emptied.master->view), "key"),
+        block("master-emptied", master, counted(redis::key_count(*emptied.master->view), "key"),
               "the data of its replicas", Hint("failover", topology::replace_master_arguments(master)));
     }
 

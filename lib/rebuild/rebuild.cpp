@@ -12,6 +12,7 @@
 #include "observe/observe.h"
 #include "rebuild/data_files.h"
 #include "rebuild/rebuild_checks.h"
+#include "redis/keyspace.h"
 #include "session/look.h"
 #include "session/node_container.h"
 #include "session/node_names.h"
@@ -184,9 +185,7 @@ class Rebuild {
         const kube::Pod* pod = kube::pod_named(instance.pods, node_.pod);
         if (pod == nullptr || !pod->ready) return "its pod is not Ready";
 
-        int64_t keys = 0;
-        if (node->view->data)
-            for (const auto& [name, database] : node->view->data->databases) keys += database.keys;
+        const int64_t keys = redis::key_count(*node->view);
         const std::string role = source_.empty() ? "is running" : "is an in-sync replica of " + node->master_node;
         achieved_.push_back(fmt::format("{} {}, with {}", node_.name, role, counted(keys, "key")));
         return {};

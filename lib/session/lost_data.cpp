@@ -1,6 +1,7 @@
 #include "session/lost_data.h"
 
 #include "redis/info_fields.h"
+#include "redis/keyspace.h"
 #include "topology/findings.h"
 #include "topology/surviving_data.h"
 
@@ -22,7 +23,7 @@ constexpr int64_t loss_reported_for_seconds = 3'600;
 bool may_have_emptied(const topology::NodePicture& master, const topology::NodePicture& replica) {
     if (!master.is_master() || replica.master_node != master.name || replica.view->link_up != true) return false;
     const redis::NodeView& view = *master.view;
-    const bool is_recent = view.uptime_seconds < loss_reported_for_seconds || topology::key_count(view) == 0;
+    const bool is_recent = view.uptime_seconds < loss_reported_for_seconds || redis::key_count(view) == 0;
     return is_recent && view.replid2.empty() && view.uptime_seconds < replica.view->uptime_seconds;
 }
 

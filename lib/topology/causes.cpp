@@ -102,7 +102,7 @@ class FindingSummary {
             master_of_[node.name] = node.master_node;
             followed_.insert(node.master_node);
         }
-        // What has ended explains nothing.
+        // An info finding describes a past or harmless state, so it is the cause of no other finding.
         for (size_t i = 0; i < findings_.size(); i++) {
             if (findings_[i].severity == Severity::info) continue;
             by_node_.try_emplace({findings_[i].code, findings_[i].node}, i);

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "kube/objects.h"
+#include "redis/keyspace.h"
 #include "topology/lag.h"
 #include "topology/surviving_data.h"
 
@@ -104,7 +105,7 @@ void add_emptied_master_finding(Findings& out, const Picture& picture) {
     out.add(Severity::critical, "MASTER_EMPTIED", "",
             fmt::format("the master {} came back empty (it has {} now); the next resync erases the data that is still "
                         "on {}",
-                        master, counted(key_count(*emptied.master->view), "key"), describe_replicas(emptied.holders)),
+                        master, counted(redis::key_count(*emptied.master->view), "key"), describe_replicas(emptied.holders)),
             failover_among(out, master, surviving_history(emptied.holders)));
 }
 

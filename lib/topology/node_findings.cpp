@@ -1,4 +1,5 @@
 #include "base/reasons.h"
+#include "redis/keyspace.h"
 #include "topology/capacity.h"
 #include "topology/data_difference.h"
 #include "topology/emergency_findings.h"
@@ -148,7 +149,7 @@ void about_history(Findings& out, const NodePicture& node, const NodePicture& to
     const auto& master = *top.view;
     bool known = !view.replid.empty() && !master.replid.empty();
     if (known && view.link_up == false && !same_history(view, master)) {
-        const bool is_empty = view.data && view.data->databases.empty();
+        const bool is_empty = redis::is_known_empty(view);
         out.add(Severity::warning, "REPLICA_ON_OTHER_HISTORY", node.name,
                 fmt::format("{0} and {1} have different replication histories: when {0} reconnects, it does a full "
                             "resync{2}",

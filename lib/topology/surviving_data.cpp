@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "redis/history.h"
+#include "redis/keyspace.h"
 #include "topology/findings.h"
 
 #include <fmt/format.h>
@@ -16,6 +17,7 @@ namespace redisctl::topology {
 
 namespace {
 
+using redis::key_count;
 using redis::NodeView;
 
 // The default repl-ping-replica-period, and a second for each of the two clocks.
@@ -69,13 +71,6 @@ std::string silent_upstream(const Picture& picture, const NodePicture& replica) 
 }
 
 }  // namespace
-
-int64_t key_count(const NodeView& view) {
-    int64_t keys = 0;
-    if (!view.data) return keys;
-    for (const auto& [name, database] : view.data->databases) keys += database.keys;
-    return keys;
-}
 
 // Every history begins at offset 1, so a replica of an idle master is recognized by its link.
 bool has_replication_history(const NodeView& replica) {

@@ -11,9 +11,6 @@
 
 namespace redisctl::topology {
 
-// Of all databases; 0 if the node did not report its keyspace.
-int64_t key_count(const redis::NodeView& view);
-
 // Whether the replication ID and offset describe the replica's data. They do not after a restart from an AOF.
 bool has_replication_history(const redis::NodeView& replica);
 

@@ -5,7 +5,7 @@
 #include "changes/executor/supersession.h"
 #include "changes/executor/switch_record.h"
 #include "redis/history.h"
-#include "topology/surviving_data.h"
+#include "redis/keyspace.h"
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>
@@ -56,7 +56,7 @@ constexpr const char* data_replaced = "DATA_REPLACED";
 
 std::optional<int64_t> key_count_of(const redis::NodeView& view) {
     if (!view.data) return std::nullopt;
-    return topology::key_count(view);
+    return redis::key_count(view);
 }
 
 int64_t key_count_of(const Baseline& baseline) {

@@ -3,6 +3,7 @@
 #include "base/interrupt.h"
 #include "changes/executor/conditions.h"
 #include "changes/executor/divergent_writes.h"
+#include "redis/keyspace.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -19,10 +20,6 @@ namespace {
 constexpr Millis recheck_silent_timeout{500}, recheck_live_timeout{5'000};
 
 using StateChanges = std::vector<std::string>;
-
-bool is_known_empty(const redis::NodeView& view) {
-    return view.data && view.data->databases.empty();
-}
 
 // Empty if nothing has changed that the plan may depend on.
 std::string describe_node_change(const Plan& plan, const topology::NodePicture& node,
@@ -41,7 +38,7 @@ std::string describe_node_change(const Plan& plan, const topology::NodePicture& 
         if (node.is_master() && now->loading != before.loading) return "has loaded its data";
     }
     const bool is_overwritten = node.is_master() && node.name == plan.replica;
-    if (is_overwritten && is_known_empty(before) && !is_known_empty(*now)) return "is no longer empty";
+    if (is_overwritten && redis::is_known_empty(before) && !redis::is_known_empty(*now)) return "is no longer empty";
     return {};
 }
 

@@ -5,6 +5,7 @@
 #include "failover/checks/check_names.h"
 #include "failover/checks/pre_checks.h"
 #include "failover/checks/pre_checks_parts.h"
+#include "redis/keyspace.h"
 #include "topology/emergency_findings.h"
 
 #include <fmt/format.h>
@@ -338,7 +339,7 @@ Result<std::vector<Check>> emergency_checks(const Facts& facts, const SwitchOpti
     judge_evidence(facts, checks);
     check_history(facts, options, target, checks);
     check_link_age(pair, checks);
-    const bool has_old_data = pair.target.view && topology::key_count(*pair.target.view) > 0;
+    const bool has_old_data = pair.target.view && redis::key_count(*pair.target.view) > 0;
     if (!has_old_data && !has_no_data(facts)) check_sync(target, pair.target, checks);
     check_loading("target-loading", target, pair.target, checks);
     check_priority(target, pair.target, checks);
