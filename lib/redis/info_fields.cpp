@@ -6,20 +6,27 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cctype>
 
 namespace redisctl::redis {
 
+namespace {
+
+bool is_in_field_name(char c) {
+    const bool is_letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+    return is_letter || c == '_' || (c >= '0' && c <= '9') || c == '-' || c == '.' || c == '|';
+}
+
+}  // namespace
+
 std::map<std::string, std::string, std::less<>> parse_info(std::string_view text) {
     InfoFields fields;
-    for (auto line : split(text, '\n')) {
-        line = trim(line);
+    for (size_t end = 0; !text.empty(); text.remove_prefix(std::min(end + 1, text.size()))) {
+        end = std::min(text.find('\n'), text.size());
+        const std::string_view line = trim(text.substr(0, end));
         auto colon = line.find(':');
         if (line.starts_with('#') || colon == line.npos || colon == 0) continue;
         auto key = line.substr(0, colon);
-        bool is_key = std::ranges::all_of(
-            key, [](unsigned char c) { return std::isalnum(c) != 0 || c == '_' || c == '-' || c == '.' || c == '|'; });
-        if (is_key) fields.emplace(key, line.substr(colon + 1));
+        if (std::ranges::all_of(key, is_in_field_name)) fields.emplace(key, line.substr(colon + 1));
     }
     return fields;
 }
@@ -66,7 +73,9 @@ std::string text_of(const InfoFields& fields, std::string_view key) {
 }
 
 std::optional<int64_t> count_of(const InfoFields& fields, std::string_view key) {
-    auto number = parse_int(text_of(fields, key));
+    const auto field = fields.find(key);
+    if (field == fields.end()) return std::nullopt;
+    auto number = parse_int(field->second);
     if (number < 0) number.reset();
     return number;
 }
