@@ -214,20 +214,21 @@ void find_failed_master(Facts& facts, const SwitchOptions& options) {
         return;
     }
     const auto is_master = [](const NodeFacts& node) { return node.view && node.view->role == redis::Role::master; };
-    const bool is_parked = std::ranges::any_of(
-        facts.nodes, [](const NodeFacts& node) { return node.view && redis::is_parked(*node.view); });
-    if (is_parked || std::ranges::any_of(facts.nodes, is_master)) return;
+    if (std::ranges::any_of(facts.nodes, is_master)) return;
     facts.master = topology::find_silent_master(picture);
-    // Equal offsets do not show which of the silent nodes was at the top of the chain.
-    const bool was_followed =
-        !options.failed.empty() && facts.view_of(options.failed) == nullptr &&
-        std::ranges::count(picture.nodes, options.failed, &topology::NodePicture::master_node) > 0;
-    if (!facts.master.empty() && was_followed) facts.master = options.failed;
+    if (facts.master.empty() || options.failed.empty() || facts.view_of(options.failed) != nullptr) return;
+    // Neither equal offsets in a chain nor detached replicas show which of several silent nodes was the master.
+    const auto is_followed = [&](const std::string& node) {
+        return std::ranges::count(picture.nodes, node, &topology::NodePicture::master_node) > 0;
+    };
+    const bool is_guess = facts.find(facts.master) != nullptr && !is_followed(facts.master);
+    if (is_followed(options.failed) || (is_guess && facts.find(options.failed) != nullptr))
+        facts.master = options.failed;
 }
 
 const char* failure_of_master(const Facts& facts) {
     if (facts.lost_role) return "was restarted and is no longer the master";
-    if (is_master_emptied(facts)) return "came back empty";
+    if (is_master_emptied(facts)) return "came back without its data";
     return facts.view_of(facts.master) != nullptr ? "is loading its data" : "is down";
 }
 

@@ -2,6 +2,7 @@
 
 #include "changes/plan/engines.h"
 #include "changes/plan/steps.h"
+#include "failover/script_steps.h"
 #include "failover/switch_steps.h"
 
 #include <fmt/core.h>
@@ -33,6 +34,7 @@ class EmptiedMasterPlanner : SwitchSteps {
         lower_minimum();
         route_services();
         move_labels();
+        patch_scripts();
         add_save_step(plan_, {old_.name, cast_.target.name, fmt::format("{}-lost-{}.resp", file_prefix, old_.name)});
         demote_emptied_master();
         await_others();
@@ -49,6 +51,14 @@ class EmptiedMasterPlanner : SwitchSteps {
   private:
     // Without CONFIG, the previous value could not be restored.
     bool can_fence() const { return !old_.min_replicas.empty(); }
+
+    // The probes pass while the emptied master runs, so their suspension need not delay the promotion.
+    void patch_scripts() {
+        ScriptPatches patches = cast_.scripts;
+        patches.unchanged.clear();
+        add_probe_suspension(plan_, patches);
+        add_script_updates(plan_, patches);
+    }
 
     void block_emptied_master() {
         if (!can_fence()) return;

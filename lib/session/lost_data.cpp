@@ -19,12 +19,13 @@ namespace {
 // The loss is reported this long after the restart, and for as long as the master stays empty.
 constexpr int64_t loss_reported_for_seconds = 3'600;
 
-// A master that was promoted, or has loaded its RDB, has a previous replication ID.
 bool may_have_emptied(const topology::NodePicture& master, const topology::NodePicture& replica) {
     if (!master.is_master() || replica.master_node != master.name || replica.view->link_up != true) return false;
     const redis::NodeView& view = *master.view;
     const bool is_recent = view.uptime_seconds < loss_reported_for_seconds || redis::key_count(view) == 0;
-    return is_recent && view.replid2.empty() && view.uptime_seconds < replica.view->uptime_seconds;
+    // A master that was promoted has a previous replication ID, but so has one that loaded an RDB.
+    const bool started_as_master = view.replid2.empty() || topology::has_never_replicated(view);
+    return is_recent && started_as_master && view.uptime_seconds < replica.view->uptime_seconds;
 }
 
 // The fields for loaded keys and replicated bytes exist from Redis 7.0 on.

@@ -102,10 +102,11 @@ void add_emptied_master_finding(Findings& out, const Picture& picture) {
     const EmptiedMaster emptied = find_emptied_master(picture);
     if (emptied.master == nullptr) return;
     const std::string& master = emptied.master->name;
+    const std::string keys = counted(redis::key_count(*emptied.master->view), "key");
     out.add(Severity::critical, "MASTER_EMPTIED", "",
-            fmt::format("the master {} came back empty (it has {} now); the next resync erases the data that is still "
-                        "on {}",
-                        master, counted(redis::key_count(*emptied.master->view), "key"), describe_replicas(emptied.holders)),
+            fmt::format("the master {} came back empty or with older data (it has {} now); the next resync erases the "
+                        "data that is still on {}",
+                        master, keys, describe_replicas(emptied.holders)),
             failover_among(out, master, surviving_history(emptied.holders)));
 }
 

@@ -56,17 +56,18 @@ void about_no_master(Findings& out, const fleet::Instance& instance, const Pictu
         return add(fmt::format("no node is a master: the replicas are attached to a pod that is being deleted ({})",
                                some_of(leaving)),
                    out.command("failover", "--dry-run"));
-    const std::string dead = find_silent_master(picture);
-    if (dead.empty())
-        return add(silent.empty() ? "no node is a master: every write is refused"
-                                  : fmt::format("no reachable node is a master; no response from {}", some_of(silent)),
+    if (const std::string dead = find_silent_master(picture); !dead.empty())
+        return add_silent_master_finding(out, instance, picture, dead);
+    if (!silent.empty())
+        return add(fmt::format("no reachable node is a master; no response from {}", some_of(silent)),
                    out.cure_or("failover"));
     const auto parked =
         std::ranges::find_if(picture.nodes, [](const auto& node) { return node.view && redis::is_parked(*node.view); });
-    if (parked == picture.nodes.end()) return add_silent_master_finding(out, instance, picture, dead);
+    if (parked == picture.nodes.end())
+        return add("no node is a master: every write is refused", out.cure_or("failover"));
     add(fmt::format("no node is a master: redisctl detached {} during an unfinished operation or `migrate finish`",
                     parked->name),
-        out.command("failover", "--accept-data-loss"));
+        out.cure_or("heal"));
 }
 
 void about_count(Findings& out, const fleet::Instance& instance, const Picture& picture, const Graph& graph,

@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "redis/history.h"
 #include "redis/keyspace.h"
+#include "redis/statistics.h"
 #include "topology/findings.h"
 
 #include <fmt/format.h>
@@ -35,6 +36,16 @@ bool lacks_most_keys_of(const NodeView& node, const NodeView& other) {
     return 2 * key_count(node) < key_count(other);
 }
 
+// Whether the master has just started without an RDB, or from an older one. Its present key count cannot show that.
+bool has_just_loaded_less(const NodeView& master, const NodeView& replica) {
+    const bool has_just_restarted = master.uptime_seconds <= same_outage_seconds &&
+                                    master.uptime_seconds < replica.uptime_seconds && replica.link_down_seconds;
+    if (!has_just_restarted || !has_never_replicated(master)) return false;
+    const redis::InfoFields& info = master.statistics->info;
+    const std::optional<int64_t> loaded = redis::count_of(info, "rdb_last_load_keys_loaded");
+    return redis::flag_of(info, "aof_enabled") == false && loaded && *loaded < key_count(replica);
+}
+
 // Whether `ranked` has at least the data of `reloaded`, which has no history.
 bool is_ahead_of_reloaded(const NodeView& ranked, const NodeView& reloaded) {
     const std::optional<int64_t> silence = seconds_since_contact(ranked);
@@ -60,6 +71,10 @@ std::set<std::string> newest_histories(const std::vector<NamedReplica>& replicas
     for (const NamedReplica& replica : replicas) replids.insert(replica.view->replid);
     for (const NamedReplica& replica : replicas) replids.erase(replica.view->replid2);
     return replids;
+}
+
+bool is_silent_node(const NodePicture& node) {
+    return node.error && is_gone(*node.error);
 }
 
 // The upstream of the replica if it did not answer, else empty.
@@ -120,12 +135,17 @@ bool restarted_since_link_loss(const NodeView& master, const NodeView& replica) 
     return *master.uptime_seconds - same_outage_seconds <= replica.uptime_seconds;
 }
 
+bool has_never_replicated(const NodeView& view) {
+    return view.statistics && redis::count_of(view.statistics->info, "total_net_repl_input_bytes") == 0;
+}
+
 bool has_data_that_master_lost(const NodeView& replica, const NodeView& master) {
     if (master.role != redis::Role::master || master.loading == true || !master.data) return false;
     if (replica.role != redis::Role::replica || replica.link_up == true || redis::is_parked(replica)) return false;
-    if (!lacks_most_keys_of(master, replica)) return false;
     const redis::Divergence divergence = redis::compare(replica, master);
     if (divergence.only_first == 0) return false;
+    if (restarted_since_link_loss(master, replica) && has_just_loaded_less(master, replica)) return true;
+    if (!lacks_most_keys_of(master, replica)) return false;
     const bool is_empty_and_unrelated = key_count(master) == 0 && divergence.replid.empty();
     // A restarted master has no previous history, or that of its RDB. Any other one was promoted on purpose.
     const bool is_restarted = restarted_since_link_loss(master, replica) &&
@@ -155,21 +175,23 @@ bool has_live_link(const NodeView& replica) {
 std::string find_silent_master(const Picture& picture) {
     // In a broken chain, several nodes have lost replicas. The Sentinels, or else the highest offset, show the master.
     std::set<std::tuple<bool, int64_t, std::string>> upstreams;
-    std::set<std::string> names;
     bool has_parked_node = false;
     for (const NodePicture& node : picture.nodes) {
-        const std::string name = node.is_replica() ? silent_upstream(picture, node) : std::string();
+        if (!node.is_replica()) continue;
+        const bool is_parked = redis::is_parked(*node.view);
+        has_parked_node = has_parked_node || is_parked;
+        const std::string name = is_parked ? std::string() : silent_upstream(picture, node);
         if (name.empty()) continue;
         const NodePicture* upstream = picture.node(name);
-        const bool has_replied = upstream != nullptr && !(upstream->error && is_gone(*upstream->error));
+        const bool has_replied = upstream != nullptr && !is_silent_node(*upstream);
         if (has_replied || has_live_link(*node.view)) return {};
         const bool is_monitored = std::ranges::count(picture.sentinels, name, &SentinelPicture::master_node) > 0;
         upstreams.emplace(is_monitored, node.view->applied_offset.value_or(0), name);
-        names.insert(name);
-        has_parked_node = has_parked_node || redis::is_parked(*node.view);
     }
-    if (names.empty() || (names.size() > 1 && has_parked_node)) return {};
-    return std::get<std::string>(*upstreams.rbegin());
+    if (!upstreams.empty()) return std::get<std::string>(*upstreams.rbegin());
+    // A node that redisctl has detached no longer names its master, which can only be one that does not respond.
+    const auto silent = std::ranges::find_if(picture.nodes, is_silent_node);
+    return has_parked_node && silent != picture.nodes.end() ? silent->name : std::string();
 }
 
 }  // namespace redisctl::topology

@@ -5,7 +5,6 @@
 #include "redis/node_view.h"
 #include "topology/picture.h"
 
-#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -32,7 +31,10 @@ SurvivingHistory surviving_history(const std::vector<NamedReplica>& replicas);
 // Whether the master's process is younger than the replica's last link.
 bool restarted_since_link_loss(const redis::NodeView& master, const redis::NodeView& replica);
 
-// The master has come back without most of its data, and the disconnected replica has it until its next resync.
+// Whether this process has received nothing from a master. False before Redis 7.0, which does not report that.
+bool has_never_replicated(const redis::NodeView& view);
+
+// The master has come back without data that the disconnected replica has until its next resync.
 bool has_data_that_master_lost(const redis::NodeView& replica, const redis::NodeView& master);
 
 struct EmptiedMaster {

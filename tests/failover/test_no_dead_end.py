@@ -119,6 +119,26 @@ class WithoutSentinels(Outages):
         nodes = self.filled()
         self.recover_from_empty_master(nodes, nodes)
 
+    def test_a_master_that_loaded_an_older_rdb_is_replaced(self):
+        nodes = self.filled()
+        nodes[0].command("DEL", "key:0")
+        nodes[0].command("SAVE")
+        nodes[0].command("SET", "key:0", 0)
+        for replica in nodes[1:]:
+            replica.wait_linked()
+        time.sleep(2)  # uptimes are whole seconds
+        self.recover_from_empty_master(nodes, nodes)
+
+    def test_detached_replicas_replace_a_dead_master(self):
+        master, *replicas = nodes = self.filled()
+        self.kill(nodes)
+        for replica in replicas:
+            replica.command("REPLICAOF", "127.0.0.1", 1)
+        hint = self.findings(nodes)[0]["hint"]
+        self.assertIn(f"--failed {master.address}", hint)
+        self.assert_one_master(replicas, self.promoted(nodes, self.paste(hint, master.address)))
+        self.assert_has_data(replicas[0])
+
     def test_an_empty_master_is_recognized_from_its_replica_alone(self):
         nodes = self.filled(replicas=1)
         self.recover_from_empty_master(nodes, nodes[1:])

@@ -67,7 +67,13 @@ void check_commands_of(const std::string& name, const NodeFacts& node, const std
         if (can == Ability::denied) denied.push_back(command);
         if (can == Ability::unknown) unknown.push_back(command);
     }
-    if (!missing.empty())
+    const bool has_old_name = std::ranges::count(missing, "replicaof") > 0 && ability(node, "slaveof") == Ability::yes;
+    if (!missing.empty() && has_old_name && node.view->link_up == false)
+        commands
+            .hint(fmt::format("promote the replica with the most data by hand, and point the others at it: {}",
+                              Hint("exec", "--node", name, "--", "SLAVEOF", "NO", "ONE")))
+            .block(fmt::format("renamed or disabled: {}", fmt::join(missing, ", ")));
+    else if (!missing.empty())
         commands.hint("check its configuration for rename-command")
             .block(fmt::format("renamed or disabled: {}", fmt::join(missing, ", ")));
     else if (!denied.empty())
