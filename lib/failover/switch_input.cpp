@@ -55,6 +55,7 @@ Baseline baseline_of(const Facts& facts, const std::string& to) {
     for (size_t i = 0; i < facts.nodes.size(); i++)
         if (facts.nodes[i].view) baseline.run_ids[facts.instance.nodes[i].name] = facts.nodes[i].view->run_id;
     if (const NodeFacts* target = facts.find(to)) {
+        baseline.keys = redis::keys_by_database(target->info);
         baseline.sync_full = redis::count_of(target->info, "sync_full").value_or(0);
         baseline.sync_partial_ok = redis::count_of(target->info, "sync_partial_ok").value_or(0);
     }

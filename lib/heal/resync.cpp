@@ -69,6 +69,10 @@ struct ReplicaState {
 
     // The writes that the replica has and the master lacks.
     DivergentWrites own_writes() const {
+        // A replica's offset does not count what its own clients have written.
+        const bool may_have_local_writes = node.view->read_only == false && !redis::keys_by_database(node.info).empty();
+        if (may_have_local_writes && !why_full().empty())
+            return {.node = options.node, .versus = facts.master, .reason = "it accepts writes from its own clients"};
         // The offsets are not read at the same moment, so a linked replica can appear to be ahead.
         if (linked()) return {options.node, facts.master, 0, 0};
         redis::Divergence divergence = redis::compare(*node.view, *master.view);

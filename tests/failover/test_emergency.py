@@ -121,15 +121,15 @@ class Emergency(Changing):
         self.assertLess(surplus - lost, 10 * 14)
 
     def test_row_53_the_old_master_is_back_in_the_middle(self):
-        """Row 53: it comes back right before the promotion, which nobody can prevent: two masters, and it is said at once."""
+        """Row 53: it comes back with its data right before the promotion, which is then not sent."""
         nodes = self.written()
         nodes[0].command("SAVE")
         self.kill(nodes)
         running = self.start("failover", "--accept-data-loss", "--confirm", nodes[0].address, nodes=nodes, env=dying.at_intent("promote")).until_stopped()
         nodes[0].start()
         running.go_on()
-        change = self.finished(running, 9, "incomplete")
-        self.assert_says(change, "TWO_MASTERS", f"{nodes[0].address} and {change.result['to']} are both masters", hint="redisctl heal")
+        self.assert_says(self.finished(running, 8, "rolled-back"), "SUPERSEDED", nodes[0].address)
+        self.assert_one_master(nodes, nodes[0], seconds=15)
 
     def test_row_53_the_old_master_is_back_afterwards(self):
         """Row 53: two masters, and the next look says so."""

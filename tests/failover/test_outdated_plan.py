@@ -2,6 +2,7 @@
 import contextlib
 import os
 import signal
+import time
 from pathlib import Path
 
 import dying
@@ -134,6 +135,71 @@ class BetweenSteps(Stopping):
         restart_empty(nodes[0])
         self.assert_superseded(running.go_on())
 
+    def test_a_replica_that_was_a_master_for_a_moment_keeps_its_writes(self):
+        nodes = self.written()
+        running = self.failover(nodes, dying.at_intent("repoint")).until_stopped()
+        for words in ("REPLICAOF", "NO", "ONE"), ("SET", "order", 1), ("REPLICAOF", "127.0.0.1", 2):
+            nodes[2].command(*words)
+        self.assert_superseded(running.go_on(), "DATA_AT_RISK")
+        self.assertEqual(nodes[2].command("GET", "order"), b"1")
+
+    def test_no_promotion_beside_a_master_that_is_back_with_its_data(self):
+        nodes = self.written("appendonly yes", "appendfsync always")
+        self.kill(nodes)
+        running = self.failover(nodes, dying.at_intent("promote"), "--accept-data-loss", "--confirm", nodes[0].address).until_stopped()
+        nodes[0].options += ["repl-diskless-sync yes", "repl-diskless-sync-delay 60"]
+        nodes[0].start()
+        time.sleep(1.5)  # an observation is reused for a second
+        change = self.read(running.go_on().finish())
+        self.assertEqual((error_codes(change), list(map(is_master, nodes))), (["SUPERSEDED"], [True, False, False]), change)
+        self.assert_journals_closed()
+
+    def test_a_master_that_returns_after_the_promotion_leaves_no_open_operation(self):
+        nodes = self.written()
+        self.kill(nodes)
+        running = self.failover(nodes, dying.at_intent("write"), "--accept-data-loss", "--confirm", nodes[0].address).until_stopped()
+        nodes[0].start()
+        self.assert_superseded(running.go_on(), "TWO_MASTERS")
+
+    def two_masters(self):
+        nodes = self.system(replicas=1)
+        nodes[0].command("MSET", *(word for number in range(20) for word in (f"key:{number}", number)))
+        nodes[1].wait_linked()
+        nodes[1].command("REPLICAOF", "NO", "ONE")
+        return nodes
+
+    def heal(self, nodes, env=None):
+        return self.start("heal", "--apply", "--keep", nodes[1].address, "--yes", "--confirm", nodes[0].address, nodes=nodes, env=env)
+
+    def test_heal_reports_the_writes_that_came_after_its_plan(self):
+        nodes = self.two_masters()
+        running = self.heal(nodes, dying.at_intent("fence")).until_stopped()
+        nodes[0].command("SET", "order", 1)
+        result = self.finished(running.go_on()).result
+        self.assertGreater(result["lostBytes"], 0)
+        self.assertIn(result["unshared"][0]["file"], result["lostReason"])
+
+    def test_heal_saves_all_data_before_it_copies_a_flushed_master(self):
+        nodes = self.two_masters()
+        nodes[1].command("FLUSHALL")
+        [saved] = self.finished(self.heal(nodes)).result["unshared"]
+        self.assertIn(b"key:19", Path(saved["file"]).read_bytes())
+
+    def test_heal_does_not_copy_a_master_that_was_flushed_after_the_save(self):
+        nodes = self.two_masters()
+        running = self.heal(nodes, dying.at_intent("demote")).until_stopped()
+        nodes[1].command("FLUSHALL")
+        change = self.read(running.go_on().finish())
+        self.assertEqual((error_codes(change), is_master(nodes[0]), nodes[0].command("GET", "key:19")), (["DATA_AT_RISK"], True, b"19"), change)
+        self.assert_journals_closed()
+
+    def test_a_full_resync_saves_a_writable_replica(self):
+        nodes = self.written()
+        nodes[2].command("CONFIG", "SET", "replica-read-only", "no")
+        nodes[2].command("SET", "local-order", 1)
+        [saved] = self.change("resync-replica", nodes[2].address, "--full", "--confirm", nodes[0].address, nodes=nodes).result["unshared"]
+        self.assertIn(b"local-order", Path(saved["file"]).read_bytes())
+
     def behind_and_ahead(self):
         """The master is dead, and only the second replica has its last write."""
         nodes = self.written()
@@ -167,6 +233,7 @@ class BetweenSteps(Stopping):
         restart_empty(nodes[0])
         change = self.finished(running.go_on(), 9, "incomplete")
         self.assertEqual((error_codes(change)[-1], change.result["lostBytes"]), ("MASTER_RESTARTED", None), change)
+        self.assertIn("keys before the change: 1,", change.result["errors"][-1]["cause"])
         self.assert_journals_closed()
 
     def test_the_promotion_is_saved_before_the_replicas_are_moved(self):

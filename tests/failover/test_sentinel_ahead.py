@@ -8,7 +8,6 @@ import dying
 import speed
 from aware import Aware
 from changing import PASSWORD, is_master
-from failures import known_fault
 from servers import eventually
 from watched import NAME, Watched
 
@@ -311,9 +310,8 @@ class Faults(Ahead):
         for path in (self.state / "redisctl" / "ops").glob("*.jsonl"):
             path.unlink()
 
-    @known_fault("resume follows its plan although the Sentinels have elected a master meanwhile",
-                 lambda test: test.sentinels_logged("+try-failover"), sometimes=True)
     def test_killed_with_its_guardian_and_resumed(self):
+        self.down_after = 60_000  # resume after an election: test_outdated_plan
         nodes = self.system()
         writer = self.writing(nodes)
         running = self.handed_over(nodes)

@@ -1,7 +1,6 @@
 """Broken systems, and the way out that redisctl prints: it ends healthy, with every key that was acknowledged, and nobody else's server is changed."""
 import dying
 from changing import Changing
-from failures import known_fault
 from healing import await_link
 from servers import eventually
 from walking import Walk
@@ -184,7 +183,6 @@ class NewMasterDiesUnderSentinels(Watched, NewMasterDies):
 
     test_behind_failover = test_behind_a_fence = None
 
-    @known_fault("once the Sentinels have elected a master, the unfinished operation blocks the command in the hint", "no way on|more than 3", sometimes=True)
     def test_behind_their_failover(self):
         self.dies_at("demote", "--engine", "sentinel")
 

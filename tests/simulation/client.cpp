@@ -3,7 +3,7 @@
 #include "base/reasons.h"
 #include "kube/objects.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
@@ -87,6 +87,8 @@ changes::Answer SimulatedClient::answer(const changes::Ask& ask) {
     replies.reserve(ask.requests.size());
     for (const changes::Words& words : ask.requests) {
         if (!is_read(words)) waited_ = Millis(0);
+        if (is_traced && !is_read(words))
+            fmt::print("    {} {}> {:.60}\n", requests - 1, ask.node, fmt::format("{}", fmt::join(words, " ")));
         if (words.front() == "REPLCONF") continue;  // GETACK has no reply
         if (node)
             replies.push_back(model.node_command(*node, words));

@@ -58,6 +58,7 @@ class SimulatedClient final : public changes::StubInstanceClient {
 
     Model& model;
     size_t requests = 0;
+    bool is_traced = false;     // prints each command that changes a server
     bool loses_answer = false;  // of the current request
     TimePoint cut_until{}, api_down_until{};
 

@@ -179,7 +179,10 @@ void Model::replicaof(size_t index, const std::string& host) {
     const std::optional<size_t> source = node_at(host);
     if (node.master == host) return;
     // The writes of a linked replica remain on its master. Another name for the same master discards nothing new.
-    const bool is_exempt = !source || node.link_up || node_at(node.master) == source || has_just_changed();
+    const bool keeps_source = node.link_up || node_at(node.master) == source;
+    // Nobody can see the data of a node that is down. An undo restores the link that doing nothing would have left.
+    const bool restores_first_link = source == 0 && nodes[0].is_down() && !node.is_master() && masters().empty();
+    const bool is_exempt = !source || keeps_source || restores_first_link || has_just_changed();
     if (!is_exempt && has_only_copy(index, nodes.at(*source).writes)) {
         const bool others_have_it = std::ranges::any_of(nodes, [&](const Node& other) {
             return &other != &node && other.responds() && !has_only_copy(index, other.writes);

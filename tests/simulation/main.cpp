@@ -115,8 +115,9 @@ class Trials {
         set_virtual_time(started_);
         Model model = start_;
         SimulatedClient client(model, schedule);
+        client.is_traced = is_traced;
         Session session(client, environment_);
-        run_and_follow_hints(session, client, proposed_, is_traced);
+        run_and_follow_hints(session, client, proposed_);
         return model.violations;
     }
 

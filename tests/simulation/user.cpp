@@ -46,8 +46,7 @@ std::string value_of(const std::string& hint, const std::string& flag) {
 
 class User {
   public:
-    User(Session& session, SimulatedClient& client, bool is_traced)
-        : session_(session), client_(client), model_(client.model), is_traced_(is_traced) {}
+    User(Session& session, SimulatedClient& client) : session_(session), client_(client), model_(client.model) {}
 
     void run(const Proposed& first) {
         std::string hints = attempt("the change", [&] { return session_.run(first); });
@@ -124,7 +123,7 @@ class User {
     }
 
     void trace(const std::string& command, const std::string& output) const {
-        if (!is_traced_) return;
+        if (!client_.is_traced) return;
         std::vector<std::string> roles;
         roles.reserve(node_count);
         for (const Node& node : model_.nodes)
@@ -137,7 +136,6 @@ class User {
     Session& session_;
     SimulatedClient& client_;
     Model& model_;
-    const bool is_traced_;
     std::map<std::string, int> tries_;
     int rounds_ = 1;
     bool has_run_status_ = false;
@@ -145,8 +143,8 @@ class User {
 
 }  // namespace
 
-void run_and_follow_hints(Session& session, SimulatedClient& client, const Proposed& first, bool is_traced) {
-    User(session, client, is_traced).run(first);
+void run_and_follow_hints(Session& session, SimulatedClient& client, const Proposed& first) {
+    User(session, client).run(first);
 }
 
 }  // namespace redisctl::simulation

@@ -9,6 +9,6 @@
 namespace redisctl::simulation {
 
 // Runs the change and whatever must follow it. A dead end is recorded as a violation of the model.
-void run_and_follow_hints(Session& session, SimulatedClient& client, const Proposed& first, bool is_traced);
+void run_and_follow_hints(Session& session, SimulatedClient& client, const Proposed& first);
 
 }  // namespace redisctl::simulation

@@ -49,7 +49,9 @@ void CheckedActions::observe_slowly() {
 bool CheckedActions::detect_supersession() {
     if (!can_be_superseded(plan_) || is_superseded() || can_reuse_observation()) return is_superseded();
     const bool is_first = observed_at_ == TimePoint();
-    observe(is_distant_ ? distant_roles_timeout : roles_timeout);
+    // A timeout closes the connection, and a new port-forward takes longer than the time that was saved.
+    const bool is_slow = is_distant_ || !plan_.ns.empty();
+    observe(is_slow ? distant_roles_timeout : roles_timeout);
     if (is_first && roles_.empty() && roles_.has_timeout) observe_slowly();
     return is_superseded();
 }

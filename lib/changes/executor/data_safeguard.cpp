@@ -3,9 +3,11 @@
 #include "base/text.h"
 #include "changes/executor/actions.h"
 #include "changes/executor/conditions.h"
+#include "changes/executor/divergent_writes.h"
 #include "changes/executor/supersession.h"
 #include "fleet/fleet.h"
 #include "redis/history.h"
+#include "redis/keyspace.h"
 
 #include <fmt/core.h>
 
@@ -20,21 +22,31 @@ namespace {
 constexpr Millis comparison_timeout{1'000};
 
 bool may_have_keys(const redis::NodeView& view) {
-    return view.loading == true || !view.data || !view.data->databases.empty();
+    return view.loading == true || !redis::is_known_empty(view);
 }
 
 bool would_lose_data(const redis::NodeView& node, const redis::NodeView& source) {
     return may_have_keys(node) && redis::compare(node, source).only_first != 0;
 }
 
+// Empty if no node of the plan has this address.
+std::string node_with_address(const Plan& plan, const std::string& host, int64_t port) {
+    if (is_address_of(plan, plan.to, host, port)) return plan.to;
+    for (const auto& [node, addresses] : plan.addresses)
+        if (is_address_of(plan, node, host, port)) return node;
+    return {};
+}
+
+std::string upstream_of(const Plan& plan, const redis::NodeView& replica) {
+    return node_with_address(plan, replica.master_host, replica.master_port.value_or(0));
+}
+
 // The node of the plan that these commands attach to. Empty if they only detach, or restore a foreign master.
 std::string replication_source(const Plan& plan, const std::vector<Words>& commands) {
     for (const Words& words : commands) {
         if (words.size() != 3 || words[0] != "REPLICAOF") continue;
-        const int64_t port = parse_int(words[2]).value_or(0);
-        if (is_address_of(plan, plan.to, words[1], port)) return plan.to;
-        for (const auto& [node, addresses] : plan.addresses)
-            if (is_address_of(plan, node, words[1], port)) return node;
+        std::string source = node_with_address(plan, words[1], parse_int(words[2]).value_or(0));
+        if (!source.empty()) return source;
     }
     return {};
 }
@@ -46,22 +58,57 @@ bool has_save_step(const Plan& plan, const std::string& node) {
     });
 }
 
-// A failover goes on if it cannot save a replica, so there the save must have happened, and to this process.
-bool is_saved_by(const Plan& plan, const Readings& readings, const std::string& node, const redis::NodeView& view) {
-    if (plan.engine.empty() || node == plan.from) return has_save_step(plan, node);
-    const auto has_its_writes = [&](const DivergentWrites& saved) {
+bool has_saved_writes(const Readings& readings, const std::string& node) {
+    return std::ranges::any_of(readings.saved, [&](const DivergentWrites& saved) {
         return saved.node == node && (saved.writes == 0 || !saved.file.empty());
-    };
-    return view.role == redis::Role::replica && !is_new_process(plan, node, view) &&
-           std::ranges::any_of(readings.saved, has_its_writes);
+    });
+}
+
+// heal and resync stop at a failed save, unless the user has given up those writes. A failover goes on, so there the
+// save must have happened.
+bool is_saved_by(const Plan& plan, const Readings& readings, const std::string& node, const redis::NodeView& view) {
+    if (!has_save_step(plan, node)) return false;
+    if (plan.engine.empty()) return true;
+    const bool takes_no_writes = view.role == redis::Role::replica || node == plan.from;
+    return takes_no_writes && !is_new_process(plan, node, view) && has_saved_writes(readings, node);
 }
 
 // The plan has fenced or saved this master, or it is the target of a migration, which the user agreed to overwrite.
 bool is_planned_demotion(const Plan& plan, const std::string& node, const redis::NodeView& view, bool is_saved) {
     if (is_new_process(plan, node, view)) return false;
+    if (has_save_step(plan, node)) return is_saved;
     const bool is_fenced = node == plan.from && view.replid == plan.baseline.replid;
     const bool is_migration_target = node == plan.replica && !plan.new_nodes.empty();
-    return is_fenced || is_migration_target || is_saved;
+    return is_fenced || is_migration_target;
+}
+
+// Whether the user has agreed to discard the writes of this node, or of one that it replicates from.
+bool is_discarded_by(const Plan& plan, const NodeViews& views, std::string node) {
+    if (is_new_process(plan, node, *views.at(node))) return false;
+    for (size_t depth = 0; depth <= views.size(); depth++) {
+        if (has_save_step(plan, node) || std::ranges::count(plan.unshared, node, &DivergentWrites::node) > 0)
+            return plan.engine.empty();
+        const auto view = views.find(node);
+        if (view == views.end() || !view->second) break;
+        node = upstream_of(plan, *view->second);
+    }
+    return false;
+}
+
+// A planned failover has waited for its target to catch up with the old master and its replicas.
+bool may_be_ahead(const Plan& plan, const Readings& readings, const redis::NodeView& replica) {
+    if (plan.mode == Mode::emergency) return true;
+    if (plan.engine.empty()) return false;
+    // A Sentinel has promoted another node than the target.
+    if (has_save_step(plan, plan.from) && !has_saved_writes(readings, plan.from)) return true;
+    const std::string upstream = upstream_of(plan, replica);
+    return replica.replid != plan.baseline.replid && upstream != plan.from && upstream != plan.to;
+}
+
+// A master's save covers only the writes that its source lacked at that time.
+bool is_saved_in_part(const Readings& readings, const std::string& node) {
+    const auto saved = std::ranges::find(readings.saved, node, &DivergentWrites::node);
+    return saved != readings.saved.end() && saved->writes && !saved_all(*saved);
 }
 
 Error data_at_risk_error(const Plan& plan, std::string message, std::string cause) {
@@ -90,11 +137,13 @@ Result<void> check_attachment(const Plan& plan, const Readings& readings, const 
         if (!has_own_writes && (is_undo || (may_be_running && !awaits_save))) return {};
         return fail(uncertain_error(message, "their data cannot be compared: " + other.error().message));
     }
+    if (is_master && redis::is_emptied_copy(*other, *own) && is_saved_in_part(readings, node))
+        return fail(data_at_risk_error(plan, message, fmt::format("{} was emptied after the save", source)));
     const DataExpectation expected{.source_restarted = is_new_process(plan, source, *other),
                                    .needs_common_history = !plan.engine.empty() || is_new_process(plan, node, *own),
                                    .demotion_is_planned = !has_own_writes,
-                                   .loss_is_accounted = is_master || is_saved || !plan.unshared.empty(),
-                                   .source_may_be_behind = plan.mode == Mode::emergency};
+                                   .loss_is_accounted = is_master || is_saved || is_discarded_by(plan, views, node),
+                                   .source_may_be_behind = may_be_ahead(plan, readings, *own)};
     const std::string cause = data_at_risk(node, *own, source, *other, expected);
     if (cause.empty()) return {};
     return fail(data_at_risk_error(plan, message, cause));

@@ -6,7 +6,7 @@
 #include "changes/plan/journal.h"
 #include "redis/codec.h"
 #include "redis/history.h"
-#include "redis/info_fields.h"
+#include "redis/keyspace.h"
 #include "redis/node_view.h"
 #include "redis/replication_log.h"
 
@@ -14,8 +14,6 @@
 
 #include <cerrno>
 #include <filesystem>
-#include <map>
-#include <vector>
 
 #include <fcntl.h>
 
@@ -25,18 +23,10 @@ namespace {
 
 constexpr Millis divergence_request_timeout{3'000};
 
-// Key counts by database; nullopt if the node does not report them.
-std::optional<std::map<std::string, int64_t>> keys_of(InstanceClient& client, const std::string& node) {
-    const Answer answer = client.ask_one({node, {{"INFO", "keyspace"}}}, divergence_request_timeout);
-    if (!answer || answer->front().is_error()) return std::nullopt;
-    return redis::keys_by_database(redis::parse_info(answer->front().text));
-}
-
-// The only database that holds keys; nullopt if there are several or none, or the node does not answer.
-std::optional<int64_t> only_database(InstanceClient& client, const std::string& node) {
-    const auto keys = keys_of(client, node);
-    if (!keys || keys->size() != 1) return std::nullopt;
-    return parse_int(std::string_view(keys->begin()->first).substr(2));
+// The only database that holds keys; nullopt if there are several or none.
+std::optional<int64_t> only_database(const redis::NodeView& view) {
+    if (!view.data || view.data->databases.size() != 1) return std::nullopt;
+    return parse_int(std::string_view(view.data->databases.begin()->first).substr(2));
 }
 
 struct BacklogWrites {
@@ -47,7 +37,7 @@ struct BacklogWrites {
 // `known`: the last common offset, used if the nodes no longer report it.
 Result<BacklogWrites> read_backlog_writes(InstanceClient& client, const std::string& node, const std::string& versus,
                                           const ReadLimits& limits, std::optional<int64_t> known = {}) {
-    const auto views = look_at(client, std::vector{node, versus}, Deadline::after(divergence_request_timeout));
+    const auto views = look_at_data(client, {node, versus}, divergence_request_timeout);
     for (const auto& [name, view] : views) TRY(view);
     const redis::NodeView& view = *views.at(node);
     redis::Divergence divergence = redis::compare(view, *views.at(versus));
@@ -55,9 +45,14 @@ Result<BacklogWrites> read_backlog_writes(InstanceClient& client, const std::str
         divergence = {view.replid, *known, {}, std::max<int64_t>(0, *view.master_offset - *known), {}};
     BacklogWrites result;
     DivergentWrites& divergent = result.divergent = {node, versus, divergence.only_first};
+    if (redis::is_emptied_copy(*views.at(versus), view)) {
+        divergent.bytes.reset();
+        divergent.reason = fmt::format("{} is empty", versus);
+        return result;
+    }
     if (!divergence.only_first) {
         // An empty node has no writes to lose, whatever its history: a pod that restarted without a volume.
-        if (const auto keys = keys_of(client, node); keys && keys->empty()) {
+        if (redis::is_known_empty(view)) {
             divergent.bytes = divergent.writes = 0;
             return result;
         }
@@ -90,7 +85,7 @@ Result<BacklogWrites> read_backlog_writes(InstanceClient& client, const std::str
     if (part->cut) divergent.reason = fmt::format("only the first {} bytes were read", limits.bytes);
     result.text = std::move(commands.text);
     std::optional<int64_t> database = redis::last_selected(part->before);
-    if (!database) database = only_database(client, node);
+    if (!database) database = only_database(view);
     // redis-cli starts in database 0.
     if (database && *database != 0) result.text.insert(0, redis::encode({"SELECT", std::to_string(*database)}));
     if (!database && divergent.reason.empty())

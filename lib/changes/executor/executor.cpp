@@ -8,6 +8,7 @@
 #include "changes/executor/data_safeguard.h"
 #include "changes/executor/promotion.h"
 #include "changes/executor/rerouting.h"
+#include "changes/plan/steps.h"
 #include "redis/node_view.h"
 
 #include <fmt/core.h>
@@ -49,6 +50,10 @@ Error unmet_condition_error(const Step& step, const Holds& holds, std::string_vi
     return Error{code, fmt::format("{}: {}", step.id, holds.found),
                  fmt::format("the state {} the step does not match the plan", when), Hint("status"),
                  holds.truth == Truth::no ? "" : reasons::uncertain};
+}
+
+bool is_route_patch(const Action& action) {
+    return std::holds_alternative<PatchSelector>(action) || std::holds_alternative<PatchLabel>(action);
 }
 
 bool needs_later_steps_undone(const Step& step) {
@@ -95,6 +100,7 @@ class PlanExecution {
                 done = fail(*stop);
             }
             if (new_master_died_) {
+                detach_fenced_master();
                 report_.errors.push_back(new_master_failed());
                 break;
             }
@@ -221,8 +227,7 @@ class PlanExecution {
     // After the promotion, clients depend on the routes. These steps are idempotent, and are repeated while the API
     // server fails.
     bool wait_for_api_server(const Step& step, const Error& error) {
-        const bool routes =
-            std::holds_alternative<PatchSelector>(step.action) || std::holds_alternative<PatchLabel>(step.action);
+        const bool routes = is_route_patch(step.action);
         const bool is_transient =
             error.code == ErrorCode::timeout || error.code == ErrorCode::unreachable || error.code == ErrorCode::server;
         const bool can_continue = report_.committed && !new_master_died_ && !actions_.is_superseded();
@@ -238,11 +243,20 @@ class PlanExecution {
         report_.warnings.push_back(std::move(warning));
     }
 
+    // Each patch invalidates an abandoned one of the same object, or undoes it if it has arrived meanwhile.
+    void repeat_undo_patches() {
+        for (const Step& step : plan_.steps)
+            for (const Action& action : step.undo)
+                if (begun_.contains(step.id) && is_route_patch(action)) (void)actions_.perform_undo(action);
+    }
+
     // An abandoned command must not run after the undo. Any answer from its node proves that it cannot.
     Result<void> end_abandoned_changes() {
         for (const Deadline end = Deadline::after(network_outage_timeout);;) {
-            for (const std::string& node : client_.nodes_with_abandoned_changes())
-                (void)client_.ask_one({node, {{"PING"}}}, recheck_interval);
+            const std::vector<std::string> abandoned = client_.nodes_with_abandoned_changes();
+            for (const std::string& node : abandoned) (void)client_.ask_one({node, {{"PING"}}}, recheck_interval);
+            const auto is_node = [&](const std::string& name) { return plan_.addresses.contains(name); };
+            if (!std::ranges::all_of(abandoned, is_node)) repeat_undo_patches();
             const std::vector<std::string> nodes = client_.nodes_with_abandoned_changes();
             if (nodes.empty()) return {};
             if (end.passed() || !client_.pause(Millis(100)))
@@ -375,6 +389,16 @@ class PlanExecution {
             new_master_died_ = silent_since && SteadyClock::now() - *silent_since > master_gone_after;
             if (new_master_died_) return after;
         }
+    }
+
+    // The old master was not attached, because the new one can come back empty. As a replica, it can be promoted again.
+    void detach_fenced_master() {
+        const auto run_id = plan_.baseline.run_ids.find(plan_.from);
+        if (plan_.mode != Mode::planned || run_id == plan_.baseline.run_ids.end()) return;
+        const std::vector<Condition> fenced{SameProcess{plan_.from, run_id->second}, RoleIs{plan_.from, "master"},
+                                            WritesRefused{plan_.from}};
+        if (evaluate(fenced).truth != Truth::yes) return;
+        (void)actions_.perform(send_to(plan_.from, {replicaof(redis::parking_host, redis::parking_port)}));
     }
 
     Error new_master_failed() const {

@@ -3,6 +3,8 @@
 #include "changes/executor/actions.h"
 #include "changes/executor/conditions.h"
 #include "changes/executor/switch_record.h"
+#include "redis/history.h"
+#include "redis/keyspace.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -64,6 +66,8 @@ class SupersessionRules {
     bool is_expected_master(const std::string& node) const {
         // A failover reads them after its promotion, unless a Sentinel attaches the replicas.
         if (!plan_.engine.empty() && !promoted_ && sentinel_failover_of(plan_) == nullptr) return false;
+        // It fences them in the same transaction.
+        if (!plan_.engine.empty() && !view_of(node)->good_replicas) return false;
         const auto expects_it = [&](const Condition& condition) {
             const auto* role = std::get_if<RoleIs>(&condition);
             return role != nullptr && role->node == node && role->role == "master";
@@ -92,7 +96,13 @@ class SupersessionRules {
     bool failed_master_is_back() const {
         if (promoted_ || plan_.mode != Mode::emergency || !roles_.is_master(plan_.from)) return false;
         const redis::NodeView* target = view_of(plan_.to);
-        return target != nullptr && target->link_up == true && target->replid == view_of(plan_.from)->replid;
+        if (target == nullptr) return false;
+        const redis::NodeView& old = *view_of(plan_.from);
+        if (target->link_up == true && target->replid == old.replid) return true;
+        // If it has lost data, the promotion keeps the target from copying that loss.
+        const bool was_compared = old.data && target->data && old.loading != true;
+        return was_compared && redis::key_count(old) >= redis::key_count(*target) &&
+               redis::compare(*target, old).only_first.value_or(0) == 0;
     }
 
     std::string node_named_by(const NotifySentinels::Hello& hello, const redis::SentinelMaster& master) const {
@@ -129,6 +139,27 @@ class SupersessionRules {
     const ObservedRoles& roles_;
     const bool promoted_;
 };
+
+// A failed master usually costs a timeout. So it is asked only if its replica is connected, or may soon be promoted
+// beside it. The data safeguard decides about a master whose pod the plan deletes.
+void observe_failed_master(InstanceClient& client, const Plan& plan, Millis timeout, ObservedRoles& roles) {
+    const auto target = roles.nodes.find(plan.to);
+    if (target == roles.nodes.end() || plan.from.empty() || plan.baseline.run_ids.contains(plan.from)) return;
+    const bool deletes_pod = std::ranges::any_of(
+        plan.steps, [](const Step& step) { return std::holds_alternative<DeletePod>(step.action); });
+    const bool awaits_promotion = target->second.role == redis::Role::replica && !deletes_pod;
+    if (target->second.link_up != true && !awaits_promotion) return;
+    constexpr Millis failed_master_timeout{500};
+    Result<redis::NodeView> old =
+        look_at_data(client, {plan.from}, std::min(timeout, failed_master_timeout)).at(plan.from);
+    if (!old) {
+        roles.has_timeout |= old.error().code == ErrorCode::timeout;
+        return;
+    }
+    roles.nodes.emplace(plan.from, std::move(*old));
+    if (Result<redis::NodeView> view = look_at_data(client, {plan.to}, timeout).at(plan.to))
+        target->second = std::move(*view);
+}
 
 bool restores_temporary_setting(const Words& words) {
     if (words == Words{"CLIENT", "UNPAUSE"} || words == Words{"CONFIG", "REWRITE"}) return true;
@@ -196,12 +227,7 @@ ObservedRoles observe_roles(InstanceClient& client, const Plan& plan, Millis tim
         }
     }
 
-    // A failed master usually costs a timeout, so it is asked only if its replica is connected.
-    const auto target = roles.nodes.find(plan.to);
-    const bool is_linked = target != roles.nodes.end() && target->second.link_up == true;
-    if (!is_linked || plan.from.empty() || plan.baseline.run_ids.contains(plan.from)) return roles;
-    if (auto view = look_at(client, {&plan.from, 1}, Deadline::after(timeout)).at(plan.from))
-        roles.nodes.emplace(plan.from, std::move(*view));
+    observe_failed_master(client, plan, timeout, roles);
     return roles;
 }
 

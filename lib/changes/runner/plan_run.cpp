@@ -79,10 +79,10 @@ std::string describe_saved_writes(const DivergentWrites& one) {
 
 // Without a switch, the loss is the divergent writes of the demoted masters, read after they were fenced.
 void count_discarded_writes(const Plan& plan, OperationResult& result) {
-    for (const DivergentWrites& planned : plan.unshared) {
-        const auto& saved = result.report.readings.saved;
-        const auto read = std::ranges::find(saved, planned.node, &DivergentWrites::node);
-        const DivergentWrites& one = read == saved.end() ? planned : *read;
+    std::vector<DivergentWrites> discarded = result.report.readings.saved;
+    for (const DivergentWrites& planned : plan.unshared)
+        if (std::ranges::count(discarded, planned.node, &DivergentWrites::node) == 0) discarded.push_back(planned);
+    for (const DivergentWrites& one : discarded) {
         if (one.writes == 0) continue;
         result.lost_bytes =
             result.lost_bytes && one.bytes ? std::optional(*result.lost_bytes + *one.bytes) : std::nullopt;
@@ -220,6 +220,12 @@ StepsEnded run_plan_steps(const PlanRun& run, Plan& plan, OperationResult& resul
         if (std::optional<std::string> sentence = returned.describe()) result.achieved.push_back(std::move(*sentence));
     }
 
+    // Only heal can choose between two masters, and resume would refuse.
+    const bool has_only_final_error = report.errors.size() == 1;
+    if (state.two_masters && (undone || has_only_final_error)) {
+        report.superseded = true;
+        if (!undone) return {true, false};
+    }
     const bool abort_came_late = run.how == Continue::backward && report.committed;
     if (!undone && (abort_came_late || report.outcome == Outcome::incomplete || report.outcome == Outcome::unknown))
         return {false, interrupt::count() > 1 || !report.committed || state.urgent};
