@@ -221,21 +221,32 @@ class PlanBuilder {
         last.already.emplace_back(OnePassword{plan_.master, state_.user});  // also tells it from the replica's trial
     }
 
-    // Without a replica, requirepass keeps the old password during the trial.
+    // Without a replica, a disabled user holds the hashes of both passwords during the trial.
     void try_single_master(Millis duration) {
-        const std::string master = plan_.master;
-        const PasswordAt requirepass{.node = master, .setting = "requirepass"};
+        const std::string master = plan_.master, holder = "redisctl-trial";
+        const Words remove_holder{"ACL", "DELUSER", holder};
+        const auto copy_hashes = [&](const std::string& from, const std::string& to) {
+            return CopyUsers{.from = master, .users = {from}, .to = {master}, .only_passwords = true, .as_user = to};
+        };
+        Step& keep = add_step(plan_, "both-passwords-" + master,
+                              fmt::format("Copy both password hashes to the disabled user {}, for the undo.", holder),
+                              master, copy_hashes(state_.user, holder));
+        keep.after = {OnePassword{master, holder, false}};
+        keep.undo = {send_to(master, {remove_holder})};
+        keep.undone = {OnePassword{master, holder}};
+
         Step& trial = remove_old_password(master, false);
         trial.commits = false;
         std::get<SendPassword>(trial.action).to.front().commands.resize(1);
-        // The new password is added again, because the order tells which one is new.
-        trial.undo = {SendPassword{{{master, {set_user(">…")}}}, requirepass},
-                      SendPassword{{{master, {{"ACL", "SETUSER", state_.user, "<…", ">…"}}}}, new_password_}};
+        trial.undo = {copy_hashes(holder, state_.user)};
         trial.undone = {OnePassword{master, state_.user, false}};
         watch_logins(master, duration);
+
         Step& last = remove_old_password(master, false);
         last.id = "finish-" + master;
-        last.already.emplace_back(SamePassword{requirepass, new_password_});
+        std::get<SendPassword>(last.action).to.front().commands.push_back(remove_holder);
+        last.already.emplace_back(OnePassword{master, holder});
+        last.after = last.already;
     }
 
     void clean_secret() {
@@ -352,16 +363,8 @@ std::vector<size_t> add_trials(PlanBuilder& builder, const PasswordFacts& state,
                                const std::vector<size_t>& nodes) {
     const NodeLogins& master = state.nodes[nodes.back()];
     if (nodes.size() == 1) {
-        const bool keeps_old_password = state.user == "default" && master.count() == 2 &&
-                                        master.requirepass != request.password && master.user->has(master.requirepass);
-        if (keeps_old_password) {
-            builder.try_single_master(request.trial);
-            return {};
-        }
-        builder.plan().notes.emplace_back(
-            "there is no replica on which to test removing the old password, so short-lived clients that still use it, "
-            "such as health checks and cron jobs, are not detected");
-        return nodes;
+        builder.try_single_master(request.trial);
+        return {};
     }
     builder.try_without_old_password(builder.name(nodes[0]), master.name, request.trial);
     if (nodes.size() == 2) {

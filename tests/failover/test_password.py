@@ -269,6 +269,19 @@ class Logins(Rotating):
                 for node in nodes:
                     self.assertEqual((lets_in(node, PASSWORD), node.command("CONFIG", "GET", "requirepass")[1]), (False, NEW.encode()))
 
+    def test_an_acl_user_on_a_master_without_a_replica(self):
+        master = self.enterContext(Server("user app on >of-app ~* &* +@all"))
+        flags = ("--acl-user", "app", "--new-password-file", self.file)
+        self.change("password rotate", *flags, "--yes", nodes=[master])
+        running = self.start("password rotate", "--finish", *flags, "--trial", "20s", "--yes", nodes=[master])
+        eventually("the trial refuses the old password", lambda: not lets_in(master, "of-app", "app"))
+        change = self.finished(running, 8, "rolled-back")
+        self.assertEqual(change.result["errors"][0]["code"], "LOGINS_FAIL", change)
+        self.assertEqual((lets_in(master, "of-app", "app"), master.command("ACL", "USERS")), (True, [b"app", b"default"]))
+        self.change("password rotate", *FINISH, *flags, nodes=[master])
+        self.assertEqual([lets_in(master, password, "app") for password in ("of-app", NEW)], [False, True])
+        self.assertEqual(master.command("ACL", "USERS"), [b"app", b"default"])
+
 
 class Refused(Rotating):
     def test_what_comes_first(self):

@@ -48,7 +48,8 @@ Result<Send> with_rules(InstanceClient& client, const CopyUsers& copy, Deadline 
     for (const redis::Value& line : list.elements) {
         const std::vector<std::string_view> words = split(line.text, ' ');
         if (words.size() < 2 || std::ranges::find(copy.users, words[1]) == copy.users.end()) continue;
-        Words& command = commands.emplace_back(Words{"ACL", "SETUSER", std::string(words[1])});
+        const std::string name = copy.as_user.empty() ? std::string(words[1]) : copy.as_user;
+        Words& command = commands.emplace_back(Words{"ACL", "SETUSER", name});
         if (!copy.only_passwords) command.emplace_back("reset");
         for (const std::string_view rule : std::span(words).subspan(2)) {
             if (!copy.only_passwords) {
@@ -93,9 +94,13 @@ Result<Holds> holds(InstanceClient& client, const LogsIn& condition, Deadline de
 
 Result<Holds> holds(InstanceClient& client, const OnePassword& condition, Deadline deadline) {
     TRY_ASSIGN(const auto replies, client.ask_one({condition.node, {{"ACL", "GETUSER", condition.user}}}, deadline));
-    TRY_ASSIGN(const redis::UserPasswords user, redis::read_user_passwords(replies.front()));
-    return Holds::yes_if((user.hashes.size() == 1) == condition.expected,
-                         fmt::format("{} accepts {} passwords", condition.node, user.hashes.size()));
+    const Result<redis::UserPasswords> user = redis::read_user_passwords(replies.front());
+    // A user that does not exist has no second password either.
+    if (!user && user.error().code == ErrorCode::not_found)
+        return Holds::yes_if(condition.expected, fmt::format("{} has no user {}", condition.node, condition.user));
+    TRY(user);
+    return Holds::yes_if((user->hashes.size() == 1) == condition.expected,
+                         fmt::format("{} accepts {} passwords", condition.node, user->hashes.size()));
 }
 
 Result<void> watch_logins(InstanceClient& client, const WatchLogins& watch) {

@@ -354,6 +354,7 @@ struct CopyUsers {
     std::vector<std::string> users, to;
     Words more_rules = {}, dropped_rules = {};
     bool only_passwords = false;  // adds them to those that the user has
+    std::string as_user = {};     // the name of the copy, if it differs
 };
 // Watches the node's ACL LOG, and fails as soon as a client fails to log in as this user.
 struct WatchLogins {

@@ -105,7 +105,7 @@ REDISCTL_ALTERNATIVE(SetBootstrapNode, "leadOperator", f("namespace", x.ns), f("
                      f("host", x.host), f("port", x.port), f("sentinels", x.sentinels), f("node", x.node))
 REDISCTL_ALTERNATIVE(CopyUsers, "copyUsers", f("from", x.from), f("users", x.users), f("to", x.to),
                      f("moreRules", x.more_rules), f("droppedRules", x.dropped_rules),
-                     f("onlyPasswords", x.only_passwords))
+                     f("onlyPasswords", x.only_passwords), f("asUser", x.as_user))
 REDISCTL_ALTERNATIVE(CloseClients, "closeClients", f("node", x.node), f("afterMs", x.after_ms))
 REDISCTL_ALTERNATIVE(WatchLogins, "watchLogins", f("node", x.node), f("user", x.user), f("durationMs", x.duration_ms))
 REDISCTL_ALTERNATIVE(PatchScripts, "patchScripts", f("namespace", x.ns), f("configMap", x.config_map),

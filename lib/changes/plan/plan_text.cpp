@@ -274,10 +274,11 @@ std::vector<std::string> lines_of(const Action& action) {
                 Lines lines;
                 for (const std::string& node : copy.to)
                     for (const std::string& user : copy.users)
-                        lines.push_back(command_line(node, {"ACL", "SETUSER", user}) +
-                                        (copy.only_passwords ? " …: copy the user's passwords from "
-                                                             : " …: copy the user's rules from ") +
-                                        copy.from);
+                        lines.push_back(
+                            command_line(node, {"ACL", "SETUSER", copy.as_user.empty() ? user : copy.as_user}) +
+                            (copy.only_passwords ? " …: copy the user's passwords from "
+                                                 : " …: copy the user's rules from ") +
+                            copy.from);
                 return lines;
             },
             [](const WatchLogins& watch) {
