@@ -178,6 +178,20 @@ class Local(Recorded):
         self.only(self.stop(process)["items"])
         self.check_moment(moment)
 
+    def test_writes_during_a_stall_are_a_warning(self):
+        replica = self.enterContext(Server(replica_of=self.source)).wait_linked()
+        process = self.record()
+        self.logged(f"from {replica.address}")
+        for stalled in replica.process, process:
+            self.moment()
+            stalled.send_signal(signal.SIGSTOP)
+            self.source.command("INCR", "late")
+            written = int(time.time())
+            eventually("the write is late", lambda written=written: time.time() > written + 5)
+            stalled.send_signal(signal.SIGCONT)
+            self.moment()
+            self.assertEqual([warning["code"] for warning in self.restore("--until", written + 2)["warnings"]], ["WRITES_DELAYED"])
+
     def test_writes_that_arrive_late_are_a_warning(self):
         process = self.record()
         self.moment()

@@ -5,6 +5,7 @@
 #include "backup/catalog.h"
 #include "backup/identity.h"
 #include "backup/private_folder.h"
+#include "backup/recording/coverage.h"
 #include "backup/recording/interleaved_storage.h"
 #include "backup/recording/recorder_sources.h"
 #include "backup/recording/recording.h"
@@ -30,20 +31,13 @@ using std::chrono::minutes;
 using std::chrono::seconds;
 
 constexpr Millis recorder_tick{100}, between_reconnects{1'000}, between_failed_commits{2'000};
-constexpr Millis last_commit_timeout{60'000}, source_check_timeout{2'000};
+constexpr Millis last_commit_timeout{60'000};
 // The old recording continues until a moment after the new one has caught up.
 constexpr Millis recordings_overlap{2'000}, longest_overlap = minutes(5);
-constexpr Millis caught_up_within{500};
 constexpr Millis shortest_fork_interval{1'000}, longest_fork_interval = minutes(5);
 constexpr Millis between_credential_reads{10'000};
 constexpr uint64_t largest_segment = 64u << 20;
 constexpr size_t most_segments = 1'000;  // bounds the manifest, which each commit writes again
-
-// An offset that the source has reported. A recording that reaches it soon afterwards has caught up.
-struct CatchUpTarget {
-    int64_t offset;
-    Deadline expires;
-};
 
 struct ActiveRecording {
     std::unique_ptr<backup::Recording> recording;
@@ -51,8 +45,8 @@ struct ActiveRecording {
     std::string replid, why;
     Deadline next_commit, new_base_at;
     Deadline replaced_at = Deadline::never();
-    std::optional<CatchUpTarget> catch_up = {};
-    bool is_failing = false;  // its last commit
+    std::unique_ptr<backup::CoverageCheck> coverage = {};  // of `link`, and valid only with it
+    bool is_failing = false;                               // its last commit
 };
 
 class Recorder {
@@ -175,10 +169,11 @@ class Recorder {
             return recording->received();
         };
         recording->fall_behind();
-        active.catch_up.reset();
         TRY(link->snapshot->stream_commands(append, recording->received()));
         context_->messages().note(
             fmt::format("recording {} from {}", recording->manifest().id, link->source.node->name));
+        active.coverage =
+            std::make_unique<backup::CoverageCheck>(context_->fleet(), *link->source.node, *recording, active.replid);
         active.link = std::move(link);
         disconnected_by_.reset();
         return {};
@@ -240,45 +235,22 @@ class Recorder {
         if (active.recording->has_ended()) end_as_broken(active);
     }
 
-    Result<redis::NodeView> source_view(const ActiveRecording& active) {
-        const fleet::Call call{active.link->source.node, redis::node_view_requests()};
-        const auto outcomes = context_->fleet().exec({&call, 1}, Deadline::after(source_check_timeout));
-        return outcomes.front().replies.and_then(redis::parse_node_view);
-    }
-
-    void check_caught_up(ActiveRecording& active) {
-        if (!active.link || !active.recording->is_behind()) return;
-        const auto is_reached = [&] { return active.recording->received() >= active.catch_up->offset; };
-        if (active.catch_up && !is_reached()) return;
-        if (!active.catch_up || active.catch_up->expires.passed()) {
-            // If the source does not tell, the stream alone decides.
-            const Result<redis::NodeView> view = source_view(active);
-            active.catch_up = {view ? view->master_offset.value_or(0) : 0, Deadline::after(caught_up_within)};
-            // A replica without its master does not know the latest writes.
-            if (view && view->role == redis::Role::replica && view->link_up != true) active.catch_up->offset++;
-        }
-        if (is_reached()) active.recording->confirm(std::time(nullptr));
-    }
-
-    // Silence does not prove that nothing was written, so the source is asked.
     void confirm_coverage(ActiveRecording& active) {
         if (!active.link) return;
-        const int64_t now = std::time(nullptr);
-        const fleet::Node& node = *active.link->source.node;
-        const Result<redis::NodeView> view = source_view(active);
-        if (!view) return;
-        if (view->role == redis::Role::replica && view->link_up != true)
-            return disconnect(active, {ErrorCode::conflict, node.name + " has lost its master", {}, {}, "NO_LINK"});
-        if (view->replid == active.replid && view->master_offset &&
-            *view->master_offset <= active.recording->received())
-            active.recording->confirm(now);
+        if (const Result<void> confirmed = active.coverage->confirm(); !confirmed)
+            disconnect(active, confirmed.error());
+    }
+
+    void poll_coverage(ActiveRecording& active) {
+        if (!active.link) return;
+        if (const Result<void> polled = active.coverage->poll(); !polled) disconnect(active, polled.error());
     }
 
     void commit_due() {
         for (ActiveRecording& active : active_) {
             if (active.link && active.link->snapshot->stream_error())
                 disconnect(active, Error(*active.link->snapshot->stream_error()));
-            check_caught_up(active);
+            poll_coverage(active);
             if (&active != &active_.back() && !active_.back().recording->is_behind())
                 active.replaced_at = active.replaced_at.earlier(Deadline::after(recordings_overlap));
             const bool is_large =

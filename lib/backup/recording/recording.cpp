@@ -50,6 +50,8 @@ Result<std::unique_ptr<Recording::Segment>> Recording::new_segment() const {
 Result<void> Recording::append(std::string_view bytes, int64_t now) {
     if (has_ended())
         return fail(buffer_error_.value_or(Error{ErrorCode::conflict, "the recording has ended", {}, {}, {}}));
+    constexpr int64_t longest_unconfirmed_seconds = 3;
+    if (now - covered_until_ > longest_unconfirmed_seconds) fall_behind();
     Result<void> fed = commands_->feed(bytes, now);
     if (fed && is_behind_) return fed;
     if (fed)
@@ -72,7 +74,11 @@ void Recording::confirm(int64_t now) {
     if (has_ended()) return;
     // Timestamps are whole seconds, so a shorter delay cannot be told from none.
     const bool was_delayed = std::exchange(is_behind_, false) && now - covered_until_ > 1;
-    if (was_delayed) delays_.push_back({rfc3339(covered_until_), rfc3339(now)});
+    if (was_delayed) {
+        const bool continues_last = !delays_.empty() && delays_.back().to == rfc3339(covered_until_);
+        if (!continues_last) delays_.push_back({rfc3339(covered_until_), {}});
+        delays_.back().to = rfc3339(now);
+    }
     covered_until_ = std::max(covered_until_, now);
 }
 

@@ -35,12 +35,14 @@ class Recording {
     Recording(RecordingPlace place, Manifest base, int64_t base_time);
 
     // Takes the next bytes of the replication stream, and never waits. An error ends the recording as broken.
+    // Bytes after several seconds without confirm() may be of any of them, so the recording falls behind.
     Result<void> append(std::string_view bytes, int64_t now);
     // The source had no further commands at this time.
     void confirm(int64_t now);
     // The stream first delivers what was written since the last contact. That covers no time, until confirm().
     void fall_behind() { is_behind_ = true; }
     bool is_behind() const { return is_behind_; }
+    int64_t covered_until() const { return covered_until_; }
     // `how`: see Aof::ended. The first call counts.
     void end(const std::string& how);
 
