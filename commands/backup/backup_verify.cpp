@@ -38,6 +38,8 @@ bool is_backup_directory(Context& context, const std::string& what) {
 }
 
 Result<std::vector<Named>> targets_of(Context& context, const BackupVerifyOptions& options) {
+    if (options.what.empty() && backup::is_aof_of_server(options.dir))
+        return backup::find_backups(context, options.dir, {".", options.passphrase_file});
     if (options.what.empty()) return backup::all_backups(context, {options.dir, options.passphrase_file});
     std::vector<Named> targets;
     for (const std::string& what : options.what) {

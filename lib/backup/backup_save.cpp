@@ -40,8 +40,10 @@ Result<backup::BackupWriter> begin_backup(Context& context, const fleet::Instanc
     Manifest manifest = backup::manifest_for(context, instance);
     manifest.id = settings.id;
     manifest.safety = settings.safety;
-    return backup::BackupWriter::begin(std::move(store), settings.dir, std::move(manifest), settings.encodings,
-                                       settings.dry_run);
+    Result<backup::BackupWriter> writer = backup::BackupWriter::begin(
+        std::move(store), settings.dir, std::move(manifest), settings.encodings, settings.dry_run);
+    if (writer && settings.retention.deletes()) writer->list_files_before();
+    return writer;
 }
 
 Result<void> add_rdb(Context& context, const fleet::Instance& instance, const BackupSource& source,
@@ -66,7 +68,8 @@ Result<Saved> finish_backup(backup::BackupWriter& backup, const backup::Retentio
         done.not_deleted = not_restorable_error(done);
     } else if (retention.deletes() && manifest.missing.empty()) {
         const interrupt::Patience until_second_signal(2);  // as in BackupWriter::keep()
-        const Result<void> pruned = prune_older(backup.store(), backup.folder(), retention, backup.is_dry_run(), done);
+        const backup::Retention rules{retention.count, retention.age, backup.files_before()};
+        const Result<void> pruned = prune_older(backup.store(), backup.folder(), rules, backup.is_dry_run(), done);
         if (backup.is_dry_run()) TRY(pruned);
         if (!pruned) done.not_deleted = pruned.error();
     }

@@ -37,6 +37,11 @@ Result<BackupWriter> BackupWriter::begin(std::shared_ptr<storage::Storage> store
     return backup;
 }
 
+void BackupWriter::list_files_before() {
+    for (storage::Entry& entry : store_->list(directory_).value_or(std::vector<storage::Entry>{}))
+        files_before_.insert(std::move(entry.name));
+}
+
 std::string BackupWriter::manifest_path() const {
     return storage::join(directory_, manifest_name(manifest_));
 }

@@ -7,6 +7,7 @@
 #include "storage/storage.h"
 
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -25,6 +26,10 @@ class BackupWriter {
     // Errors: also conflict, if the directory has a backup of this name.
     static Result<BackupWriter> begin(std::shared_ptr<storage::Storage> store, std::string directory, Manifest manifest,
                                       Encodings encodings, bool dry_run = false);
+
+    // Remembers the directory's files for the retention. If they cannot be listed, none counts as older.
+    void list_files_before();
+    const std::set<std::string>& files_before() const { return files_before_; }
 
     // keep() writes it.
     Manifest& manifest() { return manifest_; }
@@ -54,6 +59,7 @@ class BackupWriter {
     Manifest manifest_;
     Encodings encodings_;
     bool dry_run_ = false;
+    std::set<std::string> files_before_;
     std::vector<std::pair<std::string, std::unique_ptr<storage::FileWriter>>> files_;  // with their names
 };
 

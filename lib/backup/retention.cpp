@@ -107,7 +107,11 @@ Result<Pruning> plan_pruning(const Catalog& catalog, const Manifest& newest, con
             namesakes++;
     }
     // Nothing is read unless a backup can expire.
-    const auto is_old = [&](const CatalogEntry* one) { return !is_young(one->manifest, newest, retention.age); };
+    const auto is_old = [&](const CatalogEntry* one) {
+        const auto& before = retention.files_before;
+        const bool is_concurrent = before && !before->contains(manifest_name(one->manifest));
+        return !is_concurrent && !is_young(one->manifest, newest, retention.age);
+    };
     if (older.size() < retention.count || std::ranges::none_of(older, is_old)) older.clear();
 
     BackupVerifier verifier(catalog);

@@ -8,6 +8,8 @@
 
 #include <chrono>
 #include <optional>
+#include <set>
+#include <string>
 #include <vector>
 
 namespace redisctl::backup {
@@ -16,6 +18,8 @@ namespace redisctl::backup {
 struct Retention {
     size_t count = 0;                // the newest so many usable backups, including the new one
     std::optional<Millis> age = {};  // all that are at most this much older than the new one
+    // The directory's files when the run began. A later backup belongs to a concurrent run. nullopt: not listed.
+    std::optional<std::set<std::string>> files_before = {};
 
     bool deletes() const { return count > 0 || age; }
 };
@@ -30,7 +34,7 @@ struct Pruning {
 inline constexpr std::chrono::minutes recording_abandoned_after{60};
 
 // Considers only older backups of the same instance with the same contents, and no safety backups. All runs order the
-// backups in the same way, so they never delete each other's. `newest` may be in the catalog or not.
+// backups in the same way, so the newest always stays. `newest` may be in the catalog or not.
 // A backup expires only after those that replace it were read and hashed. Errors: those of a storage that fails as a
 // whole; interrupted.
 Result<Pruning> plan_pruning(const Catalog& catalog, const Manifest& newest, const Retention& retention);

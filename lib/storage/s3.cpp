@@ -188,6 +188,11 @@ class S3Storage final : public Storage {
 
     // The upload is aborted at once, so no object appears.
     Result<void> check_writable(const std::string& directory) override {
+        // SeaweedFS would create a missing bucket.
+        S3Request listing{.key = {}, .query = {{"list-type", "2"}, {"max-keys", "1"}}};
+        listing.query["prefix"] = key_of(join(directory, ""));
+        if (Result<void> listed = client_->wait(listing); !listed && listed.error().reason == "NoSuchBucket")
+            return listed;
         TRY(create(directory, "redisctl-write-test"));
         return {};
     }

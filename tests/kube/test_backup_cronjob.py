@@ -38,3 +38,18 @@ class CronJob(Asking):
         self.assertEqual(self.only(back_up_after_replacing("pods")["items"])["deleted"], [first["path"]])
         reinstalled = back_up_after_replacing("pods,services")
         self.assertEqual((self.only(reinstalled["items"])["deleted"], codes(reinstalled)), ([], {("BACKUP_OF_NAMESAKE", "info")}))
+
+    def test_a_recreated_namespace_holds_the_same_instance(self):
+        api = self.enterContext(RealApi())
+        home = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        flags = "--kubeconfig", api.kubeconfig, "--via", "direct", "--dir", home, "--json"
+        for is_recreated in False, True:
+            server = self.enterContext(Server())
+            api.kubectl("delete", "pods,services", "--all", "--force")
+            api.apply({"apiVersion": "v1", "kind": "Service", "metadata": {"name": "redis"}, "spec": {"selector": LABELS, "ports": [{"port": server.port}]}})
+            api.pod("redis-0", server.port, LABELS)
+            if not is_recreated:
+                server.command("SET", "order", 1)
+                self.ask("backup", "rdb", *flags)
+        plan = json.loads(self.ask("restore", "rdb", "latest", "--dry-run", *flags).out.splitlines()[0])
+        self.assertEqual([check["verdict"] for check in plan["checks"] if check["name"] == "origin"], ["ok"], plan)

@@ -177,6 +177,8 @@ class Credentials(InBucket):
             restore = "restore", "rdb", item["path"], "--host", self.server.address, "--replace-all", "--dry-run"
             self.assertIn("--no-safety-backup", self.ask(*restore, env=proxy.env, code=6).said)
             self.ask(*restore, "--no-safety-backup", env=proxy.env)
+        for _ in range(2):  # the first has not created the bucket
+            self.assertIn("NoSuchBucket", self.ask(*words, "s3://mistyped/x", env=STORE.env, code=3).err)
 
     def test_errors_come_before_the_server_forks(self):
         self.assertEqual(self.failed({**STORE.env, "AWS_SECRET_ACCESS_KEY": "pa55-wrong"}, 5)["code"], "SignatureDoesNotMatch")

@@ -13,6 +13,7 @@
 #include <memory>
 #include <optional>
 #include <random>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -145,4 +146,16 @@ TEST_CASE("a recording that may be running is kept, and one that was abandoned e
     const std::vector<CatalogEntry> expired = plan_pruning(catalog, newest, {1})->expired;
     REQUIRE(expired.size() == 1);
     CHECK(expired[0].manifest.aof->time == rfc3339(2'000));
+}
+
+TEST_CASE("a backup that appeared after the run began is kept") {
+    const auto store = std::make_shared<FlakyStorage>(0);
+    Catalog catalog{store, "d", {}, {}, {}};
+    for (const int number : {1, 2}) catalog.backups.emplace_back().manifest = stored_backup(*store, 1'000, number, 1);
+    const Manifest& earlier = catalog.backups.front().manifest;
+    const Retention retention{.count = 1, .files_before = std::set{manifest_name(earlier)}};
+    const Manifest newest = stored_backup(*store, 1'001, 3, 1);
+    const std::vector<CatalogEntry> expired = plan_pruning(catalog, newest, retention)->expired;
+    REQUIRE(expired.size() == 1);
+    CHECK(expired[0].manifest.id == earlier.id);
 }
