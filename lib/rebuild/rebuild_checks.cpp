@@ -48,6 +48,19 @@ std::string ways_without_source(const Facts& facts, const std::string& node, con
     return hint + "to repair a copy of its AOF instead: " + Hint("rebuild", node, "--repair");
 }
 
+// A Service that still selects the node, and not the master, has sent the last writes to it. Without Sentinels, a pod
+// can start as a master with older data. Empty if there is no such Service.
+std::string service_that_selects(const Facts& facts, const std::string& node, const std::string& master) {
+    if (!facts.sentinels.empty()) return {};
+    for (const topology::ServicePicture& service : facts.picture.services) {
+        const auto selects = [&](const std::string& name) {
+            return std::ranges::count(service.ready, name) + std::ranges::count(service.not_ready, name) > 0;
+        };
+        if (service.type == "master" && selects(node) && !selects(master)) return service.name;
+    }
+    return {};
+}
+
 void check_other_copy(const Facts& facts, const std::string& node, const Result<redis::FatalLine>& fatal,
                       std::vector<Check>& checks) {
     const Verdicts check(checks, "other-copy", node, "another node is the master, and has data",
@@ -61,6 +74,11 @@ void check_other_copy(const Facts& facts, const std::string& node, const Result<
     if (topology::find_emptied_master(facts.picture).master != nullptr)
         return check.hint(Hint("failover", topology::replace_master_arguments(source->name)))
             .block(source->name + " came back empty");
+    if (const std::string service = service_that_selects(facts, node, source->name); !service.empty())
+        return check
+            .hint("copy its files from the volume, repair the copy with redis-check-aof --fix, and load it: " +
+                  Hint("restore aof", "DIR", "--replace-all"))
+            .block(fmt::format("Service {} still selects {}, so it may hold the newest copy", service, node));
     const int64_t keys = redis::count_keys(master.info);
     if (keys > 0) return check.good_if(true, fmt::format("{} has {}", source->name, counted(keys, "key")));
     check.hint("to keep the files, copy them from the pod's volume first")

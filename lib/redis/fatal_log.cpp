@@ -16,7 +16,7 @@ struct FatalPhrase {
     DamagedFile damage;
 };
 
-constexpr std::array<FatalPhrase, 16> fatal_phrases{{
+constexpr std::array<FatalPhrase, 17> fatal_phrases{{
     {"Can't handle RDB format version", DamagedFile::none},
     {"Permission denied", DamagedFile::none},
     {"module data I can't load", DamagedFile::none},
@@ -26,6 +26,7 @@ constexpr std::array<FatalPhrase, 16> fatal_phrases{{
     {"Unrecoverable error reading the append only file", DamagedFile::aof},
     {"' reading the append only file", DamagedFile::aof},
     {"FATAL AOF MANIFEST FILE ERROR", DamagedFile::aof},
+    {"Unable to obtain the AOF file", DamagedFile::aof},
     {"Wrong signature trying to load DB", DamagedFile::rdb},
     {"Wrong RDB checksum", DamagedFile::rdb},
     {"Short read or OOM loading DB", DamagedFile::rdb},

@@ -60,6 +60,13 @@ class Rebuild(Changing):
         self.assert_says(refused, "CHECK_FAILED", "replica-data")
         self.assertEqual((self.kept(self.servers[0]), self.cluster.deleted), ([], []))
 
+    def test_a_pod_that_the_master_service_selects_may_hold_the_newest_copy(self):
+        self.make(*WITH_AOF, replicas=1)
+        self.cluster.damage(FIRST, AOF)
+        self.servers[1].command("REPLICAOF", "NO", "ONE")
+        self.assert_says(self.rebuild(FIRST, code=6, outcome="refused"), "CHECK_FAILED", "other-copy", "still selects", hint="restore aof")
+        self.assertEqual((self.kept(self.servers[0]), self.cluster.deleted), ([], []))
+
     def test_the_only_copy_is_repaired(self):
         self.make(*WITH_AOF, replicas=0)
         damaged = self.cluster.damage(FIRST, AOF)
