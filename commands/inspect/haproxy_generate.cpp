@@ -118,19 +118,20 @@ Result<ExitCode> run(Context& context, const HaproxyGenerateOptions& options) {
     TRY_ASSIGN(clients::HaproxyDeployment deployment, deployment_of(context, options));
     TRY_ASSIGN(const Look seen, look_at_one(context));
     const topology::Picture& picture = seen.pictures.front();
-    const clients::Upstream upstream = upstream_of(context, seen, 0);
+    clients::Upstream upstream = upstream_of(context, seen, 0);
     if (upstream.nodes.empty())
         return fail(ErrorCode::not_found, fmt::format("{} has no Redis node", picture.full_name()),
                     "only Sentinels were found", Hint("pods"));
 
     output::Document document("HaproxyConfig", context.kube_context());
     add_node_errors(document, picture);
+    const fleet::Instance& instance = seen.found.inventory.instances.front();
+    const std::string pod_services = options.manifests ? clients::name_pods_by_services(instance, upstream) : "";
     clients::HaproxyFile file = clients::generate_haproxy(upstream, wish);
     if (options.manifests) {
-        const fleet::Instance& instance = seen.found.inventory.instances.front();
         for (const fleet::Node& node : instance.nodes)
             if (deployment.password == nullptr) deployment.password = context.password_secret(node);
-        file.text = clients::haproxy_manifests(instance, upstream, wish, file.text, deployment);
+        file.text = clients::haproxy_manifests(instance, upstream, wish, file.text, deployment) + pod_services;
     }
     document.add_item(item_of(upstream, wish, file.text));
     for (Finding& finding : file.findings) document.add_finding(std::move(finding));

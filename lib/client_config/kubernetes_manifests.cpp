@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 #include <string_view>
 
@@ -146,6 +147,21 @@ std::string certificate_volume(const std::string& name, const fleet::TlsHint& tl
 }
 
 }  // namespace
+
+std::string name_pods_by_services(const fleet::Instance& instance, Upstream& upstream) {
+    std::string text;
+    for (UpstreamNode& backend : upstream.nodes) {
+        const auto node = std::ranges::find(instance.nodes, backend.name, &fleet::Node::name);
+        if (backend.stays || node == instance.nodes.end() || !node->labels.contains(kube::pod_name_label)) continue;
+        const std::string name = service_label(node->pod + "-haproxy");
+        text += fmt::format(pod_service_object, fmt::arg("name", name), fmt::arg("ns", instance.ns),
+                            fmt::arg("type", "ClusterIP"), fmt::arg("pod", node->pod),
+                            fmt::arg("ports", fmt::format("  - {{name: redis, port: {}}}\n", backend.address.port)));
+        backend.address.host = fmt::format("{}.{}.svc", name, instance.ns);
+        backend.stays = true;
+    }
+    return text;
+}
 
 std::string haproxy_manifests(const fleet::Instance& instance, const Upstream& upstream, const HaproxyWish& options,
                               const std::string& config, const HaproxyDeployment& deployment) {

@@ -15,6 +15,9 @@ struct HaproxyDeployment {
     const fleet::SecretRef* password = nullptr;  // where the nodes' password is; nullptr: unknown
 };
 
+// A Service for each pod of a StatefulSet that has no DNS name, as YAML. Their names replace the IPs in `upstream`.
+std::string name_pods_by_services(const fleet::Instance& instance, Upstream& upstream);
+
 // A ConfigMap with `config`, a Deployment and a Service, as YAML. They refer to Secrets, and contain no password.
 std::string haproxy_manifests(const fleet::Instance& instance, const Upstream& upstream, const HaproxyWish& options,
                               const std::string& config, const HaproxyDeployment& deployment);
