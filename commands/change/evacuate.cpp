@@ -33,6 +33,10 @@ struct EvacuateFlags {
 
 using AffectedInstances = std::vector<const fleet::Instance*>;
 
+bool selects_all(const Globals& globals) {
+    return globals.all_namespaces && globals.instance.empty() && globals.selector.empty();
+}
+
 // Runs one process for each instance, and sums up their results.
 class ParallelEvacuation final : public Console {
   public:
@@ -127,7 +131,8 @@ class ParallelEvacuation final : public Console {
         if (is_dry_run()) return std::nullopt;
         report.outcome = report.changed ? done : noop;
         total_.lost_bytes = 0;
-        total_.achieved = {fmt::format("draining {} is safe", options_.k8s_node)};
+        const char* limit = selects_all(context_.globals()) ? "" : " for the selected instances; -A selects all";
+        total_.achieved = {fmt::format("draining {} is safe{}", options_.k8s_node, limit)};
         return total_;
     }
 
@@ -150,8 +155,7 @@ Result<void> require_k8s_node(Context& context, const std::string& name) {
 
 // A cluster without any Redis has nothing to evacuate. A narrower target that matches nothing may be a mistake.
 Result<fleet::Found> find_instances_to_evacuate(Context& context) {
-    const Globals& globals = context.globals();
-    const bool wants_all = globals.all_namespaces && globals.instance.empty() && globals.selector.empty();
+    const bool wants_all = selects_all(context.globals());
     Result<fleet::Found> found = context.find();
     if (!found && wants_all && context.wired() && found.error().code == ErrorCode::not_found) return fleet::Found();
     return found;

@@ -64,7 +64,9 @@ Result<std::vector<changes::PublishedChange>> read_cluster_history(const Context
     Result<kube::ClusterConfig> config = kube::load_config(config_flags(globals), sources);
     if (!config && config.error().reason == reasons::no_kubeconfig) return {};
     TRY(config);
-    const std::string ns = globals.all_namespaces ? "" : config->ns;
+    std::string ns = globals.all_namespaces ? "" : config->ns;
+    if (const size_t slash = globals.instance.find('/'); slash != std::string::npos)
+        ns = globals.instance.substr(0, slash);
     net::Loop loop;
     kube::Client client(loop, std::move(*config), globals.request_timeout);
     TRY(client.authenticate());

@@ -57,10 +57,22 @@ class Evacuation {
         const Result<bool> guard_runs = health::is_guard_running(*context_.client(), facts().instance);
         guard_runs_ = guard_runs.value_or(false);
         checks_ = drain_checks(facts(), k8s_node_, guard_runs);
+        check_schedulable_replica();
         // A running change may be about to move the master here. Without the permission there is nothing to read.
         const bool is_affected = has_pod_on(facts().instance, k8s_node_);
         if (is_affected && is_locked()) failover::check_lock(facts(), checks_);
         return failover::apply_overrides(checks_, own_overrides_, drain_check_names());
+    }
+
+    void check_schedulable_replica() {
+        if (!can_move_master(facts(), k8s_node_)) return;
+        const auto can_take_over = [&](const fleet::Node& node) {
+            return node.k8s_node != k8s_node_ && !is_being_drained(node);
+        };
+        if (std::ranges::any_of(facts().instance.nodes, can_take_over)) return;
+        failover::Verdicts(checks_, "k8s-node", {}, "a replica on a Kubernetes node that is not being drained",
+                           "uncordon one of them, or run: " + Hint::again("--override", "k8s-node"))
+            .block("all replicas are on cordoned or tainted nodes");
     }
 
     // After `kubectl cordon`, a guard starts the same switch.
@@ -102,9 +114,9 @@ class Evacuation {
         if (found == k8s_nodes.end() || !found->second) return false;
         if (std::ranges::count(switch_overrides_, "k8s-node") > 0) return false;
         const Deadline deadline = Deadline::after(Millis(5'000));
-        return !kube::read_drain_sign(*context_.client(), *found->second, node.ns, node.pod, deadline)
-                    .value_or("")
-                    .empty();
+        const auto sign = kube::read_drain_sign(*context_.client(), *found->second, node.ns, node.pod, deadline);
+        // The node has a taint, and it is unknown whether the pod tolerates it.
+        return !sign || !sign->empty();
     }
 
     Error not_safe() const {

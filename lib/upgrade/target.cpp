@@ -28,9 +28,9 @@ Error operated_by(const kube::Owner& owner, bool keeps_image) {
     const std::string edit =
         keeps_image ? "to make the operator restart the pods, change a pod annotation: " + owner.edit() : with_image;
     const std::string risk =
-        "\nthe operator may delete the master's pod without a switchover, which LOSES WRITES; as soon as one replica "
-        "has been replaced and is in sync, run: " +
-        Hint("switchover", "--promote", "NODE");
+        "\nthe operator may delete the master's pod without a switchover, which LOSES WRITES: stop the writers first, "
+        "and afterwards check for a master: " +
+        Hint("status");
     return {ErrorCode::refused, owner.relation(),
             keeps_image ? "the operator replaces the pods itself, and could undo the switchover"
                         : "the operator replaces the pods itself, and would restore the previous image",

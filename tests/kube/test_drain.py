@@ -2,7 +2,7 @@
 import json
 import signal
 
-from changing import PASSWORD, Changing
+from changing import PASSWORD, Changing, is_master
 from cluster import NAME, POD_NAME, refused
 from instance import NAME as MASTER_NAME
 from servers import eventually
@@ -56,6 +56,11 @@ class Evacuate(Draining):
             self.cluster.change("pods", pod, lambda one: one["spec"].update(nodeName="machine-0"))
         self.assert_says(self.evacuate("machine-0", code=6, outcome="refused"), "CHECK_FAILED", NAME, "replica-elsewhere")
 
+    def test_all_replicas_are_cordoned(self):
+        for number in 1, 2:
+            set_node(self.cluster, f"machine-{number}", unschedulable=True)
+        self.assert_says(self.evacuate("machine-0", "--override", "guard", code=6, outcome="refused"), "CHECK_FAILED", NAME, "cordoned", "--override k8s-node")
+
     def test_a_second_master_is_not_safe(self):
         self.server(SECOND).command("REPLICAOF", "NO", "ONE")
         self.assert_says(self.evacuate("machine-2", code=6, outcome="refused"), "CHECK_FAILED", NAME, "2 masters", "heal")
@@ -79,7 +84,7 @@ class Evacuate(Draining):
         total = json.loads(answer.out.splitlines()[-1])
         self.assertEqual((answer.code, len(total["errors"])), (9, 1), answer)
         self.assertIn("default/single", total["errors"][0]["message"])
-        self.check_state(SECOND)
+        self.check_state(SECOND if is_master(self.server(SECOND)) else THIRD)
 
 
 class Guard(Draining):
