@@ -163,7 +163,7 @@ class Memory(Trouble):
             self.assertIn("sentinel-agreement", refused.result["errors"][0]["message"], refused)
             done = self.change("sentinel sync")
             self.check_result(done, 0, "done", True)
-            self.assertEqual(len(done.result["achieved"]), 3, done)
+            self.assertEqual([name for name in self.sentinels() if name not in " ".join(done.result["achieved"])], [], done)
             self.until_healthy(master)
             eventually("all is calm", self.calm, 60, 1)
             self.assertEqual(writer.stop(f"{self.redis.ip(master)}:6379").lost, 0)

@@ -70,6 +70,11 @@ class Requests(Trouble):
         self.assertEqual(self.redis.roles(), self.redis.settled("my-redis-0"))
         self.assertEqual({name: self.redis.selectors(name)[name][POD_NAME] for name in SERVICES}, {"my-redis": "my-redis-0", "my-redis-master": "my-redis-2"})
         self.assertEqual(self.writer.stop(f"{self.redis.ip('my-redis-0')}:6379").lost, 0)
+        # The watchdog retries the undo, and takes the lock for that, until the selector is restored.
+        kubectl("patch", "service", "my-redis-master", "-n", self.redis.namespace, "--type=merge", "-p", other.replace("my-redis-2", "my-redis-0"))
+        if change.code == 9:
+            aborted = self.change("abort", change.operation)
+            self.assertEqual(aborted.result["outcome"], "rolled-back", aborted)
 
     def test_a_patch_in_conflict(self):
         self.api.on("PATCH", "/services/my-redis", refused(409, "Conflict"))

@@ -138,7 +138,11 @@ class Faults(Coordinated):
         nodes = self.system()
         writer = self.writing(nodes)
         self.sentinels[0].command("SENTINEL", "SIMULATE-FAILURE", "crash-after-promotion")
-        change = self.change("failover", "--promote", nodes[1].address, "--yes", nodes=nodes)
+        running = self.stopped_before_it_begins(nodes)
+        # The survivors must hold an election. Only one of them stands, because a split vote delays it by two failover timeouts.
+        self.sentinels[1].command("SENTINEL", "SET", NAME, "quorum", 1)
+        self.sentinels[2].command("SENTINEL", "SET", NAME, "down-after-milliseconds", 120_000)
+        change = self.finished(running.go_on())
         self.assertEqual((change.result["outcome"], change.result["lostBytes"]), ("done", 0), change)
         time.sleep(8)  # longer than a Sentinel of the old opinion takes to act on it
         self.assertEqual([is_master(node) for node in nodes], [False, True, False], change)
