@@ -216,8 +216,15 @@ class LostRole(Dead):
         """As hand-written manifests start all but one: a circle, and the Sentinels still call it the master."""
         self.back_as_a_replica_of(1)
 
-    def back_as_a_replica_of(self, number: int) -> None:
-        nodes = self.written()
+    def test_it_is_back_from_its_aof_and_already_follows_the_target(self):
+        self.back_as_a_replica_of(1, "appendonly yes", promote=1)
+
+    def test_it_is_back_from_its_aof_and_follows_another_replica(self):
+        change = self.back_as_a_replica_of(1, "appendonly yes", promote=2)
+        self.assertIn(change.result["from"], [saved["node"] for saved in change.result["unshared"] if saved["file"]], change)
+
+    def back_as_a_replica_of(self, number: int, *options: str, promote: int = None):
+        nodes = self.written(*options)
         writer = self.writing(nodes)
         nodes[0].command("SAVE")
         self.kill(nodes)
@@ -230,10 +237,11 @@ class LostRole(Dead):
         asked = self.change("failover", "--yes", nodes=nodes, code=6, outcome="refused")
         self.assert_says(asked, "DATA_LOSS", f"{nodes[0].address} is down|was restarted and is no longer the master", "the old master was restarted", "redisctl failover --accept-data-loss")
         began = time.monotonic()
-        change = self.emergency(nodes)
+        change = self.emergency(nodes, *(("--promote", nodes[promote].address) if promote else ()))
         speed.at_most(time.monotonic() - began, 15, "emergency failover after the master restarted as a replica")
         self.assertEqual((change.result["engine"], change.result["from"]), ("sentinel", nodes[0].address), change)
-        self.assert_unknown_loss(change, "the old master was restarted, so it is unknown which of its last writes never reached a replica")
+        self.assertEqual((change.result["mode"], change.result["lostBytes"]), ("emergency", None), change)
+        self.assertRegex(change.result["lostReason"], "^the old master was restarted, so it is unknown which of its last writes never reached a replica")
         new = self.new_master(nodes, change)
         self.assertIn("old-follows", change.steps())
         self.assert_one_master([new, *(node for node in nodes if node is not new)], new)
@@ -241,6 +249,7 @@ class LostRole(Dead):
         self.assertEqual(self.start("status", nodes=nodes).finish().code, 0)
         result = writer.stop(master=new.address)
         self.assertLessEqual(result.lost, 20, result)
+        return change
 
 
 class TheyAct(Dead):

@@ -95,14 +95,16 @@ bool is_discarded_by(const Plan& plan, const NodeViews& views, std::string node)
     return false;
 }
 
-// A planned failover has waited for its target to catch up with the old master and its replicas.
 bool may_be_ahead(const Plan& plan, const Readings& readings, const redis::NodeView& replica) {
+    if (plan.engine.empty()) return plan.mode == Mode::emergency;
+    // Its next resync from the target happens with or without the command.
+    const std::string upstream = upstream_of(plan, replica);
+    if (upstream == plan.to) return false;
     if (plan.mode == Mode::emergency) return true;
-    if (plan.engine.empty()) return false;
     // A Sentinel has promoted another node than the target.
     if (has_save_step(plan, plan.from) && !has_saved_writes(readings, plan.from)) return true;
-    const std::string upstream = upstream_of(plan, replica);
-    return replica.replid != plan.baseline.replid && upstream != plan.from && upstream != plan.to;
+    // A planned failover has waited for its target to catch up with the old master and its replicas.
+    return replica.replid != plan.baseline.replid && upstream != plan.from;
 }
 
 // A master's save covers only the writes that its source lacked at that time.
