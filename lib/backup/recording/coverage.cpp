@@ -27,6 +27,8 @@ Result<void> CoverageCheck::poll() {
 Result<void> CoverageCheck::confirm() {
     const int64_t now = std::time(nullptr);
     const Result<redis::NodeView> view = read_source();
+    // After a stall, a replica can answer before it has read what its master sent meanwhile.
+    if (!view && view.error().code == ErrorCode::timeout) recording_.fall_behind();
     if (!view) return {};
     const bool is_replica = view->role == redis::Role::replica;
     if (is_replica && view->link_up != true)
