@@ -9,6 +9,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -38,6 +39,22 @@ std::vector<Step> saving_steps(const Facts& facts, const std::string& file_prefi
     return std::move(saving.steps);
 }
 
+// The old master is a master again while it is saved, and replicas that still follow it would sync from it.
+std::optional<Step> repoint_replicas_first(const Plan& plan) {
+    const auto repoint = std::ranges::find(plan.steps, "repoint", &Step::id);
+    if (repoint == plan.steps.end() || plan.others.empty()) return std::nullopt;
+    Step step = *repoint;
+    step.id = "repoint-replicas";
+    step.essential = false;  // the later step reports a failure
+    std::erase_if(std::get<Send>(step.action).to, [&](const Send::To& to) { return to.node == plan.from; });
+    std::erase_if(step.after, [&](const Condition& condition) {
+        const auto* follows = std::get_if<FollowsAddress>(&condition);
+        return follows != nullptr && follows->node == plan.from;
+    });
+    step.already = step.after;
+    return step;
+}
+
 }  // namespace
 
 void save_newer_replicas(const Facts& facts, const std::string& file_prefix, Plan& plan) {
@@ -55,7 +72,9 @@ void save_newer_replicas(const Facts& facts, const std::string& file_prefix, Pla
         const auto attaches_it = [&](const Step& step) {
             return step.id == "repoint" || (precedes_sentinel && std::holds_alternative<SentinelFailover>(step.action));
         };
-        const std::vector<Step> steps = saving_steps(facts, file_prefix, name, plan.to);
+        std::vector<Step> steps = saving_steps(facts, file_prefix, name, plan.to);
+        if (name == plan.from)
+            if (std::optional<Step> first = repoint_replicas_first(plan)) steps.insert(steps.begin(), *first);
         plan.steps.insert(std::ranges::find_if(plan.steps, attaches_it), steps.begin(), steps.end());
     }
 }
