@@ -97,7 +97,7 @@ bool is_discarded_by(const Plan& plan, const NodeViews& views, std::string node)
 
 bool may_be_ahead(const Plan& plan, const Readings& readings, const redis::NodeView& replica) {
     if (plan.engine.empty()) return plan.mode == Mode::emergency;
-    // Its next resync from the target happens with or without the command.
+    // A replica that already follows the target resyncs from it, with or without another REPLICAOF.
     const std::string upstream = upstream_of(plan, replica);
     if (upstream == plan.to) return false;
     if (plan.mode == Mode::emergency) return true;

@@ -66,7 +66,7 @@ class SupersessionRules {
     bool is_expected_master(const std::string& node) const {
         // A failover reads them after its promotion, unless a Sentinel attaches the replicas.
         if (!plan_.engine.empty() && !promoted_ && sentinel_failover_of(plan_) == nullptr) return false;
-        // It fences them in the same transaction.
+        // A failover fences each replica that it promotes for a save, so an unfenced master is not one of those.
         if (!plan_.engine.empty() && !view_of(node)->good_replicas) return false;
         const auto expects_it = [&](const Condition& condition) {
             const auto* role = std::get_if<RoleIs>(&condition);
@@ -99,7 +99,7 @@ class SupersessionRules {
         if (target == nullptr) return false;
         const redis::NodeView& old = *view_of(plan_.from);
         if (target->link_up == true && target->replid == old.replid) return true;
-        // If it has lost data, the promotion keeps the target from copying that loss.
+        // An old master with less data does not stop the promotion, because the target would sync from it.
         const bool was_compared = old.data && target->data && old.loading != true;
         return was_compared && redis::key_count(old) >= redis::key_count(*target) &&
                redis::compare(*target, old).only_first.value_or(0) == 0;

@@ -56,6 +56,14 @@ std::vector<std::string_view> commands_for(const Pair& pair, bool master, Mode m
     return names;
 }
 
+std::string hint_for_missing_commands(const std::string& name, const NodeFacts& node,
+                                      const std::vector<std::string_view>& missing) {
+    const bool has_old_name = std::ranges::count(missing, "replicaof") > 0 && ability(node, "slaveof") == Ability::yes;
+    if (!has_old_name || node.view->link_up != false) return "check its configuration for rename-command";
+    return fmt::format("promote the replica with the most data by hand, and point the others at it: {}",
+                       Hint("exec", "--node", name, "--", "SLAVEOF", "NO", "ONE"));
+}
+
 void check_commands_of(const std::string& name, const NodeFacts& node, const std::vector<std::string_view>& needed,
                        Checks& out) {
     Verdicts commands(out, "commands", name, "all available");
@@ -67,14 +75,8 @@ void check_commands_of(const std::string& name, const NodeFacts& node, const std
         if (can == Ability::denied) denied.push_back(command);
         if (can == Ability::unknown) unknown.push_back(command);
     }
-    const bool has_old_name = std::ranges::count(missing, "replicaof") > 0 && ability(node, "slaveof") == Ability::yes;
-    if (!missing.empty() && has_old_name && node.view->link_up == false)
-        commands
-            .hint(fmt::format("promote the replica with the most data by hand, and point the others at it: {}",
-                              Hint("exec", "--node", name, "--", "SLAVEOF", "NO", "ONE")))
-            .block(fmt::format("renamed or disabled: {}", fmt::join(missing, ", ")));
-    else if (!missing.empty())
-        commands.hint("check its configuration for rename-command")
+    if (!missing.empty())
+        commands.hint(hint_for_missing_commands(name, node, missing))
             .block(fmt::format("renamed or disabled: {}", fmt::join(missing, ", ")));
     else if (!denied.empty())
         commands
