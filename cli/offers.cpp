@@ -4,7 +4,6 @@
 #include "cli/manual.h"
 #include "cli/named_systems.h"
 #include "cli/words.h"
-#include "report/schema.h"
 #include "topology/error_words.h"
 
 #include <algorithm>
@@ -111,7 +110,7 @@ class Completer {
             for (const std::string& topic : topics()) offer(topic);
             offer_commands();
         } else if (placeholder == "KIND") {
-            for (const std::string_view kind : schema::kinds()) offer(kind);
+            for (const auto& kind : document_kinds()) offer(kind.first);
         } else if (placeholder == "CODE") {
             for (const topology::FindingCode& code : topology::explanations()) offer(code.code);
         } else if (placeholder == "PAGE") {

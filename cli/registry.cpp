@@ -46,6 +46,16 @@ std::optional<Family> find_family(const Commands& commands, std::string_view nam
     return family.members.empty() ? std::nullopt : std::optional(std::move(family));
 }
 
+schema::Kinds document_kinds() {
+    schema::Kinds kinds = schema::library_kinds();
+    for (const Command* command : all_commands()) {
+        Spec spec;
+        command->bind(spec);
+        kinds.merge(spec.documents);
+    }
+    return kinds;
+}
+
 const Command* find_command(const Commands& commands, std::string_view word) {
     auto named = [&](std::string_view name) -> const Command* {
         auto found = std::find_if(commands.begin(), commands.end(), [&](const Command* command) {

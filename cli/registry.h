@@ -16,6 +16,9 @@ using Commands = std::vector<const Command*>;
 // In the order of commands.def.
 const Commands& all_commands();
 
+// Every kind of document that has a schema.
+schema::Kinds document_kinds();
+
 // By its name, by one of its aliases, or by either with "redis-" before it, as the make targets were called; nullptr
 // when there is none. A name of two words may also be written as one: "haproxy-check".
 const Command* find_command(const Commands& commands, std::string_view word);

@@ -1,12 +1,14 @@
 #include "base/text.h"
+#include "cli/registry.h"
 #include "commands/command.h"
+#include "output/json_text.h"
 #include "report/schema.h"
 #include "session/context.h"
 
 #include <fmt/format.h>
+#include <nlohmann/json.hpp>
 
 #include <memory>
-#include <utility>
 
 namespace redisctl {
 
@@ -19,11 +21,12 @@ struct SchemaOptions {
 Result<ExitCode> run(Context& context, const SchemaOptions& options) {
     std::string text;
     std::vector<std::string> kinds;
-    for (std::string_view kind : schema::kinds()) kinds.emplace_back(kind);
+    const schema::Kinds all = cli::document_kinds();
+    for (const auto& [name, kind] : all) kinds.emplace_back(name);
     if (options.kind.empty()) {
         for (const std::string& kind : kinds) text += kind + '\n';
-    } else if (auto schema = schema::text_of(options.kind.front())) {
-        text = std::move(*schema);
+    } else if (all.contains(options.kind.front())) {
+        text = output::json_text(schema::of(all, options.kind.front()), output::Layout::indented);
     } else {
         auto meant = nearest(options.kind.front(), kinds);
         return fail(ErrorCode::usage,

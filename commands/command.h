@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "base/time.h"
 #include "output/output.h"
+#include "report/schema.h"
 
 #include <cstddef>
 #include <cstdint>
@@ -61,6 +62,7 @@ struct Spec {
     std::vector<Option> options;
     std::vector<Positional> positionals;
     std::vector<std::string> examples;  // the most useful first; a test parses each
+    schema::Kinds documents;            // the kinds whose fields this command describes
     std::function<Result<ExitCode>(Context&)> run;
     // With -A, called before run() for each system in config.yaml.
     std::function<void(Context&)> visit_named_system;

@@ -1,6 +1,6 @@
-#include "base/json_values.h"
 #include "commands/command.h"
 #include "output/document.h"
+#include "report/fields.h"
 #include "session/context.h"
 
 #include <array>
@@ -87,15 +87,19 @@ constexpr std::array<MakeTarget, 57> kTargets{{
     {"help", "redisctl help", "see also redisctl COMMAND --help"},
 }};
 
+void make_target_fields(Fields& out, const MakeTarget& target) {
+    out.add("target", target.name, "name of the target in make/ops/redis.mk").column("TARGET");
+    out.text_or_null("command", target.command, "the command to use instead; null if there is none").column("COMMAND");
+    out.add("note", target.note).column("NOTE");
+}
+
 Result<ExitCode> run_make_targets(Context& context) {
     output::Document document("MakeTargets", {});
-    output::Table table{{}, {{"TARGET"}, {"COMMAND"}, {"NOTE"}}, {}};
     for (const MakeTarget& target : kTargets) {
-        document.add_item({{"target", target.name}, {"command", text_or_null(target.command)}, {"note", target.note}});
+        document.add_item(fields_of(make_target_fields, target).json);
         document.add_name(std::string(target.name));
-        table.rows.push_back({target.name, target.command, target.note});
     }
-    document.add_table(std::move(table));
+    document.add_table(tabulate("", make_target_fields, kTargets));
     TRY(context.output().print(document));
     return ExitCode::ok;
 }
@@ -104,6 +108,7 @@ Result<ExitCode> run_make_targets(Context& context) {
 
 void bind_make_targets(Spec& spec) {
     spec.examples = {"redisctl make-targets", "redisctl make-targets --json"};
+    spec.documents = {{"MakeTargets", {schema_of<make_target_fields>}}};
     spec.run = [](Context& context) { return run_make_targets(context); };
 }
 

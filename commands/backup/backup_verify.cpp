@@ -4,11 +4,11 @@
 #include "backup/check.h"
 #include "backup/find.h"
 #include "base/interrupt.h"
-#include "base/json_values.h"
 #include "base/text.h"
 #include "commands/backup/restore_flags.h"
 #include "commands/command.h"
 #include "commands/flags.h"
+#include "report/fields.h"
 #include "restore/backup_file.h"
 #include "session/context.h"
 
@@ -83,31 +83,26 @@ Result<backup::Checked> check(Context& context, const Named& target, const std::
     return checked;
 }
 
-Json item_of(const Named& target, const std::vector<backup::Check>& checks, std::optional<bool> whole) {
-    Json item{{"path", target.path}};
-    item["id"] = target.manifest ? Json(target.manifest->id) : Json(nullptr);
-    item["instance"] = target.manifest ? Json(target.manifest->instance) : Json(nullptr);
-    item["namespace"] = target.manifest ? text_or_null(target.manifest->ns) : Json(nullptr);
-    item["whole"] = value_or_null(whole);
-    item["checks"] = Json::array();
-    for (const backup::Check& check : checks)
-        item["checks"].push_back(
-            {{"check", check.name},
-             {"ok", check.verdict == changes::Verdict::unknown ? nlohmann::ordered_json()
-                                                               : nlohmann::ordered_json(check.is_ok())},
-             {"says", check.value}});
-    return item;
+void backup_check_fields(Fields& out, const backup::Check& check) {
+    const bool is_known = check.verdict != changes::Verdict::unknown;
+    output::Cell verdict("no", output::Tone::bad);
+    if (check.is_ok()) verdict = {"yes", output::Tone::good};
+    if (!is_known) verdict = {"unknown", output::Tone::warn};
+    out.one_of("check", check.name,
+               {"manifest", "size", "sha256", "rdb", "checksum", "keys", "part", "commands", "complete", "read"})
+        .column("CHECK");
+    out.add("ok", known_if(is_known, check.is_ok()), "null if it could not be checked").column("OK", verdict);
+    out.add("says", check.value).column("DETAILS");
 }
 
-output::Table table_of(const Named& target, const std::vector<backup::Check>& checks) {
-    output::Table table{target.path, {{"CHECK"}, {"OK"}, {"DETAILS"}}, {}};
-    for (const backup::Check& check : checks)
-        table.rows.push_back({check.name,
-                              check.verdict == changes::Verdict::unknown ? output::Cell("unknown", output::Tone::warn)
-                              : check.is_ok()                            ? output::Cell("yes", output::Tone::good)
-                                                                         : output::Cell("no", output::Tone::bad),
-                              check.value});
-    return table;
+void verification_fields(Fields& out, const std::string& path, const backup::Manifest& manifest,
+                         const std::vector<backup::Check>& checks, std::optional<bool> whole) {
+    out.add("path", path);
+    out.text_or_null("id", manifest.id, "null without a manifest");
+    out.text_or_null("instance", manifest.instance);
+    out.text_or_null("namespace", manifest.ns);
+    out.add("whole", whole, "true if no check failed; null if the backup could not be read");
+    out.list("checks", backup_check_fields, checks);
 }
 
 Result<ExitCode> run(Context& context, const BackupVerifyOptions& options) {
@@ -133,9 +128,10 @@ Result<ExitCode> run(Context& context, const BackupVerifyOptions& options) {
         }
         any_damaged = any_damaged || whole == false;
         any_unread = any_unread || !whole.has_value();
-        document.add_item(item_of(target, checked.checks, whole));
+        document.add_item(
+            fields_of(verification_fields, target.path, or_empty(target.manifest), checked.checks, whole).json);
         document.add_name(target.path);
-        document.add_table(table_of(target, checked.checks));
+        document.add_table(tabulate(target.path, backup_check_fields, checked.checks));
     }
     TRY(context.output().print(document));
     if (any_damaged) return ExitCode::bad_answer;
@@ -152,6 +148,7 @@ void bind_backup_verify(Spec& spec) {
                          &options->what, false, true}};
     spec.examples = {"redisctl backup verify dump.rdb", "redisctl backup verify --dir s3://backups/redis",
                      "redisctl backup verify 20261122T033000Z-1a2b3c4d --dir /var/backups/redis --json"};
+    spec.documents = {{"BackupCheck", {schema_of<verification_fields>}}};
     spec.run = [options](Context& context) { return run(context, *options); };
 }
 

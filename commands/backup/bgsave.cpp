@@ -1,7 +1,6 @@
 // `bgsave` and `aof-rewrite`: a server forks and writes all its data, and says how that went only when it is asked.
 #include "backup/background_saving.h"
 #include "base/interrupt.h"
-#include "base/json_values.h"
 #include "base/text.h"
 #include "commands/command.h"
 #include "report/console.h"
@@ -27,6 +26,21 @@ struct BackgroundSaveOptions {
     std::vector<std::string> nodes;
     bool wait = false;
 };
+
+void saving_fields(Fields& out, const Saving& saving) {
+    output::Cell state(name_of(saving.state));
+    if (saving.error) state.tone = output::Tone::bad;
+    if (saving.state == SavingState::done) state.tone = output::Tone::good;
+    out.role(saving.role);
+    out.custom("state", state.text,
+               {{"description",
+                 "joined: a save was already running, so the RDB contains the data from when that save started"},
+                {"enum", {"unknown", "started", "scheduled", "joined", "done", "failed"}}})
+        .column("STATE", state);
+    out.add("seconds", saving.seconds, "duration of the save or rewrite").column("TOOK", seconds_cell);
+    out.add("copyOnWriteBytes", saving.bytes, "additional memory used by the save or rewrite")
+        .column("COW", bytes_cell);
+}
 
 class BackgroundSave {
   public:
@@ -151,21 +165,11 @@ class BackgroundSave {
 
     Result<ExitCode> print() {
         output::Document document(document_, context_.kube_context());
-        const Answered answered = fill_rows(
-            document, asked_, {{"NODE"}, {"ROLE"}, {"STATE"}, output::numbers("TOOK"), output::numbers("COW")},
-            [&](const AskedNode& node, Row row) -> std::optional<Error> {
-                const Saving& saving = savings_[static_cast<size_t>(&node - asked_.nodes.data())];
-                row.json["role"] = redis::role_name(saving.role);
-                row.json["state"] = name_of(saving.state);
-                row.json["seconds"] = value_or_null(saving.seconds);
-                row.json["copyOnWriteBytes"] = value_or_null(saving.bytes);
-                const output::Tone tone = saving.state == SavingState::done ? output::Tone::good
-                                          : saving.error              ? output::Tone::bad
-                                                                      : output::Tone::plain;
-                row.cells.insert(row.cells.end(), {role_word(saving.role), output::Cell(name_of(saving.state), tone),
-                                                   seconds_cell(saving.seconds), bytes_cell(saving.bytes)});
-                return saving.error;
-            });
+        const Answered answered = fill_rows(document, asked_, [&](const AskedNode& node, Fields& row) {
+            const Saving& saving = savings_[static_cast<size_t>(&node - asked_.nodes.data())];
+            saving_fields(row, saving);
+            return saving.error;
+        });
         for (const auto& [instance, finding] : new_findings_) document.add_error({instance, "", finding});
         TRY(context_.output().print(document));
         const auto failed = [](const Saving& saving) { return saving.state == SavingState::failed; };
@@ -197,9 +201,9 @@ void bind_background_save(Spec& spec) {
     spec.examples = {"redisctl " + name + " redis-1 --until-done",
                      "redisctl " + name + " --until-done --timeout 10m --json"};
     spec.obeys_node = true;
-    spec.run = [options](Context& context) {
-        return BackgroundSave(context, *options, kind, &kind == &snapshot_saving ? "BackgroundSave" : "AofRewrite").run();
-    };
+    const char* document = snapshot ? "BackgroundSave" : "AofRewrite";
+    spec.documents = {{document, {rows_schema<saving_fields>}}};
+    spec.run = [=](Context& context) { return BackgroundSave(context, *options, kind, document).run(); };
 }
 
 }  // namespace

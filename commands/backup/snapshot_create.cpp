@@ -1,10 +1,10 @@
 #include "backup/make_snapshot.h"
-#include "base/json_values.h"
 #include "base/reasons.h"
 #include "base/text.h"
 #include "base/time.h"
 #include "commands/command.h"
 #include "report/console.h"
+#include "report/node_rows.h"
 #include "report/plan_view.h"
 
 #include <fmt/core.h>
@@ -43,57 +43,66 @@ std::string plan_text(const Context& context, const SnapshotPlan& plan) {
     return text + fmt::format("  undo      {}\n", plan.removal());
 }
 
+void snapshot_fields(Fields& out, const SnapshotPlan& plan, const SnapshotMade& made, const SnapshotNote& note,
+                     std::string_view outcome, std::string_view ns, std::string_view removal) {
+    const bool planned = outcome == "planned";
+    const auto bytes = kube::parse_quantity(made.snapshot.restore_size);
+    const auto ready =
+        made.snapshot.ready ? output::Cell("yes", output::Tone::good) : output::Cell("no", output::Tone::bad);
+
+    out.instance(note.instance, ns);
+    out.add("snapshot", plan.name(), "name of the VolumeSnapshot").column("SNAPSHOT");
+    out.one_of("outcome", outcome, {"planned", "ready", "incomplete"});
+    out.add("node", note.node, "the node whose volume is copied").column("NODE");
+    out.one_of("role", note.role, {"master", "replica"});
+    out.add("why", plan.source.why, "reason this node was chosen");
+    out.add("claim", plan.volume.claim, "the PersistentVolumeClaim");
+    out.add("volume", plan.claim.volume, "the PersistentVolume");
+    out.add("mountPath", plan.volume.mount_path);
+    out.add("directory", plan.volume.directory, "path of the data in the container");
+    out.text_or_null("driver", plan.driver, "null if the driver was unknown and the snapshot class was specified");
+    out.add("class", plan.chosen.name, "the VolumeSnapshotClass");
+    out.add("classWhy", plan.chosen.why);
+    out.text_or_null("deletionPolicy", plan.chosen.deletion_policy,
+                     "determines whether the copy is kept when the VolumeSnapshot is deleted");
+    out.add("server", note.server, "redis or valkey");
+    out.text_or_null("serverVersion", note.version);
+    out.add("image", note.image);
+    out.text_or_null("replid", note.replid, "replication ID");
+    out.add("offset", note.offset, "replication offset right before the snapshot");
+    out.custom("keys", plan.disk.keys, is::map_of(is::integer(), "key counts per database (such as db0)"));
+    out.add("aof", plan.disk.aof, "whether the server writes an AOF and loads it at startup");
+    out.text_or_null("saved", made.on_disk.saved, "RFC 3339; time the RDB in the snapshot was saved; null in a plan");
+    out.add("synced", known_if(!planned, made.on_disk.synced),
+            "whether all earlier writes are on the disk; null in a plan");
+    out.text_or_null("holds", made.on_disk.says,
+                     "a sentence describing the data that the snapshot is known to contain");
+    out.text_or_null("taken", made.snapshot.taken, "RFC 3339; time the driver took the snapshot");
+    out.text_or_null("restoreSize", made.snapshot.restore_size,
+                     "minimum size of a volume created from the snapshot, as a Kubernetes quantity");
+    out.add("restoreBytes", bytes);
+    out.add("tookMs", known_if(!planned, made.took_ms),
+            "time from the creation of the snapshot until it was ready, or until the timeout");
+    out.add("remove", removal, "the command that deletes the snapshot");
+    out.extra_column({"READY"}, ready);
+    out.extra_column({"SIZE"}, bytes_cell(bytes));
+    out.extra_column({"KEYS"}, count_keys(note).value_or(0));
+    out.extra_column({"TOOK"}, fmt::format("{:.1f}s", static_cast<double>(made.took_ms) / 1000));
+}
+
 Result<void> print(Context& context, const SnapshotPlan& plan, const SnapshotMade& made, std::string_view outcome) {
     output::Document document("Snapshot", context.kube_context());
     const bool planned = outcome == "planned";
-    const SnapshotNote made_of = note_for(plan, made.on_disk);
-    const auto bytes = kube::parse_quantity(made.snapshot.restore_size);
-    Json item{{"instance", plan.picture().name}, {"namespace", text_or_null(plan.picture().ns)}};
-    item["snapshot"] = plan.name();
-    item["outcome"] = outcome;
-    item["node"] = made_of.node;
-    item["role"] = made_of.role;
-    item["why"] = plan.source.why;
-    item["claim"] = plan.volume.claim;
-    item["volume"] = plan.claim.volume;
-    item["mountPath"] = plan.volume.mount_path;
-    item["directory"] = plan.volume.directory;
-    item["driver"] = text_or_null(plan.driver);
-    item["class"] = plan.chosen.name;
-    item["classWhy"] = plan.chosen.why;
-    item["deletionPolicy"] = text_or_null(plan.chosen.deletion_policy);
-    item["server"] = made_of.server;
-    item["serverVersion"] = text_or_null(made_of.version);
-    item["image"] = made_of.image;
-    item["replid"] = text_or_null(made_of.replid);
-    item["offset"] = value_or_null(made_of.offset);
-    item["keys"] = plan.disk.keys;
-    item["aof"] = plan.disk.aof;
-    item["saved"] = text_or_null(made.on_disk.saved);
-    item["synced"] = planned ? Json(nullptr) : Json(made.on_disk.synced);
-    item["holds"] = text_or_null(made.on_disk.says);
-    item["taken"] = text_or_null(made.snapshot.taken);
-    item["restoreSize"] = text_or_null(made.snapshot.restore_size);
-    item["restoreBytes"] = value_or_null(bytes);
-    item["tookMs"] = planned ? Json(nullptr) : Json(made.took_ms);
-    item["remove"] = plan.removal().text();
-    document.add_item(std::move(item));
+    const Fields row = fields_of(snapshot_fields, plan, made, note_for(plan, made.on_disk), outcome, plan.instance().ns,
+                                 plan.removal().text());
+    document.add_item(row.json);
     document.add_name(plan.name());
     if (made.error) document.add_error({plan.picture().full_name(), plan.source.node->name, *made.error});
     if (!planned && !made.on_disk.synced)
         document.add_finding({"SNAPSHOT_AS_AFTER_A_CRASH", Severity::warning, plan.picture().full_name(),
                               plan.source.node->name, "the snapshot contains " + made.on_disk.says,
                               Hint("config set", "appendfsync", "everysec") + ", or " + Hint("backup rdb")});
-    if (!planned) {
-        output::Table table{"", {{"SNAPSHOT"}, {"NODE"}, {"READY"}, {"SIZE"}, {"KEYS"}, {"TOOK"}}, {}};
-        table.rows.push_back(
-            {plan.name(), made_of.node,
-             made.snapshot.ready ? output::Cell("yes", output::Tone::good) : output::Cell("no", output::Tone::bad),
-             bytes ? human_bytes(static_cast<uint64_t>(*bytes)) : std::string(),
-             std::to_string(count_keys(made_of).value_or(0)),
-             fmt::format("{:.1f}s", static_cast<double>(made.took_ms) / 1000)});
-        document.add_table(std::move(table));
-    }
+    if (!planned) document.add_table({"", row.columns, {row.cells}});
     TRY(context.output().print(document));
     if (made.snapshot.ready && !output::is_document(context.output().settings().format))
         context.output().note("the snapshot contains " + made.on_disk.says);
@@ -142,6 +151,7 @@ void bind_snapshot_create(Spec& spec) {
     spec.examples = {"redisctl snapshot create --dry-run", "redisctl snapshot create redis-1 --class csi-snapclass",
                      "redisctl snapshot create --instance redis --wait 15m --json"};
     spec.obeys_node = true;
+    spec.documents = {{"Snapshot", {schema_of<snapshot_fields>}}};
     spec.run = [options](Context& context) { return run(context, *options); };
 }
 

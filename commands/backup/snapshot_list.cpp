@@ -46,6 +46,46 @@ output::Cell ready_cell(const kube::VolumeSnapshot& snapshot) {
     return {snapshot.error.empty() ? "not yet" : "failed", output::Tone::bad};
 }
 
+void listed_snapshot_fields(Fields& out, const Listed& listed, int64_t now) {
+    const auto& [snapshot, note, owner, ours] = listed;
+    const fleet::Instance& instance = or_empty(owner);
+    const std::string server = note.server.empty() ? "" : note.server + " " + note.version;
+    std::optional<int64_t> age;
+    if (const auto created = parse_rfc3339(snapshot.created)) age = std::max<int64_t>(now - *created, 0);
+
+    out.instance(instance.name, instance.ns).column("INSTANCE", instance.full_name());
+    out.add("snapshot", snapshot.meta.name, "name of the VolumeSnapshot").column("SNAPSHOT");
+    out.text_or_null("node", note.node,
+                     "the node whose volume was copied; if redisctl did not create the snapshot, the node "
+                     "that now uses the PVC")
+        .column("NODE");
+    out.text_or_null("role", note.role,
+                     "role of the node when the snapshot was taken; this and the following fields are null "
+                     "if redisctl did not create the snapshot");
+    out.text_or_null(
+           "claim", snapshot.claim,
+           "the PersistentVolumeClaim; null if the snapshot was created from an existing VolumeSnapshotContent")
+        .column("PVC");
+    out.text_or_null("class", snapshot.snapshot_class).column("CLASS").wide();
+    out.add("ready", snapshot.ready, "true if a volume can be created from the snapshot")
+        .column("READY", ready_cell(snapshot));
+    out.text_or_null("created", snapshot.created, "RFC 3339");
+    out.text_or_null("taken", snapshot.taken, "RFC 3339; time the driver took the snapshot");
+    out.add("ageSeconds", age).column("AGE", seconds_cell);
+    out.text_or_null("restoreSize", snapshot.restore_size, "a quantity");
+    out.add("restoreBytes", kube::parse_quantity(snapshot.restore_size)).column("SIZE", bytes_cell);
+    out.text_or_null("server", note.server, "redis or valkey").column("SERVER", server).wide();
+    out.text_or_null("serverVersion", note.version);
+    out.text_or_null("replid", note.replid);
+    out.add("offset", note.offset);
+    out.custom("keys", value_or_null(note.keys),
+               is::or_null(is::map_of(is::integer(), "key counts per database (such as db0)")));
+    out.add("aof", note.aof);
+    out.add("byRedisctl", ours).column("CREATED-BY", ours ? "redisctl" : "others").wide();
+    out.extra_column(output::numbers("KEYS"), count_keys(note));
+    out.move_to_end({"AGE", "CLASS", "SERVER", "CREATED-BY"});
+}
+
 Result<std::vector<Listed>> find_snapshots(Context& context, const fleet::Inventory& inventory) {
     kube::Client& client = *context.client();
     const std::string ns = context.globals().all_namespaces ? "" : client.config().ns;
@@ -79,47 +119,14 @@ Result<ExitCode> run_snapshot_list(Context& context) {
                           "--host and --sentinel connect without Kubernetes", Hint("backup list"), "NO_POD"});
     TRY_ASSIGN(const std::vector<Listed> listed, find_snapshots(context, found.inventory));
     output::Document document("SnapshotList", context.kube_context());
-    output::Table table{"",
-                        {{"INSTANCE"},
-                         {"SNAPSHOT"},
-                         {"NODE"},
-                         {"PVC"},
-                         {"READY"},
-                         output::numbers("SIZE"),
-                         output::numbers("KEYS"),
-                         output::numbers("AGE"),
-                         {"CLASS", output::Show::wide_only},
-                         {"SERVER", output::Show::wide_only},
-                         {"CREATED-BY", output::Show::wide_only}},
-                        {}};
+    output::Table table = empty_table("", listed_snapshot_fields);
     const int64_t now = parse_rfc3339(rfc3339_now()).value_or(0);
     bool bad = false;
     for (const Listed& one : listed) {
         const auto& [snapshot, note, instance, ours] = one;
-        const auto bytes = kube::parse_quantity(snapshot.restore_size);
-        const auto keys = count_keys(note);
-        const auto created = parse_rfc3339(snapshot.created);
-        const std::optional<int64_t> age = created ? std::optional(std::max<int64_t>(now - *created, 0)) : std::nullopt;
-        Json item{{"instance", instance->name}, {"namespace", text_or_null(instance->ns)}};
-        item["snapshot"] = snapshot.meta.name;
-        item["node"] = text_or_null(note.node);
-        item["role"] = text_or_null(note.role);
-        item["claim"] = text_or_null(snapshot.claim);
-        item["class"] = text_or_null(snapshot.snapshot_class);
-        item["ready"] = snapshot.ready;
-        item["created"] = text_or_null(snapshot.created);
-        item["taken"] = text_or_null(snapshot.taken);
-        item["ageSeconds"] = value_or_null(age);
-        item["restoreSize"] = text_or_null(snapshot.restore_size);
-        item["restoreBytes"] = value_or_null(bytes);
-        item["server"] = text_or_null(note.server);
-        item["serverVersion"] = text_or_null(note.version);
-        item["replid"] = text_or_null(note.replid);
-        item["offset"] = value_or_null(note.offset);
-        item["keys"] = value_or_null(note.keys);
-        item["aof"] = value_or_null(note.aof);
-        item["byRedisctl"] = ours;
-        document.add_item(std::move(item));
+        Fields row = fields_of(listed_snapshot_fields, one, now);
+        document.add_item(std::move(row.json));
+        table.rows.push_back(std::move(row.cells));
         document.add_name(snapshot.meta.name);
         if (!snapshot.error.empty() && !snapshot.ready) {
             bad = true;
@@ -131,12 +138,6 @@ Result<ExitCode> run_snapshot_list(Context& context) {
                        Hint::kubectl("delete volumesnapshot", snapshot.meta.name, "-n", snapshot.meta.ns),
                        "SNAPSHOT_FAILED"}});
         }
-        table.rows.push_back({instance->full_name(), snapshot.meta.name, note.node, snapshot.claim,
-                              ready_cell(snapshot), bytes_cell(bytes),
-                              keys ? output::Cell(std::to_string(*keys)) : output::Cell(), seconds_cell(age),
-                              snapshot.snapshot_class,
-                              note.server.empty() ? std::string() : note.server + " " + note.version,
-                              ours ? "redisctl" : "others"});
     }
     document.add_table(std::move(table));
     document.set_if_empty("no VolumeSnapshots found for these instances");
@@ -149,6 +150,7 @@ Result<ExitCode> run_snapshot_list(Context& context) {
 void bind_snapshot_list(Spec& spec) {
     spec.examples = {"redisctl snapshot list", "redisctl snapshot list -A -o wide",
                      "redisctl snapshot list --instance redis --json"};
+    spec.documents = {{"SnapshotList", {schema_of<listed_snapshot_fields>}}};
     spec.run = run_snapshot_list;
 }
 

@@ -7,6 +7,7 @@
 #include "migrate/progress.h"
 #include "report/answer.h"
 #include "report/console.h"
+#include "report/fields.h"
 #include "session/look.h"
 
 #include <nlohmann/json.hpp>
@@ -25,12 +26,32 @@ struct MigrateFlags {
     bool no_probe = false, keep_services = false;
 };
 
-nlohmann::ordered_json side_json(const migrate::SideState& side) {
-    return {{"name", side.node},
-            {"server", side.server},
-            {"version", side.version},
-            {"keys", value_or_null(side.keys)},
-            {"clients", value_or_null(side.clients)}};
+void side_fields(Fields& out, const migrate::SideState& side) {
+    out.add("name", side.node);
+    out.add("server", side.server, "redis or valkey");
+    out.add("version", side.version);
+    out.add("keys", side.keys);
+    out.custom("clients", value_or_null(side.clients),
+               is::or_null(is::array(is::text("a connected application: its address, and its name if it has one"))));
+}
+
+void migration_fields(Fields& out, const topology::Picture& instance, const migrate::Progress& progress) {
+    Json hints = Json::array();
+    for (const migrate::NextLine& next : progress.next) hints.push_back(next.line);
+    out.instance(instance.name, instance.ns);
+    out.custom("stage", migrate::stage_name(progress.sides.stage),
+               {{"description", "follows: the target is a replica; moved: the source is a replica"},
+                {"enum", Json::array({"apart", "follows", "moved"})}});
+    out.object("source", side_fields, progress.source);
+    out.object("target", side_fields, progress.target);
+    out.text_or_null("follower", progress.follower, "the side that replicates from the other");
+    out.add("linkUp", progress.link_up);
+    out.add("copying", progress.copying, "whether a full resync is running");
+    out.add("behindBytes", progress.behind_bytes);
+    out.add("refusedCommands", progress.refused_commands,
+            "number of commands that the replicating side did not "
+            "recognize; null if that server has no such counter");
+    out.texts("hints", hints, "a command to run next");
 }
 
 output::Table side_table(const migrate::Progress& progress) {
@@ -57,19 +78,7 @@ Result<ExitCode> show_progress(Context& context, const MigrateFlags& flags) {
     TRY_ASSIGN(const migrate::ProgressLook seen, migrate::look_at_progress(context, flags.options.target));
     const migrate::Progress& progress = seen.progress;
     output::Document document("MigrationStatus", context.kube_context());
-    nlohmann::ordered_json item{{"instance", seen.look.pictures.front().name},
-                                {"namespace", text_or_null(seen.look.pictures.front().ns)},
-                                {"stage", migrate::stage_name(progress.sides.stage)},
-                                {"source", side_json(progress.source)},
-                                {"target", side_json(progress.target)}};
-    item["follower"] = text_or_null(progress.follower);
-    item["linkUp"] = progress.link_up;
-    item["copying"] = progress.copying;
-    item["behindBytes"] = value_or_null(progress.behind_bytes);
-    item["refusedCommands"] = value_or_null(progress.refused_commands);
-    item["hints"] = nlohmann::ordered_json::array();
-    for (const migrate::NextLine& next : progress.next) item["hints"].push_back(next.line);
-    document.add_item(std::move(item));
+    document.add_item(fields_of(migration_fields, seen.look.pictures.front(), progress).json);
     document.add_name(progress.sides.stage == migrate::Stage::moved ? progress.sides.target : progress.sides.source);
     document.add_table(side_table(progress));
     output::Table next{"", {{"NEXT"}, {"WHY"}}, {}};
@@ -143,6 +152,7 @@ void bind_migrate_status(Spec& spec) {
     auto flags = std::make_shared<MigrateFlags>();
     spec.options = other_system_options(flags->options.target);
     spec.examples = {"redisctl migrate status --host old:6379 --to-host new:6379"};
+    spec.documents = {{"MigrationStatus", {schema_of<migration_fields>}}};
     spec.run = [flags](Context& context) { return show_progress(context, *flags); };
 }
 

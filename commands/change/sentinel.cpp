@@ -1,8 +1,8 @@
-#include "base/json_values.h"
 #include "commands/command.h"
 #include "health/link_findings.h"
 #include "observe/observe.h"
 #include "report/answer.h"
+#include "report/fields.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -181,71 +181,80 @@ Table check_table(const Picture& picture, const Council& council) {
     return table;
 }
 
-Json view_json(const Recalled& one, bool replica) {
-    Json json{{"address", one.address},
-              {"node", text_or_null(one.node)},
-              {"standing", topology::standing_name(one.standing)},
-              {"heard", one.heard},
-              {"id", text_or_null(one.told.id)},
-              {"flags", one.told.flags},
-              {"silentMs", value_or_null(one.told.silent_ms)}};
-    if (!replica) return json;
-    json["linkStatus"] = one.told.link_up ? Json(*one.told.link_up ? "up" : "down") : Json(nullptr);
-    json["offset"] = value_or_null(one.told.offset);
-    json["priority"] = value_or_null(one.told.priority);
-    return json;
+void known_peer_fields(Fields& out, const Recalled& one) {
+    out.add("address", one.address, "address as the Sentinel reports it");
+    out.text_or_null("node", one.node,
+                     "a node of this instance, or namespace/instance/node for a node of another instance");
+    out.one_of("standing", topology::standing_name(one.standing), {"here", "silent", "ghost", "elsewhere", "crossed"});
+    out.add("heard", one.heard, "true if this Sentinel recently received a reply from the node");
+    out.text_or_null("id", one.told.id, "run ID of a replica, or Sentinel ID of a Sentinel");
+    out.add("flags", one.told.flags);
+    out.add("silentMs", one.told.silent_ms,
+            "time since the node's last valid reply to this Sentinel, or since the node was added");
 }
 
-Json view_json(const SentinelPicture& sentinel, const CouncilMember& member) {
-    const redis::SentinelView view = sentinel.view.value_or(redis::SentinelView{});
-    const redis::SentinelMaster master = sentinel.master.value_or(redis::SentinelMaster{});
-    const auto counted = [&](int64_t number) { return member.voters == 0 ? Json(nullptr) : Json(number); };
-    Json json{{"name", sentinel.name},
-              {"pod", text_or_null(sentinel.pod)},
-              {"k8sNode", text_or_null(sentinel.k8s_node)},
-              {"address", text_or_null(sentinel.address)},
-              {"version", text_or_null(view.version)},
-              {"runId", text_or_null(view.run_id)},
-              {"id", text_or_null(member.my_id)},
-              {"tilt", value_or_null(view.tilt)},
-              {"masterName", text_or_null(master.name)},
-              {"master", text_or_null(sentinel.master_node)},
-              {"masterHost", text_or_null(master.host)},
-              {"masterPort", value_or_null(master.port)},
-              {"onMaster", member.on_master},
-              {"flags", text_or_null(master.flags)},
-              {"epoch", value_or_null(master.config_epoch)},
-              {"quorum", value_or_null(master.quorum)},
-              {"downAfterMs", value_or_null(master.down_after_ms)},
-              {"failoverTimeoutMs", value_or_null(master.failover_timeout_ms)},
-              {"parallelSyncs", value_or_null(master.parallel_syncs)},
-              {"scripts", master.scripts},
-              {"checkQuorum",
-               member.quorum_ok ? Json{{"ok", *member.quorum_ok}, {"message", member.quorum_words}} : Json(nullptr)},
-              {"voters", counted(member.voters)},
-              {"votes", counted(member.votes)},
-              {"votesNeeded", counted(member.needed)},
-              {"agreeing", counted(member.agreeing)},
-              {"replicas", Json::array()},
-              {"sentinels", Json::array()}};
-    for (const Recalled& one : member.replicas) json["replicas"].push_back(view_json(one, true));
-    for (const Recalled& one : member.sentinels) json["sentinels"].push_back(view_json(one, false));
-    const std::optional<Error>& error = sentinel.master ? member.error : sentinel.error;
-    json["error"] = error_or_null(error, sentinel.name);
-    return json;
+void known_replica_fields(Fields& out, const Recalled& one) {
+    known_peer_fields(out, one);
+    out.link_status(one.told.link_up);
+    out.add("offset", one.told.offset);
+    out.add("priority", one.told.priority);
 }
 
-Json item_of(const Picture& picture, const Council& council) {
-    Json item{{"instance", picture.name},
-              {"namespace", text_or_null(picture.ns)},
-              {"system", picture.system},
-              {"master", text_or_null(council.master)},
-              {"canFailOver", value_or_null(council.can_fail_over)},
-              {"obstacles", council.obstacles},
-              {"sentinels", Json::array()}};
+void quorum_check_fields(Fields& out, bool ok, const std::string& message) {
+    out.add("ok", ok);
+    out.add("message", message);
+}
+
+void sentinel_view_fields(Fields& out, const std::pair<SentinelPicture, CouncilMember>& state) {
+    const auto& [sentinel, member] = state;
+    const redis::SentinelView& view = or_empty(sentinel.view);
+    const redis::SentinelMaster& master = or_empty(sentinel.master);
+    const bool has_voters = member.voters != 0;
+    out.add("name", sentinel.name);
+    out.text_or_null("pod", sentinel.pod);
+    out.text_or_null("k8sNode", sentinel.k8s_node);
+    out.text_or_null("address", sentinel.address);
+    out.text_or_null("version", view.version);
+    out.text_or_null("runId", view.run_id);
+    out.text_or_null("id", member.my_id, "ID that the Sentinels use for each other; null before 6.2");
+    out.add("tilt", view.tilt);
+    out.text_or_null("masterName", master.name, "name under which this Sentinel monitors the master");
+    out.text_or_null("master", sentinel.master_node, "the monitored node; null if it does not belong to the instance");
+    out.text_or_null("masterHost", master.host);
+    out.add("masterPort", master.port);
+    out.add("onMaster", member.on_master, "true if this Sentinel monitors the instance's master");
+    out.text_or_null("flags", master.flags);
+    out.add("epoch", master.config_epoch);
+    out.add("quorum", master.quorum);
+    out.add("downAfterMs", master.down_after_ms);
+    out.add("failoverTimeoutMs", master.failover_timeout_ms);
+    out.add("parallelSyncs", master.parallel_syncs);
+    out.texts("scripts", master.scripts, "notification-script, client-reconfig-script");
+    out.object("checkQuorum", quorum_check_fields, member.quorum_ok == true, member.quorum_words)
+        .null_unless(member.quorum_ok.has_value());
+    out.add("voters", known_if(has_voters, member.voters), "number of known Sentinels, including this one");
+    out.add("votes", known_if(has_voters, member.votes),
+            "number of voters that can vote for this Sentinel in a failover");
+    out.add("votesNeeded", known_if(has_voters, member.needed),
+            "the quorum or a majority of the voters, whichever is larger");
+    out.add("agreeing", known_if(has_voters, member.agreeing),
+            "number of Sentinels that can confirm that the master is down; a failover needs at least the quorum");
+    out.list("replicas", known_replica_fields, member.replicas);
+    out.list("sentinels", known_peer_fields, member.sentinels);
+    out.error(sentinel.master ? member.error : sentinel.error, sentinel.name);
+}
+
+void sentinel_group_fields(Fields& out, const Picture& picture, const Council& council) {
+    std::vector<std::pair<SentinelPicture, CouncilMember>> sentinels;
+    sentinels.reserve(picture.sentinels.size());
     for (size_t i = 0; i < picture.sentinels.size(); i++)
-        item["sentinels"].push_back(view_json(picture.sentinels[i], council.members[i]));
-    return item;
+        sentinels.emplace_back(picture.sentinels[i], council.members[i]);
+    out.instance(picture.name, picture.ns);
+    out.add("system", picture.system);
+    out.text_or_null("master", council.master, "null if it is unknown");
+    out.add("canFailOver", council.can_fail_over, "null if no Sentinel responded");
+    out.texts("obstacles", council.obstacles, "a reason why Sentinel cannot fail over");
+    out.list("sentinels", sentinel_view_fields, sentinels);
 }
 
 Result<observe::Observation> observe_sentinels(Context& context) {
@@ -259,7 +268,7 @@ output::Document document_of(const Context& context, const observe::Observation&
     for (const failover::Facts& facts : seen.instances) {
         const Picture& picture = facts.picture;
         const Council& council = facts.council;
-        document.add_item(item_of(picture, council));
+        document.add_item(fields_of(sentinel_group_fields, picture, council).json);
         for (size_t n = 0; n < picture.sentinels.size(); n++) {
             const SentinelPicture& sentinel = picture.sentinels[n];
             const std::optional<Error>& error = sentinel.master ? council.members[n].error : sentinel.error;
@@ -314,6 +323,7 @@ void bind_sentinel(Spec& spec) {
     spec.examples = {"redisctl sentinel", "redisctl sentinel sentinels --instance redis",
                      "redisctl sentinel replicas --sentinel db1:26379 --master-name mymaster",
                      "redisctl sentinel --json"};
+    spec.documents = {{"SentinelView", {schema_of<sentinel_group_fields>}}};
     spec.run = [arguments](Context& context) { return run_view(context, *arguments); };
 }
 

@@ -1,4 +1,3 @@
-#include "base/json_values.h"
 #include "base/text.h"
 #include "commands/command.h"
 #include "commands/flags.h"
@@ -80,54 +79,56 @@ Result<std::vector<ConnectedClient>> others(const std::vector<redis::Value>& rep
     return clients;
 }
 
+void client_group_fields(Fields& out, const Crowd& group, const std::string& by) {
+    out.add("value", group.value, "the value shared by the connections in this group").column(upper(by));
+    out.add("connections", group.connections).column("CONNECTIONS");
+    out.custom("types", group.types, is::map_of(is::integer(), "normal, replica, master, pubsub"))
+        .column("TYPES", types_text(group));
+    out.add("blocked", group.blocked).column("BLOCKED").wide();
+    out.add("oldestSeconds", group.oldest_seconds, "age of the oldest connection")
+        .column("OLDEST", seconds_cell)
+        .if_room();
+    out.add("idleSeconds", group.idle_seconds, "time since the last command on any connection in this group")
+        .column("IDLE", seconds_cell);
+    out.move_to_end({"BLOCKED"});
+    out.add("outputBytes", group.output_bytes, "bytes waiting to be sent").column("OUTPUT", bytes_cell).wide();
+}
+
+void clients_fields(Fields& out, redis::Role role, std::optional<size_t> connections, const std::string& by,
+                    const std::vector<Crowd>& groups, bool more) {
+    out.custom("role", redis::role_name(role), is::role());
+    out.add("connections", connections, "number of connections, excluding redisctl's own");
+    out.add("by", by);
+    out.list("groups", client_group_fields, groups, by).null_unless(connections.has_value());
+    out.add("more", more, "true if smaller groups were omitted");
+}
+
 Result<ExitCode> run(Context& context, const ClientsOptions& options) {
     TRY_ASSIGN(const Asked asked,
                ask_each(context, options.nodes, {{"INFO", "replication"}, {"CLIENT", "LIST"}, {"CLIENT", "ID"}},
                         Sentinels::left_out));
     output::Document document("Clients", context.kube_context());
-    constexpr auto wide = output::Show::wide_only;
-    const std::vector<output::Column> columns{{"NODE"},
-                                              {"ROLE"},
-                                              {upper(options.by)},
-                                              output::numbers("CONNECTIONS"),
-                                              {"TYPES"},
-                                              output::numbers("OLDEST", output::Show::if_room),
-                                              output::numbers("IDLE"),
-                                              output::numbers("BLOCKED", wide),
-                                              output::numbers("OUTPUT", wide)};
+    std::vector<output::Column> columns = fields_of(client_group_fields, Crowd(), options.by).columns;
+    columns.insert(columns.begin(), {output::Column{"NODE"}, {"ROLE"}});
     std::map<const fleet::Instance*, std::vector<std::vector<output::Cell>>> rows_of;
-    const auto fill = [&](const AskedNode& node, Row row) -> std::optional<Error> {
+    const auto fill = [&](const AskedNode& node, Fields& row) -> std::optional<Error> {
         const Result<redis::InfoFields> info = info_of(node.replies, {});
         const auto clients = info ? others(*node.replies) : Result<std::vector<ConnectedClient>>(fail(info.error()));
         const redis::Role role = info ? role_of(*info) : redis::Role::unknown;
-        row.json["role"] = redis::role_name(role);
-        row.json["connections"] = clients ? Json(clients->size()) : Json(nullptr);
-        row.json["by"] = options.by;
-        row.json["groups"] = clients ? Json(Json::array()) : Json(nullptr);
-        row.json["more"] = false;
+        std::vector<Crowd> groups = crowds_of(or_empty(clients), options.by);
+        const bool more = options.top > 0 && std::ssize(groups) > options.top;
+        if (more) groups.resize(options.top);
+        clients_fields(row, role, known_if(clients.has_value(), or_empty(clients).size()), options.by, groups, more);
         if (!clients) return clients.error();
         auto& rows = rows_of[node.instance];
-        int64_t shown_groups = 0;
-        for (const Crowd& crowd : crowds_of(*clients, options.by)) {
-            if (options.top > 0 && ++shown_groups > options.top) {
-                row.json["more"] = true;
-                rows.push_back({node.node->name, role_word(role), "…", {}, {}, {}, {}, {}, {}});
-                break;
-            }
-            row.json["groups"].push_back({{"value", crowd.value},
-                                          {"connections", crowd.connections},
-                                          {"types", crowd.types},
-                                          {"blocked", crowd.blocked},
-                                          {"oldestSeconds", value_or_null(crowd.oldest_seconds)},
-                                          {"idleSeconds", value_or_null(crowd.idle_seconds)},
-                                          {"outputBytes", crowd.output_bytes}});
-            rows.push_back({node.node->name, role_word(role), crowd.value, crowd.connections, types_text(crowd),
-                            seconds_cell(crowd.oldest_seconds), seconds_cell(crowd.idle_seconds), crowd.blocked,
-                            bytes_cell(crowd.output_bytes)});
+        for (const Crowd& group : groups) {
+            auto& cells = rows.emplace_back(fields_of(client_group_fields, group, options.by).cells);
+            cells.insert(cells.begin(), {node.node->name, role_word(role)});
         }
+        if (more) rows.push_back({node.node->name, role_word(role), "…", {}, {}, {}, {}, {}, {}});
         return std::nullopt;
     };
-    const Answered answered = fill_rows(document, asked, {}, fill);
+    const Answered answered = fill_rows(document, asked, fill);
     for (const fleet::Instance& instance : asked.found.inventory.instances)
         if (rows_of.contains(&instance))
             document.add_table({instance.full_name(), columns, std::move(rows_of.at(&instance))});
@@ -150,6 +151,7 @@ void bind_clients(Spec& spec) {
     spec.positionals = {nodes_to_show(options->nodes)};
     spec.examples = {"redisctl clients", "redisctl clients --by name redis-0",
                      "redisctl clients --by command --limit 5"};
+    spec.documents = {{"Clients", {rows_schema<clients_fields>}}};
     spec.run = [options](Context& context) { return run(context, *options); };
 }
 

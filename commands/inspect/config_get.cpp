@@ -70,7 +70,7 @@ Result<ExitCode> show(Context& context, const ConfigOptions& options, bool only_
     bool differs = false;
     for (const fleet::Instance& instance : asked.found.inventory.instances)
         if (only_differences) wanted[&instance] = differing(nodes, &instance, options.own_too);
-    const auto fill = [&](const AskedNode& node, Row row) -> std::optional<Error> {
+    const auto fill = [&](const AskedNode& node, Fields& row) -> std::optional<Error> {
         const auto& [asked_node, parameters] = nodes[static_cast<size_t>(&node - asked.nodes.data())];
         row.json["parameters"] = parameters ? Json(Json::object()) : Json(nullptr);
         if (!parameters) return parameters.error();
@@ -84,7 +84,7 @@ Result<ExitCode> show(Context& context, const ConfigOptions& options, bool only_
         }
         return std::nullopt;
     };
-    const Answered answered = fill_rows(document, asked, {}, fill);
+    const Answered answered = fill_rows(document, asked, fill);
     for (const fleet::Instance& instance : asked.found.inventory.instances)
         if (tables.contains(&instance)) document.add_table(tables.at(&instance).table(instance.full_name()));
     return print_known(context, std::move(document), asked,

@@ -69,7 +69,7 @@ class Origins {
         }
         output::Document document("ConfigOrigin", context_.kube_context());
         const Answered answered =
-            fill_rows(document, asked, {}, [&](const AskedNode& node, Row row) { return fill(node, row); });
+            fill_rows(document, asked, [&](const AskedNode& node, Fields& row) { return fill(node, row); });
         bool all_read = true;
         for (const fleet::Instance& instance : asked.found.inventory.instances) {
             if (tables_.contains(&instance)) document.add_table(std::move(tables_.at(&instance)));
@@ -85,7 +85,7 @@ class Origins {
     }
 
   private:
-    std::optional<Error> fill(const AskedNode& node, Row row) {
+    std::optional<Error> fill(const AskedNode& node, Fields& row) {
         const Result<Parameters> parameters = parameters_of(node);
         row.json["parameters"] = parameters ? Json(Json::array()) : Json(nullptr);
         if (!parameters) return parameters.error();

@@ -6,6 +6,7 @@
 #include "migrate/progress.h"
 #include "redis/rdb_version.h"
 #include "report/answer.h"
+#include "report/fields.h"
 #include "session/look.h"
 #include "session/node_names.h"
 
@@ -120,58 +121,60 @@ std::string summary(const std::string& source, const Comparison& comparison) {
     return text;
 }
 
-nlohmann::ordered_json keys_json(const std::vector<ListedKey>& keys) {
-    nlohmann::ordered_json list = nlohmann::ordered_json::array();
-    for (const ListedKey& key : keys)
-        list.push_back({{"database", key.database},
-                        {"key", printable(key.key)},
-                        {"keyBase64", base64_encode(key.key)},
-                        {"kind", verdict_name(key.verdict)},
-                        {"source", text_or_null(key.source)},
-                        {"target", text_or_null(key.target)}});
-    return list;
+template <bool compared>
+void listed_key_fields(Fields& out, const ListedKey& key) {
+    const Json kinds = compared ? is::one_of({"missing", "extra", "type", "value", "expiry"})
+                                : is::one_of({"changing", "unsupported"});
+    out.add("database", key.database).column("DB");
+    out.add("key", printable(key.key), "the key name, with unprintable bytes escaped").column("KEY", key.key);
+    out.add("keyBase64", base64_encode(key.key), "the exact name");
+    out.custom("kind", verdict_name(key.verdict), kinds).column("KIND");
+    out.text_or_null("source", key.source, "type, size and expiry on the source; null if the key is absent")
+        .column("SOURCE");
+    out.text_or_null("target", key.target, "type, size and expiry on the target; null if the key is absent")
+        .column("TARGET");
+}
+
+void comparison_fields(Fields& out, const topology::Picture& state, const std::string& source, const Comparison& one,
+                       const std::string& hint) {
+    out.instance(state.name, state.ns);
+    out.add("source", source, "the master or, in a migration, the node that the other instance replicates from");
+    out.add("target", one.target, "the node that is compared with the source").column("NODE");
+    out.one_of("result", one.result(), {"identical", "sample-matches", "different", "unknown"}).column("RESULT");
+    out.add("all", one.complete, "true if every key on both nodes was scanned");
+    out.add("sourceKeys", one.source_keys, "number of keys at the start, in all databases").column("SOURCE-KEYS");
+    out.add("targetKeys", one.target_keys).column("KEYS");
+    out.move_to_end({"SOURCE-KEYS"});
+    out.add("equal", one.equal).column("EQUAL");
+    out.add("different", one.different).column("DIFFERENT");
+    out.add("notCompared", one.not_compared, "keys that kept changing, or whose type cannot be read")
+        .column("NOT-COMPARED");
+    out.list("differences", listed_key_fields<true>, one.differences);
+    out.list("notComparedKeys", listed_key_fields<false>, one.skipped);
+    out.text_or_null("hint", hint, "the command to run next");
+    out.error(one.error, one.failed_node);
 }
 
 output::Table keys_table(const char* title, const std::string& node, const std::vector<ListedKey>& keys,
                          int64_t total) {
-    output::Table table{fmt::format("{} on {}: {} of {}", title, node, keys.size(), counted(total, "key")),
-                        {output::numbers("DB"), {"KEY"}, {"KIND"}, {"SOURCE"}, {"TARGET"}},
-                        {}};
-    table.rows.reserve(keys.size());
-    for (const ListedKey& key : keys)
-        table.rows.push_back({key.database, key.key, verdict_name(key.verdict), key.source, key.target});
-    return table;
+    return tabulate(fmt::format("{} on {}: {} of {}", title, node, keys.size(), counted(total, "key")),
+                    listed_key_fields<true>, keys);
 }
 
 output::Document make_document(const Context& context, const Scope& scope, const std::vector<Comparison>& comparisons) {
     const topology::Picture& state = scope.look.pictures.front();
     output::Document document("DataDiff", context.kube_context());
-    output::Table overview{"", {{"NODE"}, {"RESULT"}}, {}}, next_commands{"", {{"NEXT"}, {"WHY"}}, {}};
-    for (const char* title : {"KEYS", "SOURCE-KEYS", "EQUAL", "DIFFERENT", "NOT-COMPARED"})
-        overview.columns.push_back(output::numbers(title));
+    output::Table overview = empty_table("", comparison_fields);
+    output::Table next_commands{"", {{"NEXT"}, {"WHY"}}, {}};
     for (const Comparison& one : comparisons) {
         const std::optional<migrate::NextLine> next = next_command(scope, one);
-        document.add_item({{"instance", state.name},
-                           {"namespace", text_or_null(state.ns)},
-                           {"source", scope.source},
-                           {"target", one.target},
-                           {"result", one.result()},
-                           {"all", one.complete},
-                           {"sourceKeys", value_or_null(one.source_keys)},
-                           {"targetKeys", value_or_null(one.target_keys)},
-                           {"equal", one.equal},
-                           {"different", one.different},
-                           {"notCompared", one.not_compared},
-                           {"differences", keys_json(one.differences)},
-                           {"notComparedKeys", keys_json(one.skipped)},
-                           {"hint", text_or_null(next ? next->line : "")},
-                           {"error", error_or_null(one.error, one.failed_node)}});
+        Fields row = fields_of(comparison_fields, state, scope.source, one, or_empty(next).line);
+        document.add_item(std::move(row.json));
         if (one.different > 0) document.add_name(one.target);
         if (one.error && std::ranges::count(document.errors(), one.failed_node, &output::ErrorItem::node) == 0)
             document.add_error({state.full_name(), one.failed_node, *one.error});
         overview.heading += (overview.heading.empty() ? "" : "\n") + summary(scope.source, one);
-        overview.rows.push_back(
-            {one.target, one.result(), one.target_keys, one.source_keys, one.equal, one.different, one.not_compared});
+        overview.rows.push_back(std::move(row.cells));
         if (next &&
             std::ranges::none_of(next_commands.rows, [&](const auto& row) { return row[0].text == next->line; }))
             next_commands.rows.push_back({next->line, next->why});
@@ -226,6 +229,7 @@ void bind_data_diff(Spec& spec) {
     spec.options.insert(spec.options.end(), other.begin(), other.end());
     spec.examples = {"redisctl data diff", "redisctl data diff --all --node redis-1 --rate 20000",
                      "redisctl data diff --all --host old:6379 --to-host new:6379"};
+    spec.documents = {{"DataDiff", {schema_of<data_diff::comparison_fields>}}};
     spec.run = [flags](Context& context) { return data_diff::run_diff(context, *flags); };
 }
 

@@ -1,5 +1,4 @@
 #include "base/interrupt.h"
-#include "base/json_values.h"
 #include "base/reasons.h"
 #include "base/text.h"
 #include "base/time.h"
@@ -114,6 +113,7 @@ void bind_forward(Spec& spec) {
                          &options->port}};
     spec.examples = {"redisctl forward", "redisctl forward 6380 --node redis-1",
                      "redisctl forward --node redis-sentinel-0", "redisctl forward 0 --json"};
+    spec.documents = {{"ForwardEvent", {.whole = members_of<forward_event_fields>}}};
     spec.run = [options](Context& context) { return Forwarding(context, *options).run(); };
 }
 

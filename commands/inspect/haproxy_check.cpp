@@ -1,12 +1,12 @@
 #include "client_config/haproxy_check.h"
 
-#include "base/json_values.h"
 #include "base/shell_words.h"
 #include "client_config/haproxy_match.h"
 #include "client_config/upstream_from_instance.h"
 #include "commands/command.h"
 #include "kube/login/local_file.h"
 #include "report/answer.h"
+#include "report/fields.h"
 #include "session/look.h"
 
 #include <fmt/core.h>
@@ -24,53 +24,52 @@ struct HaproxyCheckOptions {
     bool offline = false;
 };
 
-Json backend_json(const clients::HaproxyJudged& judged) {
-    Json json{
-        {"name", judged.backend->name}, {"line", judged.backend->line}, {"lets", clients::lets_name(judged.lets)}};
-    json["servers"] = Json::array();
-    for (size_t i = 0; i < judged.backend->servers.size(); i++) {
-        const clients::HaproxyServer& server = judged.backend->servers[i];
-        json["servers"].push_back(Json{{"name", server.name},
-                                       {"line", server.line},
-                                       {"address", clients::address_text(server)},
-                                       {"node", text_or_null(judged.nodes[i])}});
+using MatchedServer = std::pair<clients::HaproxyServer, std::string>;  // with its node
+
+void matched_server_fields(Fields& out, const MatchedServer& matched) {
+    const auto& [server, node] = matched;
+    out.add("name", server.name);
+    out.add("line", server.line);
+    out.add("address", clients::address_text(server), "address as written in the file");
+    out.text_or_null("node", node, "the node with this address; null if there is none, or if it is unknown");
+}
+
+void backend_fields(Fields& out, const clients::HaproxyJudged& judged) {
+    const clients::HaproxyBackend& backend = or_empty(judged.backend);
+    std::vector<MatchedServer> servers;
+    std::string nodes;
+    for (size_t i = 0; i < backend.servers.size(); i++) {
+        const std::string& node = judged.nodes[i];
+        servers.emplace_back(backend.servers[i], node);
+        if (!node.empty()) nodes += (nodes.empty() ? "" : ",") + node;
     }
-    return json;
+    out.add("name", backend.name).column("BACKEND");
+    out.add("line", backend.line).column("LINE");
+    out.one_of("lets", clients::lets_name(judged.lets), {"master", "replicas", "all", "none", "unknown"})
+        .column("ROUTES-TO");
+    out.list("servers", matched_server_fields, servers);
+    out.extra_column(output::numbers("SERVERS"), servers.size());
+    out.extra_column({"NODES"}, nodes);
 }
 
-Json problem_json(const clients::HaproxyProblem& problem) {
-    return {{"code", problem.code},
-            {"severity", severity_name(problem.severity)},
-            {"line", problem.line},
-            {"backend", text_or_null(problem.backend)},
-            {"server", text_or_null(problem.server)},
-            {"message", problem.message},
-            {"cause", text_or_null(problem.cause)},
-            {"hint", text_or_null(problem.hint)}};
+void haproxy_problem_fields(Fields& out, const clients::HaproxyProblem& problem) {
+    out.add("code", problem.code);
+    out.one_of("severity", severity_name(problem.severity), {"info", "warning", "critical"});
+    out.add("line", problem.line);
+    out.text_or_null("backend", problem.backend);
+    out.text_or_null("server", problem.server, "null if the finding applies to the whole backend");
+    out.add("message", problem.message);
+    out.text_or_null("cause", problem.cause);
+    out.text_or_null("hint", problem.hint);
 }
 
-Json item_of(const std::string& file, const clients::Upstream* upstream, const clients::HaproxyVerdict& verdict) {
-    Json item{{"instance", upstream ? Json(upstream->name) : Json(nullptr)},
-              {"namespace", upstream ? text_or_null(upstream->ns) : Json(nullptr)},
-              {"file", file},
-              {"backends", Json::array()},
-              {"problems", Json::array()}};
-    for (const clients::HaproxyJudged& judged : verdict.backends) item["backends"].push_back(backend_json(judged));
-    for (const clients::HaproxyProblem& problem : verdict.problems) item["problems"].push_back(problem_json(problem));
-    return item;
-}
-
-output::Table table_of(const std::string& file, const clients::HaproxyVerdict& verdict) {
-    output::Table table{
-        file, {{"BACKEND"}, output::numbers("LINE"), {"ROUTES-TO"}, output::numbers("SERVERS"), {"NODES"}}, {}};
-    for (const clients::HaproxyJudged& judged : verdict.backends) {
-        std::string nodes;
-        for (const std::string& node : judged.nodes)
-            if (!node.empty()) nodes += (nodes.empty() ? "" : ",") + node;
-        table.rows.push_back({judged.backend->name, judged.backend->line, std::string(clients::lets_name(judged.lets)),
-                              judged.backend->servers.size(), nodes});
-    }
-    return table;
+void haproxy_check_fields(Fields& out, const std::string& file, const clients::Upstream& upstream,
+                          const clients::HaproxyVerdict& verdict) {
+    out.text_or_null("instance", upstream.name, "null with --offline");
+    out.text_or_null("namespace", upstream.ns);
+    out.add("file", file);
+    out.list("backends", backend_fields, verdict.backends);
+    out.list("problems", haproxy_problem_fields, verdict.problems);
 }
 
 Result<ExitCode> run(Context& context, const HaproxyCheckOptions& options) {
@@ -99,8 +98,8 @@ Result<ExitCode> run(Context& context, const HaproxyCheckOptions& options) {
     output::Document document("HaproxyCheck", context.kube_context());
     const std::string instance = upstream ? upstream->full_name() : std::string();
     for (const topology::Picture& picture : seen.pictures) add_node_errors(document, picture);
-    document.add_item(item_of(file, upstream ? &*upstream : nullptr, verdict));
-    document.add_table(table_of(file, verdict));
+    document.add_item(fields_of(haproxy_check_fields, file, or_empty(upstream), verdict).json);
+    document.add_table(tabulate(file, backend_fields, verdict.backends));
     for (const clients::HaproxyJudged& judged : verdict.backends) document.add_name(judged.backend->name);
     for (const clients::HaproxyProblem& problem : verdict.problems)
         document.add_finding({problem.code, problem.severity, instance, "",
@@ -122,6 +121,7 @@ void bind_haproxy_check(Spec& spec) {
     spec.positionals = {{"FILE", "The haproxy.cfg to check", &options->file, true}};
     spec.examples = {"redisctl haproxy check /etc/haproxy/haproxy.cfg",
                      "redisctl haproxy check haproxy.cfg --offline --fail-on warning"};
+    spec.documents = {{"HaproxyCheck", {schema_of<haproxy_check_fields>}}};
     spec.run = [options](Context& context) { return run(context, *options); };
 }
 

@@ -1,11 +1,11 @@
 #include "client_config/haproxy_generate.h"
 
-#include "base/json_values.h"
 #include "client_config/kubernetes_manifests.h"
 #include "client_config/upstream_from_instance.h"
 #include "commands/command.h"
 #include "commands/flags.h"
 #include "report/answer.h"
+#include "report/fields.h"
 #include "session/look.h"
 
 #include <fmt/core.h>
@@ -97,20 +97,23 @@ Result<clients::HaproxyDeployment> deployment_of(const Context& context, const H
     return deployment;
 }
 
-Json item_of(const clients::Upstream& upstream, const clients::HaproxyWish& wish, const std::string& text) {
-    Json item{{"instance", upstream.name}, {"namespace", text_or_null(upstream.ns)}};
-    item["writePort"] = wish.write_port;
-    item["readPort"] = wish.read_port;
+void haproxy_server_fields(Fields& out, const clients::UpstreamNode& node) {
+    out.add("name", clients::haproxy_server_name(node.name), "server name in haproxy.cfg");
+    out.add("node", node.name);
+    out.add("address", net::to_string(node.address), "host:port");
+}
+
+void haproxy_config_fields(Fields& out, const clients::Upstream& upstream, const clients::HaproxyWish& wish,
+                           const std::string& text) {
     const bool holds = upstream.redis.login && upstream.redis.read && wish.with_secrets;
-    item["passwordVariable"] = upstream.redis.login && !holds ? Json(wish.password_variable) : Json(nullptr);
-    item["holdsPassword"] = holds;
-    item["servers"] = Json::array();
-    for (const clients::UpstreamNode& node : upstream.nodes)
-        item["servers"].push_back(Json{{"name", clients::haproxy_server_name(node.name)},
-                                       {"node", node.name},
-                                       {"address", net::to_string(node.address)}});
-    item["text"] = text;
-    return item;
+    out.instance(upstream.name, upstream.ns);
+    out.add("writePort", wish.write_port, "port for the master");
+    out.add("readPort", wish.read_port, "port for the connected replicas");
+    out.text_or_null("passwordVariable", upstream.redis.login && !holds ? wish.password_variable : "",
+                     "environment variable that HAProxy reads the password from; null if no password is needed");
+    out.add("holdsPassword", holds, "whether the text contains the password");
+    out.list("servers", haproxy_server_fields, upstream.nodes);
+    out.add("text", text, "contents of haproxy.cfg");
 }
 
 Result<ExitCode> run(Context& context, const HaproxyGenerateOptions& options) {
@@ -133,7 +136,7 @@ Result<ExitCode> run(Context& context, const HaproxyGenerateOptions& options) {
             if (deployment.password == nullptr) deployment.password = context.password_secret(node);
         file.text = clients::haproxy_manifests(instance, upstream, wish, file.text, deployment) + pod_services;
     }
-    document.add_item(item_of(upstream, wish, file.text));
+    document.add_item(fields_of(haproxy_config_fields, upstream, wish, file.text).json);
     for (Finding& finding : file.findings) document.add_finding(std::move(finding));
     for (const clients::UpstreamNode& node : upstream.nodes) document.add_name(clients::haproxy_server_name(node.name));
     document.set_text(std::move(file.text));
@@ -166,6 +169,7 @@ void bind_haproxy_generate(Spec& spec) {
          {"ClusterIP", "NodePort", "LoadBalancer"}}};
     spec.examples = {"redisctl haproxy generate --instance cache", "redisctl haproxy generate --manifests",
                      "redisctl haproxy generate --host db1:6379 --write-port 7000 --read-port 7001"};
+    spec.documents = {{"HaproxyConfig", {schema_of<haproxy_config_fields>}}};
     spec.run = [options](Context& context) { return run(context, *options); };
 }
 

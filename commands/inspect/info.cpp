@@ -50,7 +50,7 @@ Result<ExitCode> run_info(Context& context, const std::vector<std::string>& sect
 
     output::Document document("Info", context.kube_context());
     std::map<const fleet::Instance*, SideBySide> tables;
-    const auto fill = [&](const AskedNode& node, Row row) -> std::optional<Error> {
+    const auto fill = [&](const AskedNode& node, Fields& row) -> std::optional<Error> {
         Result<Json> sections = sections_of(node);
         row.json["sections"] = sections ? *sections : Json(nullptr);
         if (!sections) return sections.error();
@@ -60,7 +60,7 @@ Result<ExitCode> run_info(Context& context, const std::vector<std::string>& sect
             for (const auto& [field, value] : fields.items()) table.add(section, field, value.get<std::string>());
         return std::nullopt;
     };
-    const Answered answered = fill_rows(document, asked, {}, fill);
+    const Answered answered = fill_rows(document, asked, fill);
     for (const fleet::Instance& instance : asked.found.inventory.instances)
         if (tables.contains(&instance)) document.add_table(tables.at(&instance).table(instance.full_name()));
     return print_known(context, std::move(document), asked,

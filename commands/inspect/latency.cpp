@@ -118,8 +118,8 @@ void measure(Context& context, std::span<const fleet::Call> calls, const std::ve
     }
 }
 
-output::Cell time_cell(std::optional<double> milliseconds) {
-    return milliseconds ? output::Cell(fmt::format("{:.2f}ms", *milliseconds)) : output::Cell();
+output::Cell time_cell(double milliseconds) {
+    return fmt::format("{:.2f}ms", milliseconds);
 }
 
 output::Cell spikes_cell(const Said& said) {
@@ -131,34 +131,41 @@ output::Cell spikes_cell(const Said& said) {
     return {text, output::Tone::warn};
 }
 
-Json spikes_json(const std::vector<Spike>& spikes) {
-    Json all = Json::array();
-    for (const Spike& spike : spikes)
-        all.push_back({{"event", spike.event},
-                       {"time", rfc3339(spike.time)},
-                       {"latestMs", spike.latest_ms},
-                       {"worstMs", spike.worst_ms}});
-    return all;
+void spike_fields(Fields& out, const Spike& spike) {
+    out.add("event", spike.event, "name of the event in LATENCY LATEST");
+    out.add("time", rfc3339(spike.time), "RFC 3339; time of the latest spike");
+    out.add("latestMs", spike.latest_ms);
+    out.add("worstMs", spike.worst_ms, "highest latency since startup or the last LATENCY RESET");
 }
 
-std::optional<Error> fill_latency(const Result<Said>& said, const RoundTrips& trips, Row row) {
-    const Said known = said ? *said : Said{};
-    const auto at = [&](double percent) { return trips.milliseconds(percent); };
-    row.json["role"] = redis::role_name(known.role);
-    row.json["roundTrips"] = {{"count", trips.count()},         {"lost", trips.lost()},
-                              {"minMs", value_or_null(at(0))},  {"p50Ms", value_or_null(at(50))},
-                              {"p95Ms", value_or_null(at(95))}, {"p99Ms", value_or_null(at(99))},
-                              {"maxMs", value_or_null(at(100))}};
-    row.json["thresholdMs"] = value_or_null(known.threshold_ms);
-    row.json["spikes"] = spikes_json(known.spikes);
-    row.json["doctor"] = text_or_null(known.doctor);
-    const bool lost = trips.lost() > 0;
-    row.cells.insert(row.cells.end(),
-                     {role_word(known.role), static_cast<int64_t>(trips.count()),
-                      output::Cell(trips.lost(), lost ? output::Tone::bad : output::Tone::plain), time_cell(at(0)),
-                      time_cell(at(50)), time_cell(at(95)), time_cell(at(99)), time_cell(at(100)), spikes_cell(known)});
+void round_trip_fields(Fields& out, const RoundTrips& trips) {
+    const output::Tone tone = trips.lost() > 0 ? output::Tone::bad : output::Tone::plain;
+    out.add("count", trips.count()).column("PINGS");
+    out.add("lost", trips.lost(), "number of requests with no reply within one second")
+        .column("LOST", {trips.lost(), tone});
+    out.add("minMs", trips.milliseconds(0)).column("MIN", time_cell).if_room();
+    out.add("p50Ms", trips.milliseconds(50)).column("P50", time_cell);
+    out.add("p95Ms", trips.milliseconds(95)).column("P95", time_cell).if_room();
+    out.add("p99Ms", trips.milliseconds(99)).column("P99", time_cell);
+    out.add("maxMs", trips.milliseconds(100)).column("MAX", time_cell);
+}
+
+void latency_fields(Fields& out, const Said& said, const RoundTrips& trips) {
+    out.role(said.role);
+    out.object("roundTrips", round_trip_fields, trips);
+    out.add("thresholdMs", said.threshold_ms, "latency-monitor-threshold; 0: spikes are not recorded");
+    out.list("spikes", spike_fields, said.spikes).column("SPIKES", spikes_cell(said));
+    out.text_or_null("doctor", said.doctor, "output of LATENCY DOCTOR");
+}
+
+is::Members latency_extra() {
+    return {{"overSeconds", is::number_or_null("duration of the measurement")}};
+}
+
+std::optional<Error> fill_latency(const Result<Said>& said, const RoundTrips& trips, Fields& row) {
+    latency_fields(row, or_empty(said), trips);
     if (!said) return said.error();
-    if (trips.count() > 0 || !lost) return std::nullopt;
+    if (trips.count() > 0 || trips.lost() == 0) return std::nullopt;
     return Error{ErrorCode::timeout, "no PING was answered in time", fmt::format("{} were sent", trips.lost()), {}, {}};
 }
 
@@ -184,21 +191,10 @@ Result<ExitCode> run(Context& context, const LatencyOptions& options) {
     constexpr std::string_view through = "times include the network latency from this machine";
     output::Document document("Latency", context.kube_context());
     document.set("overSeconds", seconds);
-    const Answered answered = fill_rows(document, asked,
-                                        {{"NODE"},
-                                         {"ROLE"},
-                                         output::numbers("PINGS"),
-                                         output::numbers("LOST"),
-                                         output::numbers("MIN", output::Show::if_room),
-                                         output::numbers("P50"),
-                                         output::numbers("P95", output::Show::if_room),
-                                         output::numbers("P99"),
-                                         output::numbers("MAX"),
-                                         {"SPIKES"}},
-                                        [&](const AskedNode& node, Row row) {
-                                            const auto i = static_cast<size_t>(&node - asked.nodes.data());
-                                            return fill_latency(said[i], trips[i], row);
-                                        });
+    const Answered answered = fill_rows(document, asked, [&](const AskedNode& node, Fields& row) {
+        const auto i = static_cast<size_t>(&node - asked.nodes.data());
+        return fill_latency(said[i], trips[i], row);
+    });
     TRY(context.output().print(document));
     if (!output::is_document(context.output().settings().format))
         context.output().note(fmt::format("{:.1f} s, {}: {}", seconds, context.route(), through));
@@ -213,6 +209,7 @@ void bind_latency(Spec& spec) {
                     {"--interval", "DURATION", "Interval between PINGs (default: 10ms)", &options->interval}};
     spec.positionals = {nodes_to_show(options->nodes)};
     spec.examples = {"redisctl latency", "redisctl latency redis-0 --duration 30s", "redisctl latency --json"};
+    spec.documents = {{"Latency", {rows_schema<latency_fields>, latency_extra}}};
     spec.run = [options](Context& context) { return run(context, *options); };
 }
 

@@ -1,4 +1,3 @@
-#include "base/json_values.h"
 #include "base/text.h"
 #include "commands/command.h"
 #include "commands/flags.h"
@@ -24,62 +23,51 @@ std::optional<double> number_of(const redis::InfoFields& info, std::string_view 
     return text.empty() || *end != '\0' ? std::nullopt : std::optional(number);
 }
 
-std::optional<Error> fill_memory(const AskedNode& node, Row row) {
-    const Result<redis::InfoFields> info = info_of(node.replies, {"memory", "stats"});
-    const redis::InfoFields fields = info ? *info : redis::InfoFields{};
-    const redis::Role role = role_of(fields);
-    const auto count = [&](std::string_view key) { return redis::count_of(fields, key); };
+output::Cell ratio_cell(double ratio) {
+    return fmt::format("{:.2f}", ratio);
+}
+
+output::Cell full_cell(double percent) {
+    output::Cell cell = fmt::format("{:.0f}%", percent);
+    if (percent >= kNearlyFull) cell.tone = percent >= kFull ? Tone::bad : Tone::warn;
+    return cell;
+}
+
+void memory_fields(Fields& out, const redis::InfoFields& info) {
+    const auto count = [&](std::string_view key) { return redis::count_of(info, key); };
     const std::optional<int64_t> used = count("used_memory"), limit = count("maxmemory");
-    const std::optional<double> fragmentation = number_of(fields, "mem_fragmentation_ratio");
     std::optional<double> full;
     if (used && limit.value_or(0) > 0) full = 100.0 * static_cast<double>(*used) / static_cast<double>(*limit);
-    const std::string policy = redis::text_of(fields, "maxmemory_policy");
 
-    row.json["role"] = redis::role_name(role);
-    row.json["usedBytes"] = value_or_null(used);
-    row.json["peakBytes"] = value_or_null(count("used_memory_peak"));
-    row.json["residentBytes"] = value_or_null(count("used_memory_rss"));
-    row.json["datasetBytes"] = value_or_null(count("used_memory_dataset"));
-    row.json["replicationBuffersBytes"] = value_or_null(count("mem_total_replication_buffers"));
-    row.json["clientsBytes"] = value_or_null(count("mem_clients_normal"));
-    row.json["fragmentation"] = value_or_null(fragmentation);
-    row.json["limitBytes"] = value_or_null(limit);
-    row.json["fullPercent"] = value_or_null(full);
-    row.json["policy"] = text_or_null(policy);
-    row.json["evictedKeys"] = value_or_null(count("evicted_keys"));
-
-    const Tone tone = full.value_or(0) >= kFull         ? Tone::bad
-                      : full.value_or(0) >= kNearlyFull ? Tone::warn
-                                                        : Tone::plain;
-    row.cells.insert(
-        row.cells.end(),
-        {role_word(role), bytes_cell(used), bytes_cell(count("used_memory_peak")), bytes_cell(count("used_memory_rss")),
-         fragmentation ? output::Cell(fmt::format("{:.2f}", *fragmentation)) : output::Cell(),
-         limit == 0 ? output::Cell("none") : bytes_cell(limit),
-         full ? output::Cell(fmt::format("{:.0f}%", *full), tone) : output::Cell(), policy, count("evicted_keys"),
-         bytes_cell(count("used_memory_dataset")), bytes_cell(count("mem_total_replication_buffers")),
-         bytes_cell(count("mem_clients_normal"))});
-    return info ? std::nullopt : std::optional(info.error());
+    out.role(role_of(info));
+    out.add("usedBytes", used).column("USED", bytes_cell);
+    out.add("peakBytes", count("used_memory_peak")).column("PEAK", bytes_cell).if_room();
+    out.add("residentBytes", count("used_memory_rss"), "resident memory, as reported by the kernel")
+        .column("RSS", bytes_cell)
+        .if_room();
+    out.add("datasetBytes", count("used_memory_dataset")).column("DATASET", bytes_cell).wide();
+    out.add("replicationBuffersBytes", count("mem_total_replication_buffers"), "Redis 7.0 and later")
+        .column("REPLICATION", bytes_cell)
+        .wide();
+    out.add("clientsBytes", count("mem_clients_normal")).column("CLIENTS", bytes_cell).wide();
+    out.add("fragmentation", number_of(info, "mem_fragmentation_ratio"), "ratio of resident to used memory")
+        .column("FRAG", ratio_cell)
+        .if_room();
+    out.add("limitBytes", limit, "maxmemory; 0 means no limit")
+        .column("LIMIT", limit == 0 ? "none" : bytes_cell(limit));
+    out.add("fullPercent", full, "used memory as a percentage of the limit").column("FULL", full_cell);
+    out.text_or_null("policy", redis::text_of(info, "maxmemory_policy")).column("POLICY");
+    out.add("evictedKeys", count("evicted_keys"), "number of keys evicted since the server started").column("EVICTED");
+    out.move_to_end({"DATASET", "REPLICATION", "CLIENTS"});
 }
 
 Result<ExitCode> run_memory(Context& context, const std::vector<std::string>& nodes) {
     TRY_ASSIGN(const Asked asked, ask_each(context, nodes, info_requests({"memory", "stats"}), Sentinels::left_out));
-    constexpr auto wide = output::Show::wide_only;
-    return show_rows(context, "Memory", asked,
-                     {{"NODE"},
-                      {"ROLE"},
-                      output::numbers("USED"),
-                      output::numbers("PEAK", output::Show::if_room),
-                      output::numbers("RSS", output::Show::if_room),
-                      output::numbers("FRAG", output::Show::if_room),
-                      output::numbers("LIMIT"),
-                      output::numbers("FULL"),
-                      {"POLICY"},
-                      output::numbers("EVICTED"),
-                      output::numbers("DATASET", wide),
-                      output::numbers("REPLICATION", wide),
-                      output::numbers("CLIENTS", wide)},
-                     fill_memory);
+    return show_rows(context, "Memory", asked, [](const AskedNode& node, Fields& row) {
+        const auto info = info_of(node.replies, {"memory", "stats"});
+        memory_fields(row, or_empty(info));
+        return error_if_failed(info);
+    });
 }
 
 }  // namespace
@@ -88,6 +76,7 @@ void bind_memory(Spec& spec) {
     auto nodes = std::make_shared<std::vector<std::string>>();
     spec.positionals = {nodes_to_show(*nodes)};
     spec.examples = {"redisctl memory", "redisctl memory -o wide", "redisctl memory redis-0 --json"};
+    spec.documents = {{"Memory", {rows_schema<memory_fields>}}};
     spec.run = [nodes](Context& context) { return run_memory(context, *nodes); };
 }
 

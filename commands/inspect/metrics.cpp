@@ -147,12 +147,12 @@ Result<ExitCode> print(Context& context, const MetricsOptions& options) {
     output::Document document("Metrics", context.kube_context());
     const std::vector<fleet::Instance>& instances = collected.asked.found.inventory.instances;
     Answered answered = fill_rows(
-        document, collected.asked, {},
-        [&](const AskedNode& node, Row row) -> std::optional<Error> {
+        document, collected.asked,
+        [&](const AskedNode& node, Fields& row) -> std::optional<Error> {
             const auto i = static_cast<size_t>(&node - collected.asked.nodes.data());
             row.json["role"] = redis::role_name(collected.roles[i]);
             row.json["metrics"] = samples_json(collected.by_node[i]);
-            return node.replies ? std::nullopt : std::optional(node.replies.error());
+            return error_if_failed(node.replies);
         },
         [&](const fleet::Instance& instance, Json& item) {
             add_to_item(collected.instances[static_cast<size_t>(&instance - instances.data())], item);

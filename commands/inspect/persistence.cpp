@@ -1,4 +1,3 @@
-#include "base/json_values.h"
 #include "base/text.h"
 #include "commands/command.h"
 #include "commands/flags.h"
@@ -12,6 +11,8 @@ namespace redisctl {
 namespace {
 
 using output::Tone;
+using redis::count_of;
+using redis::flag_of;
 
 // The value of one parameter of CONFIG GET; nullopt where CONFIG is denied or renamed.
 std::optional<std::string> parameter(const redis::Value& reply, std::string_view name) {
@@ -25,50 +26,60 @@ output::Cell status_cell(const std::string& status, bool running) {
     return {status, status == "ok" || status.empty() ? Tone::plain : Tone::bad};
 }
 
-std::optional<Error> fill_persistence(const AskedNode& node, Row row) {
-    const Result<redis::InfoFields> info = info_of(node.replies, {"persistence"});
-    const redis::InfoFields fields = info ? *info : redis::InfoFields{};
-    const auto count = [&](std::string_view key) { return redis::count_of(fields, key); };
-    const auto flag = [&](std::string_view key) { return redis::flag_of(fields, key); };
-    std::optional<int64_t> age;
+struct PersistenceState {
+    redis::InfoFields info;
     std::optional<std::string> schedule;
-    if (info) {
-        // The server's own clock: ours may differ.
-        const redis::Value& time = node.replies->at(2);
-        const auto saved = count("rdb_last_save_time");
-        if (!time.is_error() && time.elements.size() == 2 && saved)
-            if (const auto now = parse_int(time.elements[0].text); now && *now >= *saved) age = *now - *saved;
-        schedule = parameter(node.replies->at(3), "save");
-    }
-    const std::string saved = redis::text_of(fields, "rdb_last_bgsave_status");
-    const std::string rewritten = redis::text_of(fields, "aof_last_bgrewrite_status");
-    const std::string written = redis::text_of(fields, "aof_last_write_status");
-    const redis::Role role = role_of(fields);
-    row.json["role"] = redis::role_name(role);
-    row.json["loading"] = value_or_null(flag("loading"));
-    row.json["rdb"] = {{"schedule", value_or_null(schedule)},
-                       {"lastSaveAgeSeconds", value_or_null(age)},
-                       {"changesSinceLastSave", value_or_null(count("rdb_changes_since_last_save"))},
-                       {"inProgress", value_or_null(flag("rdb_bgsave_in_progress"))},
-                       {"lastStatus", text_or_null(saved)},
-                       {"lastDurationSeconds", value_or_null(count("rdb_last_bgsave_time_sec"))},
-                       {"lastCopyOnWriteBytes", value_or_null(count("rdb_last_cow_size"))}};
-    row.json["aof"] = {{"enabled", value_or_null(flag("aof_enabled"))},
-                       {"rewriteInProgress", value_or_null(flag("aof_rewrite_in_progress"))},
-                       {"lastRewriteStatus", text_or_null(rewritten)},
-                       {"lastWriteStatus", text_or_null(written)},
-                       {"bytes", value_or_null(count("aof_current_size"))},
-                       {"bytesAfterRewrite", value_or_null(count("aof_base_size"))}};
-    const std::optional<bool> aof = flag("aof_enabled");
-    row.cells.insert(row.cells.end(),
-                     {role_word(role), schedule ? output::Cell(schedule->empty() ? "off" : *schedule) : output::Cell(),
-                      seconds_cell(age), count("rdb_changes_since_last_save"),
-                      status_cell(saved, flag("rdb_bgsave_in_progress").value_or(false)),
-                      aof ? output::Cell(*aof ? "on" : "off") : output::Cell(), bytes_cell(count("aof_current_size")),
-                      aof.value_or(false) ? status_cell(written, false) : output::Cell(),
-                      status_cell(rewritten, flag("aof_rewrite_in_progress").value_or(false)),
-                      seconds_cell(count("rdb_last_bgsave_time_sec")), bytes_cell(count("rdb_last_cow_size"))});
-    return info ? std::nullopt : std::optional(info.error());
+    std::optional<int64_t> save_age;
+};
+
+Result<PersistenceState> read_persistence(const AskedNode& node) {
+    PersistenceState state;
+    TRY_ASSIGN(state.info, info_of(node.replies, {"persistence"}));
+    // The server's own clock: ours may differ.
+    const redis::Value& time = node.replies->at(2);
+    const auto saved = count_of(state.info, "rdb_last_save_time");
+    if (!time.is_error() && time.elements.size() == 2 && saved)
+        if (const auto now = parse_int(time.elements[0].text); now && *now >= *saved) state.save_age = *now - *saved;
+    state.schedule = parameter(node.replies->at(3), "save");
+    return state;
+}
+
+void rdb_fields(Fields& out, const PersistenceState& state) {
+    const auto& [info, schedule, age] = state;
+    const auto saving = flag_of(info, "rdb_bgsave_in_progress");
+    const std::string status = redis::text_of(info, "rdb_last_bgsave_status");
+    out.add("schedule", schedule, "the save parameter; empty if disabled, null if CONFIG is denied")
+        .column("SAVE", schedule == "" ? "off" : or_empty(schedule));
+    out.add("lastSaveAgeSeconds", age, "time since the last save, or since startup if there has been no save")
+        .column("SAVED", seconds_cell);
+    out.add("changesSinceLastSave", count_of(info, "rdb_changes_since_last_save")).column("CHANGES").if_room();
+    out.add("inProgress", saving);
+    out.text_or_null("lastStatus", status, "ok or err").column("RDB", status_cell(status, saving == true));
+    out.add("lastDurationSeconds", count_of(info, "rdb_last_bgsave_time_sec")).column("TOOK", seconds_cell).wide();
+    out.add("lastCopyOnWriteBytes", count_of(info, "rdb_last_cow_size")).column("COW", bytes_cell).wide();
+}
+
+void aof_fields(Fields& out, const redis::InfoFields& info) {
+    const auto enabled = flag_of(info, "aof_enabled");
+    const auto rewriting = flag_of(info, "aof_rewrite_in_progress");
+    const std::string rewritten = redis::text_of(info, "aof_last_bgrewrite_status");
+    const std::string written = redis::text_of(info, "aof_last_write_status");
+    const bool is_on = enabled == true;
+    const char* state = is_on ? "on" : "off";
+    out.add("enabled", enabled).column("AOF", enabled ? state : "");
+    out.add("rewriteInProgress", rewriting);
+    out.text_or_null("lastRewriteStatus", rewritten).column("REWRITE", status_cell(rewritten, rewriting == true));
+    out.text_or_null("lastWriteStatus", written).column("AOF-WRITE", is_on ? status_cell(written, false) : "");
+    out.add("bytes", count_of(info, "aof_current_size")).column("AOF-SIZE", bytes_cell).if_room();
+    out.add("bytesAfterRewrite", count_of(info, "aof_base_size"));
+}
+
+void persistence_fields(Fields& out, const PersistenceState& state) {
+    out.role(role_of(state.info));
+    out.add("loading", flag_of(state.info, "loading"));
+    out.object("rdb", rdb_fields, state);
+    out.object("aof", aof_fields, state.info);
+    out.move_to_end({"AOF-WRITE", "REWRITE", "TOOK", "COW"});
 }
 
 Result<ExitCode> run_persistence(Context& context, const std::vector<std::string>& nodes) {
@@ -76,21 +87,11 @@ Result<ExitCode> run_persistence(Context& context, const std::vector<std::string
     requests.push_back({"TIME"});
     requests.push_back({"CONFIG", "GET", "save"});
     TRY_ASSIGN(const Asked asked, ask_each(context, nodes, requests, Sentinels::left_out));
-    constexpr auto wide = output::Show::wide_only;
-    return show_rows(context, "Persistence", asked,
-                     {{"NODE"},
-                      {"ROLE"},
-                      {"SAVE"},
-                      output::numbers("SAVED"),
-                      output::numbers("CHANGES", output::Show::if_room),
-                      {"RDB"},
-                      {"AOF"},
-                      output::numbers("AOF-SIZE", output::Show::if_room),
-                      {"AOF-WRITE"},
-                      {"REWRITE"},
-                      output::numbers("TOOK", wide),
-                      output::numbers("COW", wide)},
-                     fill_persistence);
+    return show_rows(context, "Persistence", asked, [](const AskedNode& node, Fields& row) {
+        const auto state = read_persistence(node);
+        persistence_fields(row, or_empty(state));
+        return error_if_failed(state);
+    });
 }
 
 }  // namespace
@@ -99,6 +100,7 @@ void bind_persistence(Spec& spec) {
     auto nodes = std::make_shared<std::vector<std::string>>();
     spec.positionals = {nodes_to_show(*nodes)};
     spec.examples = {"redisctl persistence", "redisctl persistence -o wide", "redisctl persistence redis-0 --json"};
+    spec.documents = {{"Persistence", {rows_schema<persistence_fields>}}};
     spec.run = [nodes](Context& context) { return run_persistence(context, *nodes); };
 }
 

@@ -47,14 +47,25 @@ std::string words_of(const Slow& slow) {
     return text.substr(0, kShownArguments) + "…";
 }
 
+void slow_command_fields(Fields& out, const Slow& slow) {
+    out.add("id", slow.id);
+    out.add("time", rfc3339(slow.time), "RFC 3339, according to the server's clock").column("TIME");
+    out.extra_column({"NODE"}, slow.node);
+    out.add("micros", slow.micros, "execution time of the command").column("TOOK", took(slow.micros));
+    out.extra_column({"CLIENT"}, slow.client_name.empty() ? slow.client : slow.client_name).if_room();
+    out.custom("command", bytes_json(slow.command), is::array(is::bytes("passwords are shown as \"(hidden)\"")))
+        .column("COMMAND", words_of(slow));
+    out.text_or_null("client", slow.client);
+    out.text_or_null("clientName", slow.client_name);
+}
+
+void slow_log_fields(Fields& out, const Result<std::vector<Slow>>& entries) {
+    out.list("entries", slow_command_fields, or_empty(entries)).null_unless(entries.has_value());
+}
+
 output::Table by_time(std::vector<Slow> entries) {
     std::stable_sort(entries.begin(), entries.end(), [](const Slow& a, const Slow& b) { return a.time > b.time; });
-    output::Table table{
-        {}, {{"TIME"}, {"NODE"}, output::numbers("TOOK"), {"CLIENT", output::Show::if_room}, {"COMMAND"}}, {}};
-    for (const Slow& slow : entries)
-        table.rows.push_back({rfc3339(slow.time), slow.node, took(slow.micros),
-                              slow.client_name.empty() ? slow.client : slow.client_name, words_of(slow)});
-    return table;
+    return tabulate("", slow_command_fields, entries);
 }
 
 output::Table by_command(const std::vector<Slow>& entries) {
@@ -83,24 +94,16 @@ Result<ExitCode> run(Context& context, const SlowlogOptions& options) {
                ask_each(context, options.nodes, {{"SLOWLOG", "GET", std::to_string(limit)}}, Sentinels::left_out));
     output::Document document("SlowLog", context.kube_context());
     std::map<const fleet::Instance*, std::vector<Slow>> slow;
-    const auto fill = [&](const AskedNode& node, Row row) -> std::optional<Error> {
+    const auto fill = [&](const AskedNode& node, Fields& row) -> std::optional<Error> {
         auto entries = node.replies ? read(node.replies->front(), node.node->name)
                                     : Result<std::vector<Slow>>(fail(node.replies.error()));
-        row.json["entries"] = entries ? Json(Json::array()) : Json(nullptr);
+        slow_log_fields(row, entries);
         if (!entries) return entries.error();
         std::vector<Slow>& all = slow[node.instance];
-        for (Slow& entry : *entries) {
-            row.json["entries"].push_back({{"id", entry.id},
-                                           {"time", rfc3339(entry.time)},
-                                           {"micros", entry.micros},
-                                           {"command", bytes_json(entry.command)},
-                                           {"client", text_or_null(entry.client)},
-                                           {"clientName", text_or_null(entry.client_name)}});
-            all.push_back(std::move(entry));
-        }
+        all.insert(all.end(), entries->begin(), entries->end());
         return std::nullopt;
     };
-    const Answered answered = fill_rows(document, asked, {}, fill);
+    const Answered answered = fill_rows(document, asked, fill);
     for (const fleet::Instance& instance : asked.found.inventory.instances) {
         if (!slow.contains(&instance)) continue;
         output::Table table = options.by_command ? by_command(slow.at(&instance)) : by_time(slow.at(&instance));
@@ -121,6 +124,7 @@ void bind_slowlog(Spec& spec) {
     spec.positionals = {nodes_to_show(options->nodes)};
     spec.examples = {"redisctl slowlog", "redisctl slowlog --by-command --limit 128",
                      "redisctl slowlog redis-0 --json"};
+    spec.documents = {{"SlowLog", {rows_schema<slow_log_fields>}}};
     spec.run = [options](Context& context) { return run(context, *options); };
 }
 

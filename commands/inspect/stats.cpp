@@ -1,5 +1,4 @@
 #include "base/interrupt.h"
-#include "base/json_values.h"
 #include "base/text.h"
 #include "base/time.h"
 #include "commands/command.h"
@@ -107,8 +106,13 @@ class Rates {
     bool same_;
 };
 
-output::Cell rate_cell(std::optional<double> rate) {
-    return rate ? output::Cell(fmt::format("{:.{}f}", *rate, *rate < 9.95 && *rate > 0 ? 1 : 0)) : output::Cell();
+output::Cell rate_cell(double rate) {
+    return fmt::format("{:.{}f}", rate, rate < 9.95 && rate > 0 ? 1 : 0);
+}
+
+template <int decimals>
+output::Cell percent_cell(double percent) {
+    return fmt::format("{:.{}f}%", percent, decimals);
 }
 
 struct Samples {
@@ -116,48 +120,49 @@ struct Samples {
     std::deque<std::optional<double>> commands = {};  // per second, of the looks so far
 };
 
-std::optional<Error> fill_stats(const Samples& samples, Row row) {
-    const Result<Sample>&before = samples.before, &after = samples.after;
-    const Sample nothing{};
-    const Rates rates(before && after ? *before : nothing, before && after ? *after : nothing);
-    const InfoFields info = after ? after->info : InfoFields{};
-    const redis::Role role = role_of(info);
+void rate_fields(Fields& out, const Rates& rates) {
+    out.add("commands", rates.rate("total_commands_processed"),
+            "null if the server was restarted or its counters were reset during the interval")
+        .column("COMMANDS/S", rate_cell);
+    out.add("connections", rates.rate("total_connections_received"));
+    out.add("inputBytes", rates.rate("total_net_input_bytes")).column("IN/S", bytes_cell).if_room();
+    out.add("outputBytes", rates.rate("total_net_output_bytes")).column("OUT/S", bytes_cell).if_room();
+    out.add("expiredKeys", rates.rate("expired_keys")).column("EXPIRED/S", rate_cell).if_room();
+    out.add("evictedKeys", rates.rate("evicted_keys")).column("EVICTED/S", rate_cell);
+}
+
+void total_fields(Fields& out, const InfoFields& info) {
     const auto total = [&](std::string_view key) { return redis::count_of(info, key); };
-    row.json["role"] = redis::role_name(role);
-    row.json["overSeconds"] = before && after ? Json(rates.seconds()) : Json(nullptr);
-    const auto in = rates.rate("total_net_input_bytes"), out = rates.rate("total_net_output_bytes");
-    row.json["perSecond"] = {{"commands", value_or_null(rates.rate("total_commands_processed"))},
-                             {"connections", value_or_null(rates.rate("total_connections_received"))},
-                             {"inputBytes", value_or_null(in)},
-                             {"outputBytes", value_or_null(out)},
-                             {"expiredKeys", value_or_null(rates.rate("expired_keys"))},
-                             {"evictedKeys", value_or_null(rates.rate("evicted_keys"))}};
-    row.json["hitPercent"] = value_or_null(rates.hit_percent());
-    row.json["cpuPercent"] = value_or_null(rates.cpu_percent());
-    row.json["memoryBytes"] = value_or_null(total("used_memory_rss"));
-    row.json["clients"] = value_or_null(total("connected_clients"));
-    row.json["blockedClients"] = value_or_null(total("blocked_clients"));
-    row.json["total"] = {{"commands", value_or_null(total("total_commands_processed"))},
-                         {"rejectedConnections", value_or_null(total("rejected_connections"))},
-                         {"expiredKeys", value_or_null(total("expired_keys"))},
-                         {"evictedKeys", value_or_null(total("evicted_keys"))},
-                         {"hits", value_or_null(total("keyspace_hits"))},
-                         {"misses", value_or_null(total("keyspace_misses"))},
-                         {"fullSyncs", value_or_null(total("sync_full"))},
-                         {"partialSyncs", value_or_null(total("sync_partial_ok"))},
-                         {"partialSyncsRefused", value_or_null(total("sync_partial_err"))}};
-    const auto bytes = [](std::optional<double> rate) {
-        return bytes_cell(rate ? std::optional(static_cast<int64_t>(*rate)) : std::nullopt);
-    };
-    row.cells.insert(row.cells.end(),
-                     {role_word(role),
-                      rates.cpu_percent() ? output::Cell(fmt::format("{:.0f}%", *rates.cpu_percent())) : output::Cell(),
-                      bytes_cell(total("used_memory_rss")), rate_cell(rates.rate("total_commands_processed")),
-                      rates.hit_percent() ? output::Cell(fmt::format("{:.1f}%", *rates.hit_percent())) : output::Cell(),
-                      bytes(in), bytes(out), total("connected_clients"), rate_cell(rates.rate("expired_keys")),
-                      rate_cell(rates.rate("evicted_keys")), total("rejected_connections"), total("sync_full"),
-                      total("sync_partial_ok"), total("sync_partial_err")});
-    return after ? std::nullopt : std::optional(after.error());
+    out.add("commands", total("total_commands_processed"));
+    out.add("rejectedConnections", total("rejected_connections")).column("REJECTED").wide();
+    out.add("expiredKeys", total("expired_keys"));
+    out.add("evictedKeys", total("evicted_keys"));
+    out.add("hits", total("keyspace_hits"));
+    out.add("misses", total("keyspace_misses"));
+    out.add("fullSyncs", total("sync_full"), "number of full resyncs").column("FULL-SYNCS").wide();
+    out.add("partialSyncs", total("sync_partial_ok")).column("PARTIAL-SYNCS").wide();
+    out.add("partialSyncsRefused", total("sync_partial_err")).column("REFUSED").wide();
+}
+
+void stats_fields(Fields& out, const Samples& samples) {
+    const Rates rates(or_empty(samples.before), or_empty(samples.after));
+    const InfoFields& info = or_empty(samples.after).info;
+    out.role(role_of(info));
+    out.add("overSeconds", known_if(samples.before && samples.after, rates.seconds()),
+            "length of the interval, according to the server's clock");
+    out.object("perSecond", rate_fields, rates);
+    out.add("hitPercent", rates.hit_percent(), "keyspace hit rate during the interval; null if there were no reads")
+        .column("HITS", percent_cell<1>);
+    out.add("cpuPercent", rates.cpu_percent(), "CPU usage relative to one core, excluding child processes")
+        .column("CPU", percent_cell<0>);
+    out.add("memoryBytes", redis::count_of(info, "used_memory_rss"),
+            "resident memory, as reported by the operating system")
+        .column("RSS", bytes_cell)
+        .if_room();
+    out.add("clients", redis::count_of(info, "connected_clients")).column("CLIENTS");
+    out.add("blockedClients", redis::count_of(info, "blocked_clients"));
+    out.move_to_end({"COMMANDS/S", "HITS", "IN/S", "OUT/S", "CLIENTS", "EXPIRED/S", "EVICTED/S"});
+    out.object("total", total_fields, info);
 }
 
 class Stats {
@@ -217,29 +222,12 @@ class Stats {
     }
 
     Result<Answered> show() {
-        constexpr auto wide = output::Show::wide_only;
-        std::vector<output::Column> columns{{"NODE"},
-                                            {"ROLE"},
-                                            output::numbers("CPU"),
-                                            output::numbers("RSS", output::Show::if_room),
-                                            output::numbers("COMMANDS/S"),
-                                            output::numbers("HITS"),
-                                            output::numbers("IN/S", output::Show::if_room),
-                                            output::numbers("OUT/S", output::Show::if_room),
-                                            output::numbers("CLIENTS"),
-                                            output::numbers("EXPIRED/S", output::Show::if_room),
-                                            output::numbers("EVICTED/S"),
-                                            output::numbers("REJECTED", wide),
-                                            output::numbers("FULL-SYNCS", wide),
-                                            output::numbers("PARTIAL-SYNCS", wide),
-                                            output::numbers("REFUSED", wide)};
-        if (live_) columns.push_back({"COMMANDS"});
         output::Document document("Stats", context_.kube_context());
-        const Answered answered = fill_rows(document, asked_, columns, [&](const AskedNode& node, Row row) {
+        const Answered answered = fill_rows(document, asked_, [&](const AskedNode& node, Fields& row) {
             const Samples& of = samples_[static_cast<size_t>(&node - asked_.nodes.data())];
-            std::optional<Error> error = fill_stats(of, row);
-            if (live_) row.cells.emplace_back(output::spark_line({of.commands.begin(), of.commands.end()}));
-            return error;
+            stats_fields(row, of);
+            if (live_) row.extra_column({"COMMANDS"}, output::spark_line({of.commands.begin(), of.commands.end()}));
+            return error_if_failed(of.after);
         });
         if (options_.watch && json_) {
             TRY(context_.output().print_line(document.json()));
@@ -271,6 +259,7 @@ void bind_stats(Spec& spec) {
     spec.positionals = {nodes_to_show(options->nodes)};
     spec.examples = {"redisctl stats", "redisctl stats --interval 10s redis-0", "redisctl stats -o wide",
                      "redisctl stats --watch --interval 2s"};
+    spec.documents = {{"Stats", {rows_schema<stats_fields>}}};
     spec.run = [options](Context& context) { return Stats(context, *options).run(); };
 }
 

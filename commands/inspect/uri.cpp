@@ -6,6 +6,7 @@
 #include "commands/command.h"
 #include "commands/flags.h"
 #include "report/answer.h"
+#include "report/fields.h"
 #include "session/look.h"
 
 #include <fmt/core.h>
@@ -24,33 +25,40 @@ struct UriOptions {
     bool reads = false, outside = false, haproxy_tls = false, with_secrets = false, manifests = false;
 };
 
-Json item_of(const clients::Upstream& upstream, const clients::SettingsWish& wish, const clients::Settings& settings) {
+Json addresses_json(const std::vector<net::HostPort>& addresses) {
+    Json list = Json::array();
+    for (const net::HostPort& address : addresses) list.push_back(net::to_string(address));
+    return list;
+}
+
+void client_settings_fields(Fields& out, const clients::Upstream& upstream, const std::string& library,
+                            const clients::Settings& settings) {
     const clients::Access& access = settings.access;
-    const auto variable = [](const clients::Password& password) {
-        return password.used ? Json(password.variable) : Json(nullptr);
-    };
     const bool leads = access.way == clients::Way::service || access.way == clients::Way::host;
-    Json item{{"instance", upstream.name}, {"namespace", text_or_null(upstream.ns)}, {"for", wish.library}};
-    item["way"] = clients::way_name(access.way);
-    item["masterName"] = text_or_null(access.master_name);
-    item["sentinels"] = Json::array();
-    for (const net::HostPort& address : access.sentinels) item["sentinels"].push_back(net::to_string(address));
-    item["writes"] = leads ? Json(net::to_string(access.writes)) : Json(nullptr);
-    item["reads"] = access.reads ? Json(net::to_string(*access.reads)) : Json(nullptr);
-    item["replicas"] = Json::array();
-    for (const net::HostPort& address : access.replicas) item["replicas"].push_back(net::to_string(address));
-    item["tls"] = access.tls;
-    item["database"] = access.database;
-    item["user"] = text_or_null(access.user);
-    item["passwordVariable"] = variable(access.password);
-    item["passwordSource"] = access.password.used ? text_or_null(upstream.redis.source) : Json(nullptr);
-    item["sentinelPasswordVariable"] = variable(access.sentinel_password);
-    item["sentinelPasswordSource"] =
-        access.sentinel_password.used ? text_or_null(upstream.sentinel.source) : Json(nullptr);
-    item["uris"] = settings.uris;
-    item["text"] = settings.text;
-    item["holdsPassword"] = access.password.shown || access.sentinel_password.shown;
-    return item;
+    out.instance(upstream.name, upstream.ns);
+    out.add("for", library, "uri, redis-py, lettuce …");
+    out.one_of("way", clients::way_name(access.way), {"sentinel", "service", "host", "none"});
+    out.text_or_null("masterName", access.master_name, "name of the master in Sentinel; null without Sentinels");
+    out.texts("sentinels", addresses_json(access.sentinels), "host:port");
+    out.text_or_null("writes", leads ? net::to_string(access.writes) : "",
+                     "host:port that routes to the master; null with Sentinels, or if unknown");
+    out.text_or_null("reads", access.reads ? net::to_string(*access.reads) : "",
+                     "host:port that routes to replicas; null if there is none");
+    out.texts("replicas", addresses_json(access.replicas),
+              "host:port to read from: the address in the reads field, or the address of each connected replica");
+    out.add("tls", access.tls);
+    out.add("database", access.database);
+    out.text_or_null("user", access.user, "null for the default user");
+    out.add("passwordVariable", known_if(access.password.used, access.password.variable),
+            "null if no password is used");
+    out.text_or_null("passwordSource", access.password.used ? upstream.redis.source : "");
+    out.add("sentinelPasswordVariable", known_if(access.sentinel_password.used, access.sentinel_password.variable),
+            "null if no password is used");
+    out.text_or_null("sentinelPasswordSource", access.sentinel_password.used ? upstream.sentinel.source : "");
+    out.texts("uris", settings.uris);
+    out.add("text", settings.text, "the settings, ready to be pasted");
+    out.add("holdsPassword", access.password.shown || access.sentinel_password.shown,
+            "whether the text contains a password");
 }
 
 Result<void> read_haproxy_flags(const UriOptions& options, clients::SettingsWish& wish) {
@@ -106,7 +114,7 @@ Result<ExitCode> run(Context& context, const UriOptions& options) {
             TRY_ASSIGN(settings.text, clients::per_pod_services(seen.found.inventory.instances[i], type));
             settings.findings.clear();
         }
-        document.add_item(item_of(upstream, wish, settings));
+        document.add_item(fields_of(client_settings_fields, upstream, wish.library, settings).json);
         for (Finding& finding : settings.findings) document.add_finding(std::move(finding));
         for (const std::string& uri : settings.uris) document.add_name(uri);
         // Bare URIs stay bare, so that they can be put into a variable.
@@ -143,6 +151,7 @@ void bind_uri(Spec& spec) {
     spec.examples = {"redisctl uri", "redisctl uri --library redis-py",
                      "redisctl uri --library ioredis --haproxy haproxy.shop.svc", "redisctl uri --reads --outside",
                      "redisctl uri --instance cache --library env --with-secrets", "redisctl uri --outside --manifests"};
+    spec.documents = {{"ClientSettings", {schema_of<client_settings_fields>}}};
     spec.run = [options](Context& context) { return run(context, *options); };
 }
 

@@ -19,16 +19,46 @@ namespace redisctl {
 
 namespace {
 
-Json client_json() {
+void client_version_fields(Fields& out) {
     Json libraries = Json::object();
     for (const auto& [name, version] : kLibraries) libraries[name] = version;
-    return {{"version", kVersion}, {"commit", build_commit}, {"libraries", std::move(libraries)}};
+    out.add("version", kVersion);
+    out.add("commit", build_commit);
+    out.custom("libraries", libraries, is::map_of(is::text()));
 }
 
 output::Table client_table() {
     output::Table table{"", {{"CLIENT"}, {"VERSION"}}, {{"redisctl", fmt::format("{} ({})", kVersion, build_commit)}}};
     for (const auto& [name, number] : kLibraries) table.rows.push_back({name, number});
     return table;
+}
+
+struct ServerVersion {
+    std::string server, number;
+};
+
+Result<ServerVersion> read_server_version(const AskedNode& node) {
+    TRY(node.replies);
+    const redis::Value& reply = node.replies->front();
+    if (reply.is_error()) return fail(redis::reply_error(reply, "INFO"));
+    const auto info = redis::parse_info(reply.text);
+    const std::string server = info.contains("valkey_version") ? "valkey" : "redis";
+    const auto found = info.find(server + "_version");
+    if (found == info.end()) return fail(ErrorCode::protocol, "INFO has no version");
+    return ServerVersion{server, found->second};
+}
+
+void version_fields(Fields& out, const ServerVersion& version) {
+    out.text_or_null("server", version.server, "redis or valkey").column("SERVER");
+    out.text_or_null("version", version.number).column("VERSION");
+}
+
+Json version_item() {
+    return is::per_instance({{"nodes", is::nodes_of(members_of<version_fields>())}, {"mixed", is::boolean()}});
+}
+
+is::Members version_extra() {
+    return {{"client", schema_of<client_version_fields>()}};
 }
 
 Result<ExitCode> run_version(Context& context, bool client_only) {
@@ -45,24 +75,14 @@ Result<ExitCode> run_version(Context& context, bool client_only) {
                 fmt::format("no server was contacted, because {}: {}", servers.error().message, servers.error().hint));
     }
     output::Document document("Version", context.kube_context());
-    document.set("client", client_json());
+    document.set("client", fields_of(client_version_fields).json);
     document.add_table(client_table());
     std::map<const fleet::Instance*, std::set<std::string>> versions;
-    const auto fill = [&](const AskedNode& node, Row row) -> std::optional<Error> {
-        row.json["server"] = row.json["version"] = nullptr;
-        if (!node.replies) return node.replies.error();
-        const redis::Value& reply = node.replies->front();
-        if (reply.is_error()) return redis::reply_error(reply, "INFO");
-        const auto fields = redis::parse_info(reply.text);
-        const bool valkey = fields.contains("valkey_version");
-        const auto found = fields.find(valkey ? "valkey_version" : "redis_version");
-        if (found == fields.end()) return Error{ErrorCode::protocol, "INFO has no version", {}, {}, {}};
-        row.json["server"] = valkey ? "valkey" : "redis";
-        row.json["version"] = found->second;
-        row.cells.emplace_back(valkey ? "valkey" : "redis");
-        row.cells.emplace_back(found->second);
-        if (node.node->kind != fleet::NodeKind::sentinel) versions[node.instance].insert(found->second);
-        return std::nullopt;
+    const auto fill = [&](const AskedNode& node, Fields& row) {
+        const auto version = read_server_version(node);
+        version_fields(row, or_empty(version));
+        if (version && node.node->kind != fleet::NodeKind::sentinel) versions[node.instance].insert(version->number);
+        return error_if_failed(version);
     };
     const auto finish = [&](const fleet::Instance& instance, Json& item) {
         const bool mixed = versions[&instance].size() > 1;
@@ -72,7 +92,7 @@ Result<ExitCode> run_version(Context& context, bool client_only) {
                                   "the nodes run different versions",
                                   "finish the upgrade: replicas first, the master last"});
     };
-    const Answered answered = fill_rows(document, asked, {{"NODE"}, {"SERVER"}, {"VERSION"}}, fill, finish);
+    const Answered answered = fill_rows(document, asked, fill, finish);
     return print_shown(context, document, answered);
 }
 
@@ -83,6 +103,7 @@ void bind_version(Spec& spec) {
     spec.options = {
         {"--client", "", "Show only the versions of redisctl and its libraries; do not connect", client_only.get()}};
     spec.examples = {"redisctl version --client", "redisctl version", "redisctl version -A --json"};
+    spec.documents = {{"Version", {version_item, version_extra}}};
     spec.run = [client_only](Context& context) { return run_version(context, *client_only); };
 }
 

@@ -1,11 +1,11 @@
 #include "backup/catalog.h"
 #include "backup/identity.h"
-#include "base/json_values.h"
 #include "base/text.h"
 #include "commands/command.h"
 #include "commands/flags.h"
 #include "health/deletion.h"
 #include "report/answer.h"
+#include "report/fields.h"
 #include "session/look.h"
 #include "topology/findings.h"
 #include "upgrade/gates.h"
@@ -72,25 +72,39 @@ void add_findings(output::Document& document, const Deletion& deletion, const st
              Hint("clients")});
 }
 
-output::Table table_of(const Deletion& deletion) {
-    using output::Tone;
-    output::Table table{
-        "nothing was deleted; this is what would happen after:\n" + deletion.command,
-        {{"PVC"}, {"POD"}, {"SIZE"}, {"VOLUME", output::Show::wide_only}, {"POLICY"}, {"DATA"}, {"WHY"}},
-        {}};
-    for (const DoomedVolume& one : deletion.volumes) {
-        const std::string data(one.data());
-        table.rows.push_back({one.claim,
-                              one.pod,
-                              one.size,
-                              one.name,
-                              one.policy,
-                              {data, data == "lost"   ? Tone::bad
-                                     : data == "kept" ? Tone::good
-                                                      : Tone::warn},
-                              one.why});
-    }
-    return table;
+using InstanceBackup = std::pair<std::string, changes::Check>;
+
+void instance_backup_fields(Fields& out, const InstanceBackup& backup) {
+    const auto& [instance, check] = backup;
+    out.add("instance", instance, "namespace/name");
+    out.add("ok", check.is_ok(), "true if the backup is complete and at most a day old");
+    out.add("value", check.value);
+}
+
+void volume_fields(Fields& out, const DoomedVolume& one) {
+    output::Cell data(one.data(), output::Tone::warn);
+    if (data.text == "lost") data.tone = output::Tone::bad;
+    if (data.text == "kept") data.tone = output::Tone::good;
+    out.add("namespace", one.ns);
+    out.text_or_null("claim", one.claim, "null if the pod has no volume").column("PVC");
+    out.text_or_null("pod", one.pod, "null if no pod uses the volume").column("POD");
+    out.text_or_null("size", one.size).column("SIZE");
+    out.text_or_null("volume", one.name, "name of the PersistentVolume").column("VOLUME").wide();
+    out.text_or_null("policy", one.policy, "reclaim policy; null if it was not read").column("POLICY");
+    out.one_of("data", one.data(), {"lost", "kept", "unknown"}).column("DATA", data);
+    out.add("why", one.why).column("WHY");
+}
+
+void deletion_fields(Fields& out, const std::string& what, const Deletion& deletion, int64_t clients,
+                     const std::vector<changes::Check>& checks) {
+    std::vector<InstanceBackup> backups(checks.size());
+    for (size_t i = 0; i < checks.size(); i++) backups[i] = {deletion.systems[i], checks[i]};
+    out.one_of("what", what, {"instance", "crd", "namespace"});
+    out.add("command", deletion.command, "the command that would perform the deletion");
+    out.texts("systems", deletion.systems, "namespace/name of an instance that would be deleted");
+    out.add("clients", clients, "connected applications");
+    out.list("backups", instance_backup_fields, backups);
+    out.list("volumes", volume_fields, deletion.volumes);
 }
 
 Result<ExitCode> run(Context& context, const DeleteOptions& options) {
@@ -127,26 +141,12 @@ Result<ExitCode> run(Context& context, const DeleteOptions& options) {
             backup_gate(named, dir, newest, static_cast<int64_t>(std::time(nullptr)), newest_backup_within));
     }
     const int64_t clients = count_applications(context, seen);
-    Json item{{"what", what}, {"command", deletion.command}, {"systems", deletion.systems}, {"clients", clients}};
-    item["backups"] = Json::array();
-    for (size_t i = 0; i < backups.size(); i++)
-        item["backups"].push_back(
-            {{"instance", deletion.systems[i]}, {"ok", backups[i].is_ok()}, {"value", backups[i].value}});
-    item["volumes"] = Json::array();
-    for (const DoomedVolume& one : deletion.volumes) {
-        item["volumes"].push_back({{"namespace", one.ns},
-                                   {"claim", text_or_null(one.claim)},
-                                   {"pod", text_or_null(one.pod)},
-                                   {"size", text_or_null(one.size)},
-                                   {"volume", text_or_null(one.name)},
-                                   {"policy", text_or_null(one.policy)},
-                                   {"data", one.data()},
-                                   {"why", one.why}});
+    for (const DoomedVolume& one : deletion.volumes)
         if (one.goes) document.add_name(one.claim.empty() ? "pod/" + one.pod : "pvc/" + one.claim);
-    }
-    document.add_item(std::move(item));
+    document.add_item(fields_of(deletion_fields, what, deletion, clients, backups).json);
     add_findings(document, deletion, backups, clients, what);
-    document.add_table(table_of(deletion));
+    document.add_table(tabulate("nothing was deleted; this is what would happen after:\n" + deletion.command,
+                                volume_fields, deletion.volumes));
     return print_judged(context, document, seen);
 }
 
@@ -159,6 +159,7 @@ void bind_delete_check(Spec& spec) {
     spec.positionals.front().choices = {"instance", "crd", "namespace"};
     spec.examples = {"redisctl delete-check --instance redis --dir /var/backups/redis", "redisctl delete-check crd",
                      "redisctl delete-check namespace -n staging"};
+    spec.documents = {{"DeleteCheck", {schema_of<deletion_fields>}}};
     spec.run = [options](Context& context) { return run(context, *options); };
 }
 

@@ -1,4 +1,3 @@
-#include "base/json_values.h"
 #include "base/text.h"
 #include "commands/command.h"
 #include "commands/flags.h"
@@ -8,6 +7,7 @@
 #include "kube/recorded_event.h"
 #include "kube/request.h"
 #include "kube/resource.h"
+#include "report/fields.h"
 #include "session/look.h"
 #include "session/node_names.h"
 
@@ -38,18 +38,6 @@ struct Told {
     RecordedEvent event;
 };
 
-Json members_of(const Told& told) {
-    const RecordedEvent& event = told.event;
-    return {{"time", text_or_null(event.time)},
-            {"instance", told.instance->full_name()},
-            {"type", event.type},
-            {"reason", event.reason},
-            {"object", fmt::format("{}/{}", event.about_kind, event.about_name)},
-            {"count", event.count},
-            {"by", text_or_null(event.by)},
-            {"message", event.message}};
-}
-
 output::Tone tone_of(const RecordedEvent& event) {
     return event.type == "Warning" ? output::Tone::warn : output::Tone::plain;
 }
@@ -57,6 +45,23 @@ output::Tone tone_of(const RecordedEvent& event) {
 std::string time_of(const RecordedEvent& event) {
     const std::optional<int64_t> seconds = parse_rfc3339(event.time);
     return seconds ? rfc3339(*seconds) : std::string("-");
+}
+
+void event_fields(Fields& out, const Told& told) {
+    const RecordedEvent& event = told.event;
+    out.text_or_null("time", event.time, "RFC 3339; time the event last occurred").column("LAST", time_of(event));
+    out.add("instance", or_empty(told.instance).full_name(), "namespace/name");
+    out.add("type", event.type, "Normal or Warning").column("TYPE", {event.type, tone_of(event)});
+    out.add("reason", event.reason).column("REASON");
+    out.add("object", fmt::format("{}/{}", event.about_kind, event.about_name), "kind/name").column("OBJECT");
+    out.add("count", event.count, "number of times the event occurred").column("COUNT").if_room();
+    out.text_or_null("by", event.by, "the component that reported the event").column("BY").wide();
+    out.add("message", event.message).column("MESSAGE");
+}
+
+void events_fields(Fields& out, const fleet::Instance& instance, const std::vector<Told>& events) {
+    out.instance(instance.name, instance.ns);
+    out.list("events", event_fields, events);
 }
 
 class Events {
@@ -111,27 +116,14 @@ class Events {
     Result<ExitCode> print(const std::vector<Told>& events) {
         output::Document document("KubernetesEvents", context_.kube_context());
         for (const fleet::Instance& instance : found_.inventory.instances) {
-            Json item{{"instance", instance.name}, {"namespace", text_or_null(instance.ns)}, {"events", Json::array()}};
-            output::Table table{instance.full_name(),
-                                {{"LAST"},
-                                 {"TYPE"},
-                                 {"REASON"},
-                                 {"OBJECT"},
-                                 output::numbers("COUNT", output::Show::if_room),
-                                 {"BY", output::Show::wide_only},
-                                 {"MESSAGE"}},
-                                {}};
+            std::vector<Told> own;
             for (const Told& one : events) {
                 if (one.instance != &instance) continue;
-                const RecordedEvent& event = one.event;
-                item["events"].push_back(members_of(one));
-                table.rows.push_back({time_of(event), output::Cell(event.type, tone_of(event)), event.reason,
-                                      fmt::format("{}/{}", event.about_kind, event.about_name), event.count, event.by,
-                                      event.message});
-                document.add_name(event.meta.name);
+                own.push_back(one);
+                document.add_name(one.event.meta.name);
             }
-            document.add_item(std::move(item));
-            if (!table.rows.empty()) document.add_table(std::move(table));
+            document.add_item(fields_of(events_fields, instance, own).json);
+            if (!own.empty()) document.add_table(tabulate(instance.full_name(), event_fields, own));
         }
         document.set_if_empty("no events found for these objects");
         TRY(context_.output().print(document));
@@ -167,11 +159,7 @@ class Events {
     Result<void> tell(const Told& one) {
         const RecordedEvent& event = one.event;
         if (!told_.insert({event.meta.uid, event.count, event.time}).second) return {};
-        if (json_) {
-            Json line{{"apiVersion", "redisctl/v1"}, {"kind", "KubernetesEvent"}};
-            line.update(members_of(one));
-            return context_.output().print_line(line);
-        }
+        if (json_) return context_.output().print_line(line_json("KubernetesEvent", fields_of(event_fields, one)));
         const std::string type = output::paint(event.type, tone_of(event), context_.output().settings().out);
         const std::string often = event.count > 1 ? fmt::format(" ({} times)", event.count) : "";
         return context_.output().write(fmt::format("{}  {}  {}  {}/{}  {}{}\n", time_of(event), type,
@@ -195,6 +183,8 @@ void bind_events(Spec& spec) {
                     {"--warnings", "", "Show only events of type Warning", &options->warnings}};
     spec.positionals = {{"NODE", "Show only events of these nodes' pods and volumes", &options->nodes, false, true}};
     spec.examples = {"redisctl events", "redisctl events redis-1 --warnings", "redisctl events -f --json"};
+    spec.documents = {{"KubernetesEvents", {schema_of<events_fields>}},
+                      {"KubernetesEvent", {.whole = members_of<event_fields>}}};
     spec.run = [options](Context& context) { return Events(context, *options).run(); };
 }
 

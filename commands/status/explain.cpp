@@ -1,7 +1,7 @@
-#include "base/json_values.h"
 #include "base/text.h"
 #include "commands/command.h"
 #include "output/document.h"
+#include "report/fields.h"
 #include "session/context.h"
 #include "topology/error_words.h"
 
@@ -20,13 +20,15 @@ std::string severity_text(const FindingCode& code) {
     return fmt::format("{}{}{}", severity_name(code.severity), code.except.empty() ? "" : "; ", code.except);
 }
 
-Json code_json(const FindingCode& code) {
-    Json json{{"code", code.code}, {"about", code.about}, {"severity", severity_name(code.severity)}};
-    json["except"] = text_or_null(code.except);
-    json["means"] = code.means;
-    json["look"] = text_or_null(code.look);
-    json["paste"] = code.paste;
-    return json;
+void explanation_fields(Fields& out, const FindingCode& code) {
+    out.add("code", code.code, "code of the finding; it never changes").column("CODE");
+    out.add("about", code.about, "heading of the finding in the documentation");
+    out.one_of("severity", severity_name(code.severity), {"info", "warning", "critical"}).column("SEVERITY");
+    out.text_or_null("except", code.except, "conditions under which the severity differs").column("EXCEPT").wide();
+    out.add("means", code.means, "explanation of the finding; code is in backticks").column("MEANS");
+    out.text_or_null("look", code.look, "suggested checks or actions");
+    out.texts("paste", code.paste, "a command; replace the uppercase placeholders");
+    out.move_to_end({"EXCEPT"});
 }
 
 std::string in_words(const FindingCode& code) {
@@ -64,10 +66,9 @@ void add_list(output::Document& document) {
         if (code.about != heading) {
             close();
             heading = code.about;
-            table = {
-                std::string(heading), {{"CODE"}, {"SEVERITY"}, {"MEANS"}, {"EXCEPT", output::Show::wide_only}}, {}};
+            table = empty_table(std::string(heading), explanation_fields);
         }
-        table.rows.push_back({code.code, severity_name(code.severity), code.means, code.except});
+        table.rows.push_back(fields_of(explanation_fields, code).cells);
     }
     close();
 }
@@ -75,7 +76,7 @@ void add_list(output::Document& document) {
 Result<ExitCode> run_explain(Context& context, const std::vector<std::string>& codes) {
     output::Document document("Explanation", "");
     const auto add = [&](const FindingCode& code) {
-        document.add_item(code_json(code));
+        document.add_item(fields_of(explanation_fields, code).json);
         document.add_name(std::string(code.code));
     };
     if (codes.empty()) {
@@ -99,6 +100,7 @@ void bind_explain(Spec& spec) {
                          codes.get()}};
     spec.examples = {"redisctl explain", "redisctl explain REPLICA_LINK_DOWN", "redisctl explain READONLY",
                      "redisctl explain split-brain --json"};
+    spec.documents = {{"Explanation", {schema_of<explanation_fields>}}};
     spec.run = [codes](Context& context) { return run_explain(context, *codes); };
 }
 

@@ -1,4 +1,3 @@
-#include "base/json_values.h"
 #include "base/text.h"
 #include "base/time.h"
 #include "commands/command.h"
@@ -6,6 +5,7 @@
 #include "commands/status/log_sources.h"
 #include "redis/log_text.h"
 #include "report/answer.h"
+#include "report/fields.h"
 #include "session/look.h"
 #include "session/node_names.h"
 #include "session/operators.h"
@@ -37,6 +37,18 @@ Result<LogOptions> wish_of(const LogsOptions& options) {
     if (options.since)
         wish.since_seconds = std::max<int64_t>(1, std::chrono::ceil<std::chrono::seconds>(*options.since).count());
     return wish;
+}
+
+void log_line_fields(Fields& out, const LogSource& source, const kube::LogLine& line) {
+    out.text_or_null("time", line.time, "RFC 3339; timestamp recorded by the kubelet");
+    out.add("instance", source.instance, "namespace/name");
+    out.add("node", source.name);
+    out.add("pod", source.pod);
+    out.add("container", source.container);
+    out.add("text", redis::without_logged_secrets(line.text),
+            "the log line; passwords that were set on a Sentinel are shown as \"(hidden)\"");
+    out.add("failover", redis::tells_of_failover(line.text),
+            "true if the line concerns a role change, a replication link or a Sentinel decision");
 }
 
 class Logs {
@@ -93,7 +105,8 @@ class Logs {
         const std::vector<LogSources::Line> lines = sources.take(failed);
         for (const LogSource& source : sources.all()) width_ = std::max(width_, display_width(source.name));
         if (json_)
-            for (const LogSources::Line& line : lines) TRY(context_.output().print_line(json_of(line)));
+            for (const auto& [source, line] : lines)
+                TRY(context_.output().print_line(line_json("LogLine", fields_of(log_line_fields, *source, line))));
         else if (!lines.empty())
             TRY(context_.output().write(text_of(lines)));
         for (const LogSource* source : failed) context_.output().error(*source->error);
@@ -112,19 +125,6 @@ class Logs {
             out += ' ' + output::paint(text, tone, terminal) + '\n';
         }
         return out;
-    }
-
-    static Json json_of(const LogSources::Line& one) {
-        const auto& [source, line] = one;
-        return {{"apiVersion", "redisctl/v1"},
-                {"kind", "LogLine"},
-                {"time", text_or_null(line.time)},
-                {"instance", source->instance},
-                {"node", source->name},
-                {"pod", source->pod},
-                {"container", source->container},
-                {"text", redis::without_logged_secrets(line.text)},
-                {"failover", redis::tells_of_failover(line.text)}};
     }
 
     Context& context_;
@@ -150,6 +150,7 @@ void bind_logs(Spec& spec) {
     spec.examples = {"redisctl logs --since 1h", "redisctl logs -f --sentinels --tail 20",
                      "redisctl logs redis-1 --previous", "redisctl logs -c metrics --json",
                      "redisctl logs -f --operator --sentinels"};
+    spec.documents = {{"LogLine", {.whole = members_of<log_line_fields>}}};
     spec.run = [options](Context& context) { return Logs(context, *options).run(); };
 }
 

@@ -4,7 +4,6 @@
 #include "session/ask_each.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 #include <memory>
 
@@ -12,34 +11,38 @@ namespace redisctl {
 
 namespace {
 
-std::optional<Error> fill_ping(const AskedNode& node, Row row) {
-    row.json["kind"] = node.node->kind == fleet::NodeKind::sentinel ? "sentinel" : "redis";
-    std::optional<Error> error;
-    if (!node.replies)
-        error = node.replies.error();
-    else if (node.replies->front().is_error())
-        error = redis::reply_error(node.replies->front(), "PING");
-    const double took_ms = static_cast<double>(node.took.count()) / 1000;
-    const bool ok = !error && node.replies->front().text == "PONG";
-    if (!error && !ok)
-        error =
-            Error{ErrorCode::protocol, "the node did not answer PING with PONG", node.replies->front().text, {}, {}};
-    row.json["ok"] = ok;
-    row.json["tookMs"] = node.replies ? nlohmann::ordered_json(took_ms) : nlohmann::ordered_json(nullptr);
-    row.json["reply"] =
-        node.replies ? nlohmann::ordered_json(node.replies->front().text) : nlohmann::ordered_json(nullptr);
-    row.cells.emplace_back(ok ? output::Cell("PONG", output::Tone::good)
-                              : output::Cell(std::string(error->name()), output::Tone::bad));
-    row.cells.emplace_back(node.replies ? fmt::format("{:.1f}ms", took_ms) : std::string());
-    row.cells.emplace_back(net::to_string(node.node->address));
-    return error;
+std::optional<Error> ping_error(const AskedNode& node) {
+    if (!node.replies) return node.replies.error();
+    const redis::Value& reply = node.replies->front();
+    if (reply.is_error()) return redis::reply_error(reply, "PING");
+    if (reply.text == "PONG") return std::nullopt;
+    return Error{ErrorCode::protocol, "the node did not answer PING with PONG", reply.text, {}, {}};
+}
+
+void ping_fields(Fields& out, const AskedNode& asked, const std::optional<Error>& error) {
+    const fleet::Node& node = or_empty(asked.node);
+    std::optional<std::string> reply;
+    if (!or_empty(asked.replies).empty()) reply = asked.replies->front().text;
+    const double took_ms = static_cast<double>(asked.took.count()) / 1000;
+    output::Cell verdict("PONG", output::Tone::good);
+    if (error) verdict = {error->name(), output::Tone::bad};
+
+    out.one_of("kind", node.kind == fleet::NodeKind::sentinel ? "sentinel" : "redis", {"redis", "sentinel"});
+    out.add("ok", !error).column("REPLY", verdict);
+    out.add("tookMs", known_if(reply.has_value(), took_ms), "time from opening the connection to receiving the reply")
+        .column("TOOK", reply ? fmt::format("{:.1f}ms", took_ms) : "");
+    out.add("reply", reply);
+    out.extra_column({"ADDRESS"}, net::to_string(node.address));
 }
 
 Result<ExitCode> run_ping(Context& context, const std::vector<std::string>& nodes) {
     TRY_ASSIGN(const Asked asked, ask_each(context, nodes, {{"PING"}}, Sentinels::asked));
     output::Document document("Ping", context.kube_context());
-    const Answered answered =
-        fill_rows(document, asked, {{"NODE"}, {"REPLY"}, output::numbers("TOOK"), {"ADDRESS"}}, fill_ping);
+    const Answered answered = fill_rows(document, asked, [](const AskedNode& node, Fields& row) {
+        auto error = ping_error(node);
+        ping_fields(row, node, error);
+        return error;
+    });
     TRY(context.output().print(document));
     // One that is silent, or answers with an error, is a bad answer as long as anybody could be asked.
     return answered.no > 0 && answered.yes + answered.spoke > 0 ? ExitCode::bad_answer : shown(answered);
@@ -51,6 +54,7 @@ void bind_ping(Spec& spec) {
     auto nodes = std::make_shared<std::vector<std::string>>();
     spec.positionals = {{"NODE", "Nodes to ping (default: all)", nodes.get(), false, true}};
     spec.examples = {"redisctl ping", "redisctl ping redis-0", "redisctl ping -A --json"};
+    spec.documents = {{"Ping", {rows_schema<ping_fields>}}};
     spec.run = [nodes](Context& context) { return run_ping(context, *nodes); };
 }
 

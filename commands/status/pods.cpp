@@ -1,6 +1,7 @@
 #include "base/json_values.h"
 #include "commands/command.h"
 #include "report/answer.h"
+#include "report/fields.h"
 #include "session/look.h"
 #include "session/node_container.h"
 
@@ -29,23 +30,43 @@ std::string password_sources(const Context& context, const fleet::Node& node) {
     return fmt::format("{}; fallback if login fails: Secret {}", first, fmt::join(others, ", "));
 }
 
-Json node_json(const Context& context, const fleet::Node& node, const kube::Pod* pod) {
-    const kube::OwnerReference owner =
-        pod && !pod->meta.owners.empty() ? pod->meta.owners.front() : kube::OwnerReference{};
-    Json json{{"name", node.name}, {"pod", text_or_null(node.pod)}};
-    json["kind"] = node.kind == fleet::NodeKind::sentinel ? "sentinel" : "redis";
-    json["phase"] = pod ? text_or_null(pod->phase) : Json(nullptr);
-    json["ready"] = pod ? Json(pod->ready) : Json(nullptr);
-    json["restarts"] = pod ? Json(restarts(*pod)) : Json(nullptr);
-    json["k8sNode"] = text_or_null(node.k8s_node);
-    json["address"] = node.address.host.empty() ? Json(nullptr) : Json(net::to_string(node.address));
-    json["route"] = context.route();
-    json["tls"] = node.tls.enabled;
-    json["passwordSource"] = context.password_source(node);
-    json["ownerKind"] = text_or_null(owner.kind);
-    json["owner"] = text_or_null(owner.name);
-    json["error"] = error_or_null(node.not_running, node.name);
-    return json;
+struct PodAccess {
+    std::string_view route;
+    std::string first_password, all_passwords;  // their sources
+};
+
+void pod_fields(Fields& out, const fleet::Node& node, const kube::Pod* found, const PodAccess& access) {
+    using output::Cell;
+    using output::Tone;
+    const kube::Pod& pod = or_empty(found);
+    const auto owner = pod.meta.owners.empty() ? kube::OwnerReference{} : pod.meta.owners.front();
+    const Cell phase = node.not_running ? Cell(node.not_running->reason, Tone::bad) : pod.phase;
+    const Cell ready = pod.ready ? Cell("yes", Tone::good) : Cell("no", Tone::bad);
+
+    out.add("name", node.name).column("NODE");
+    out.text_or_null("pod", node.pod);
+    out.one_of("kind", node.kind == fleet::NodeKind::sentinel ? "sentinel" : "redis", {"redis", "sentinel"})
+        .column("KIND");
+    out.text_or_null("phase", pod.phase).column("PHASE", phase);
+    out.add("ready", known_if(found, pod.ready)).column("READY", found ? ready : "");
+    out.add("restarts", known_if(found, restarts(pod))).column("RESTARTS");
+    out.text_or_null("k8sNode", node.k8s_node).column("K8S-NODE").wide();
+    out.text_or_null("address", node.address.host.empty() ? "" : net::to_string(node.address)).column("ADDRESS");
+    out.one_of("route", access.route, {"port-forward", "direct"}).column("ROUTE").if_room();
+    out.add("tls", node.tls.enabled).column("TLS").if_room();
+    out.move_to_end({"K8S-NODE"});
+    out.add("passwordSource", access.first_password, "source of the first password that is tried")
+        .column("PASSWORD", access.all_passwords)
+        .wide();
+    out.text_or_null("ownerKind", owner.kind);
+    out.text_or_null("owner", owner.name)
+        .column("OWNER", owner.name.empty() ? "" : owner.kind + "/" + owner.name)
+        .wide();
+    out.error(node.not_running, node.name);
+}
+
+Json pod_list_item() {
+    return is::per_instance({{"nodes", is::array(schema_of<pod_fields>())}});
 }
 
 Result<ExitCode> run_pods(Context& context) {
@@ -56,37 +77,13 @@ Result<ExitCode> run_pods(Context& context) {
     const bool as_document = output::is_document(context.output().settings().format);
     for (const fleet::Instance& instance : found.inventory.instances) {
         Json item{{"instance", instance.name}, {"namespace", text_or_null(instance.ns)}, {"nodes", Json::array()}};
-        output::Table table{instance.full_name(),
-                            {{"NODE"},
-                             {"KIND"},
-                             {"PHASE"},
-                             {"READY"},
-                             output::numbers("RESTARTS"),
-                             {"ADDRESS"},
-                             {"ROUTE", output::Show::if_room},
-                             {"TLS", output::Show::if_room},
-                             {"K8S-NODE", output::Show::wide_only},
-                             {"PASSWORD", output::Show::wide_only},
-                             {"OWNER", output::Show::wide_only}},
-                            {}};
+        output::Table table = empty_table(instance.full_name(), pod_fields);
         const auto add = [&](const fleet::Node& node) {
-            Json json = node_json(context, node, pod_of(instance, node));
-            const auto cell = [&](const char* key) {
-                return json.at(key).is_string() ? json.at(key).get<std::string>() : std::string();
-            };
-            const output::Cell ready = json.at("ready").is_null()     ? output::Cell()
-                                       : json.at("ready").get<bool>() ? output::Cell("yes", output::Tone::good)
-                                                                      : output::Cell("no", output::Tone::bad);
-            const std::string owner =
-                cell("owner").empty() ? "" : fmt::format("{}/{}", cell("ownerKind"), cell("owner"));
-            table.rows.push_back({node.name, cell("kind"),
-                                  node.not_running ? output::Cell(node.not_running->reason, output::Tone::bad)
-                                                   : output::Cell(cell("phase")),
-                                  ready, json.at("restarts").is_null() ? std::string() : json.at("restarts").dump(),
-                                  cell("address"), cell("route"), node.tls.enabled ? "yes" : "no", cell("k8sNode"),
-                                  password_sources(context, node), owner});
+            const PodAccess access{context.route(), context.password_source(node), password_sources(context, node)};
+            Fields row = fields_of(pod_fields, node, pod_of(instance, node), access);
+            table.rows.push_back(std::move(row.cells));
             document.add_name(node.name);
-            if (as_document) item["nodes"].push_back(std::move(json));
+            if (as_document) item["nodes"].push_back(std::move(row.json));
         };
         for (const fleet::Node& node : instance.nodes) add(node);
         for (const fleet::Node& node : instance.sentinels) add(node);
@@ -102,6 +99,7 @@ Result<ExitCode> run_pods(Context& context) {
 void bind_pods(Spec& spec) {
     spec.examples = {"redisctl pods", "redisctl pods -A -o wide",
                      "redisctl pods -l app.kubernetes.io/instance=cache -o name"};
+    spec.documents = {{"PodList", {pod_list_item}}};
     spec.run = run_pods;
 }
 

@@ -1,5 +1,4 @@
 #include "base/input_text.h"
-#include "base/json_values.h"
 #include "base/text.h"
 #include "base/time.h"
 #include "changes/runner/read_only.h"
@@ -8,6 +7,7 @@
 #include "commands/flags.h"
 #include "commands/status/reach_job.h"
 #include "report/answer.h"
+#include "report/fields.h"
 #include "session/look.h"
 #include "session/node_container.h"
 
@@ -80,6 +80,26 @@ Result<ReachWish> wish_of(Context& context, const Look& seen, const ReachOptions
     return wish;
 }
 
+using ReachAttempt = std::pair<clients::ReachTarget, clients::Reached>;
+
+void reach_attempt_fields(Fields& out, const ReachAttempt& attempt) {
+    const auto& [target, reached] = attempt;
+    const bool ok = reached.failed.empty();
+    out.add("address", net::to_string(target.address), "host:port").column("ADDRESS");
+    out.one_of("for", target.use, {"writes", "reads", "sentinel"}).column("FOR");
+    out.add("reached", ok).column("REACHED", {ok ? "yes" : "NO", ok ? output::Tone::good : output::Tone::bad});
+    out.text_or_null("failedAt", reached.failed, "name, connection, tls, login, role or client").column("FAILED-AT");
+    out.add("says", reached.says).column("DETAILS");
+}
+
+void reach_fields(Fields& out, const topology::Picture& instance, const std::string& from,
+                  const std::vector<ReachAttempt>& attempts) {
+    out.add("instance", instance.name);
+    out.add("namespace", instance.ns);
+    out.add("from", from, "namespace that the client ran in");
+    out.list("addresses", reach_attempt_fields, attempts);
+}
+
 Result<ExitCode> run(Context& context, const ReachOptions& options) {
     TRY(changes::changes_allowed(context.environment()));
     TRY(require_kubernetes(context, "reach",
@@ -95,34 +115,22 @@ Result<ExitCode> run(Context& context, const ReachOptions& options) {
     TRY_ASSIGN(const std::vector<std::string> said, ask_from(context, wish, Deadline::after(options.wait)));
 
     output::Document document("Reach", context.kube_context());
-    output::Table table{fmt::format("{} from namespace {}", picture.full_name(), wish.ns),
-                        {{"ADDRESS"}, {"FOR"}, {"REACHED"}, {"FAILED-AT"}, {"DETAILS"}},
-                        {}};
-    Json item{{"instance", picture.name}, {"namespace", picture.ns}, {"from", wish.ns}, {"addresses", Json::array()}};
+    std::vector<ReachAttempt> attempts;
     for (size_t i = 0; i < wish.targets.size(); i++) {
         const clients::ReachTarget& target = wish.targets[i];
         const clients::Reached reached = clients::judge_reach(target, said[i]);
         const std::string address = net::to_string(target.address);
-        const bool ok = reached.failed.empty();
-        item["addresses"].push_back({{"address", address},
-                                     {"for", target.use},
-                                     {"reached", ok},
-                                     {"failedAt", text_or_null(std::string(reached.failed))},
-                                     {"says", reached.says}});
-        table.rows.push_back({address,
-                              target.use,
-                              {ok ? "yes" : "NO", ok ? output::Tone::good : output::Tone::bad},
-                              reached.failed,
-                              reached.says});
+        attempts.emplace_back(target, reached);
         document.add_name(address);
-        if (!ok)
+        if (!reached.failed.empty())
             document.add_finding(
                 {"CLIENTS_CANNOT_REACH", Severity::critical, picture.full_name(), "",
                  fmt::format("clients in namespace {} cannot reach {}: {}", wish.ns, address, reached.says),
                  reached.hint});
     }
-    document.add_item(std::move(item));
-    document.add_table(std::move(table));
+    document.add_item(fields_of(reach_fields, picture, wish.ns, attempts).json);
+    document.add_table(
+        tabulate(fmt::format("{} from namespace {}", picture.full_name(), wish.ns), reach_attempt_fields, attempts));
     return print_judged(context, document, seen);
 }
 
@@ -138,6 +146,7 @@ void bind_reach(Spec& spec) {
         {"--wait", "DURATION", "Timeout for the pod to start and finish (default: 60s)", &options->wait}};
     spec.examples = {"redisctl reach --instance redis --from-namespace shop",
                      "redisctl reach --instance redis --from-namespace shop --label app=checkout"};
+    spec.documents = {{"Reach", {schema_of<reach_fields>}}};
     spec.run = [options](Context& context) { return run(context, *options); };
 }
 

@@ -1,10 +1,10 @@
-#include "base/json_values.h"
 #include "commands/command.h"
 #include "commands/flags.h"
 #include "health/manifest_findings.h"
 #include "kube/login/local_file.h"
 #include "kube/manifests.h"
 #include "report/answer.h"
+#include "report/fields.h"
 #include "session/look.h"
 
 #include <fmt/format.h>
@@ -45,6 +45,21 @@ Finding refused(Context& context, const kube::Manifest& manifest, const std::str
             std::move(hint)};
 }
 
+void manifest_check_fields(Fields& out, const kube::Manifest& manifest, const std::string& ns,
+                           const std::optional<Error>& error, bool unknown) {
+    output::Cell verdict("yes", output::Tone::good);
+    if (error) verdict = {"no", output::Tone::bad};
+    if (unknown) verdict = {"unknown", output::Tone::warn};
+    std::string reason;
+    if (error) reason = error->cause.empty() ? error->message : error->cause;
+    out.add("kind", manifest.kind).column("KIND");
+    out.add("name", manifest.name).column("NAME");
+    out.add("namespace", ns).column("NAMESPACE").wide();
+    out.add("accepted", known_if(!unknown, !error), "null if the API server could not be queried")
+        .column("ACCEPTED", verdict);
+    out.text_or_null("reason", reason, "the API server's reason for rejecting the request");
+}
+
 Result<ExitCode> run_upgrade_manifests(Context& context, const std::vector<std::string>& files) {
     const std::string& file = files.front();
     TRY(require_kubernetes(context, "upgrade manifests", Hint("upgrade check")));
@@ -65,27 +80,15 @@ Result<ExitCode> run_upgrade_manifests(Context& context, const std::vector<std::
                kube::try_manifests(*context.client(), manifests, ns, Deadline::after(tried_in)));
 
     output::Document document("ManifestCheck", context.kube_context());
-    output::Table table{"", {{"KIND"}, {"NAME"}, {"NAMESPACE", output::Show::wide_only}, {"ACCEPTED"}}, {}};
+    output::Table table = empty_table("", manifest_check_fields);
     for (size_t i = 0; i < manifests.size(); i++) {
         const kube::Manifest& one = manifests[i];
         const std::string& where = one.ns.empty() ? ns : one.ns;
         const bool unknown =
             answers[i] && answers[i]->code != ErrorCode::server && answers[i]->code != ErrorCode::not_found;
-        const std::string word = !answers[i] ? "yes" : unknown ? "unknown" : "no";
-        using output::Tone;
-        table.rows.push_back({one.kind,
-                              one.name,
-                              where,
-                              {word, word == "yes" ? Tone::good
-                                     : unknown     ? Tone::warn
-                                                   : Tone::bad}});
-        document.add_item(
-            {{"kind", one.kind},
-             {"name", one.name},
-             {"namespace", where},
-             {"accepted", unknown ? Json(nullptr) : Json(!answers[i])},
-             {"reason",
-              answers[i] ? Json(answers[i]->cause.empty() ? answers[i]->message : answers[i]->cause) : Json(nullptr)}});
+        Fields row = fields_of(manifest_check_fields, one, where, answers[i], unknown);
+        table.rows.push_back(std::move(row.cells));
+        document.add_item(std::move(row.json));
         document.add_name(fmt::format("{}/{}", one.kind, one.name));
         if (unknown)
             document.add_error({"", one.title(), *answers[i]});
@@ -108,6 +111,7 @@ void bind_upgrade_manifests(Spec& spec) {
     spec.positionals = {
         {"FILE", "Manifests, such as the output of `helm template`, or - for stdin", files.get(), true}};
     spec.examples = {"redisctl upgrade manifests redis.yaml", "redisctl upgrade manifests redis.yaml -n shop"};
+    spec.documents = {{"ManifestCheck", {schema_of<manifest_check_fields>}}};
     spec.run = [files](Context& context) { return run_upgrade_manifests(context, *files); };
 }
 

@@ -1,23 +1,22 @@
 #include "report/forward_event.h"
 
-#include "base/json_values.h"
 #include "base/text.h"
-#include "report/answer.h"
-
-#include <nlohmann/json.hpp>
+#include "report/fields.h"
 
 namespace redisctl {
 
-nlohmann::ordered_json to_json(const ForwardEvent& event) {
-    nlohmann::ordered_json line{{"apiVersion", "redisctl/v1"}, {"kind", "ForwardEvent"}};
-    line["time"] = rfc3339_micros_now();
-    line["event"] = event.event;
-    line["port"] = event.port;
-    line["node"] = text_or_null(event.node);
-    line["role"] = redis::role_name(event.role);
-    line["closed"] = event.closed;
-    line["error"] = error_or_null(event.error, event.node);
-    return line;
+void forward_event_fields(Fields& out, const ForwardEvent& event) {
+    out.add("time", rfc3339_micros_now(), "RFC 3339");
+    out.one_of("event", event.event, {"forwarding", "waiting", "error"});
+    out.add("port", event.port, "on 127.0.0.1");
+    out.text_or_null("node", event.node, "target of new connections; null if they are closed immediately");
+    out.role(event.role);
+    out.add("closed", event.closed, "number of closed connections to the previous node");
+    out.error(event.error, event.node);
+}
+
+Json to_json(const ForwardEvent& event) {
+    return line_json("ForwardEvent", fields_of(forward_event_fields, event));
 }
 
 }  // namespace redisctl

@@ -14,6 +14,8 @@
 
 namespace redisctl {
 
+class Fields;
+
 struct ForwardEvent {
     std::string_view event;  // "forwarding", "waiting", "error"
     uint16_t port = 0;
@@ -22,6 +24,7 @@ struct ForwardEvent {
     size_t closed = 0;  // connections
     std::optional<Error> error = {};
 };
+void forward_event_fields(Fields& out, const ForwardEvent& event);
 nlohmann::ordered_json to_json(const ForwardEvent& event);
 
 }  // namespace redisctl

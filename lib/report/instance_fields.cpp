@@ -1,12 +1,7 @@
 #include "report/instance_fields.h"
 
-#include "base/json_values.h"
-#include "report/answer.h"
-#include "report/schema_pieces.h"
+#include "report/fields.h"
 #include "topology/system_traits.h"
-
-#include <algorithm>
-#include <string_view>
 
 namespace redisctl {
 
@@ -17,132 +12,67 @@ using topology::Picture;
 using topology::SentinelPicture;
 using topology::ServicePicture;
 using topology::Witness;
-namespace is = schema::pieces;
 
-template <class T>
-struct Field {
-    const char* name;
-    Json schema;
-    Json (*value)(const T&);
-};
-template <class T>
-using Fields = std::vector<Field<T>>;
-
-template <class T>
-Json object_of(const Fields<T>& fields, const T& about) {
-    Json json = Json::object();
-    for (const Field<T>& field : fields) json[field.name] = field.value(about);
-    return json;
+void node_fields(Fields& out, const NodePicture& node) {
+    const redis::NodeView& view = or_empty(node.view);
+    out.add("name", node.name);
+    out.text_or_null("pod", node.pod);
+    out.text_or_null("k8sNode", node.k8s_node);
+    out.text_or_null("address", node.address, "host:port");
+    out.text_or_null("version", view.version);
+    out.text_or_null("runId", view.run_id);
+    out.role(view.role);
+    out.text_or_null("masterNode", node.master_node,
+                     "the node at masterHost:masterPort; null if it does not belong to the instance");
+    out.text_or_null("masterHost", view.master_host);
+    out.add("masterPort", view.master_port);
+    out.link_status(view.link_up);
+    out.add("offset", node.offset, "master: master_repl_offset; replica: the applied offset");
+    out.add("lagBytes", node.lag_bytes, "bytes behind the master, in the same replication history; null for a master");
+    out.add("lagSeconds", node.lag_seconds, "seconds since the replica's last acknowledgement to the master");
+    out.add("lastIoSeconds", view.last_io_seconds, "master_last_io_seconds_ago from INFO; this is not the lag");
+    out.add("syncInProgress", view.sync_in_progress);
+    out.add("connectedReplicas", view.connected_replicas);
+    out.add("priority", view.priority);
+    out.text_or_null("replid", view.replid);
+    out.error(node.error, node.name);
 }
 
-template <class T>
-Json schema_of(const Fields<T>& fields) {
-    is::Members members;
-    for (const Field<T>& field : fields) members.emplace_back(field.name, field.schema);
-    return is::object(members);
+void sentinel_fields(Fields& out, const SentinelPicture& sentinel) {
+    const redis::SentinelView& view = or_empty(sentinel.view);
+    const redis::SentinelMaster& master = or_empty(sentinel.master);
+    out.add("name", sentinel.name);
+    out.text_or_null("pod", sentinel.pod);
+    out.text_or_null("k8sNode", sentinel.k8s_node);
+    out.text_or_null("address", sentinel.address, "host:port");
+    out.text_or_null("version", view.version);
+    out.text_or_null("runId", view.run_id);
+    out.text_or_null("masterName", master.name, "name under which this Sentinel monitors the instance's master");
+    out.text_or_null("master", sentinel.master_node, "the node that this Sentinel reports as master");
+    out.text_or_null("masterHost", master.host);
+    out.add("masterPort", master.port);
+    out.add("epoch", master.config_epoch);
+    out.add("quorum", master.quorum);
+    out.add("knownReplicas", master.known_replicas);
+    out.add("knownSentinels", master.known_sentinels, "number of other Sentinels that this Sentinel has discovered");
+    out.add("tilt", view.tilt);
+    out.text_or_null("flags", master.flags);
+    out.error(sentinel.error, sentinel.name);
 }
 
-template <class T>
-Json each_of(const Fields<T>& fields, const std::vector<T>& list) {
-    Json json = Json::array();
-    for (const T& one : list) json.push_back(object_of(fields, one));
-    return json;
+void service_fields(Fields& out, const ServicePicture& service) {
+    out.add("name", service.name);
+    out.custom("type", service.type, is::service_type());
+    out.texts("selector", service.selector, "key=value");
+    out.texts("ready", service.ready, "node name, or the address if the endpoint is not a node");
+    out.texts("notReady", service.not_ready);
+    out.custom("routesTo", service.routes_to, is::service_routes_to());
 }
 
-// The node's view, or an empty one if it did not answer.
-const redis::NodeView& of(const NodePicture& node) {
-    static const redis::NodeView nothing;
-    return node.view ? *node.view : nothing;
-}
-
-const redis::SentinelView& of(const SentinelPicture& sentinel) {
-    static const redis::SentinelView nothing;
-    return sentinel.view ? *sentinel.view : nothing;
-}
-
-const redis::SentinelMaster& master_of(const SentinelPicture& sentinel) {
-    static const redis::SentinelMaster nothing;
-    return sentinel.master ? *sentinel.master : nothing;
-}
-
-const Fields<NodePicture>& node_fields() {
-    using Node = const NodePicture&;
-    static const Fields<NodePicture> fields{
-        {"name", is::text(), [](Node n) -> Json { return n.name; }},
-        {"pod", is::text_or_null(), [](Node n) { return text_or_null(n.pod); }},
-        {"k8sNode", is::text_or_null(), [](Node n) { return text_or_null(n.k8s_node); }},
-        {"address", is::text_or_null("host:port"), [](Node n) { return text_or_null(n.address); }},
-        {"version", is::text_or_null(), [](Node n) { return text_or_null(of(n).version); }},
-        {"runId", is::text_or_null(), [](Node n) { return text_or_null(of(n).run_id); }},
-        {"role", is::role(), [](Node n) -> Json { return redis::role_name(of(n).role); }},
-        {"masterNode",
-         is::text_or_null("the node at masterHost:masterPort; null if it does not belong to the instance"),
-         [](Node n) { return text_or_null(n.master_node); }},
-        {"masterHost", is::text_or_null(), [](Node n) { return text_or_null(of(n).master_host); }},
-        {"masterPort", is::integer_or_null(), [](Node n) { return value_or_null(of(n).master_port); }},
-        {"linkStatus", is::link_status(),
-         [](Node n) { return of(n).link_up ? Json(*of(n).link_up ? "up" : "down") : Json(nullptr); }},
-        {"offset", is::integer_or_null("master: master_repl_offset; replica: the applied offset"),
-         [](Node n) { return value_or_null(n.offset); }},
-        {"lagBytes", is::integer_or_null("bytes behind the master, in the same replication history; null for a master"),
-         [](Node n) { return value_or_null(n.lag_bytes); }},
-        {"lagSeconds", is::integer_or_null("seconds since the replica's last acknowledgement to the master"),
-         [](Node n) { return value_or_null(n.lag_seconds); }},
-        {"lastIoSeconds", is::integer_or_null("master_last_io_seconds_ago from INFO; this is not the lag"),
-         [](Node n) { return value_or_null(of(n).last_io_seconds); }},
-        {"syncInProgress", is::boolean_or_null(), [](Node n) { return value_or_null(of(n).sync_in_progress); }},
-        {"connectedReplicas", is::integer_or_null(), [](Node n) { return value_or_null(of(n).connected_replicas); }},
-        {"priority", is::integer_or_null(), [](Node n) { return value_or_null(of(n).priority); }},
-        {"replid", is::text_or_null(), [](Node n) { return text_or_null(of(n).replid); }},
-        {"error", is::or_null(is::ref("Error")), [](Node n) { return error_or_null(n.error, n.name); }}};
-    return fields;
-}
-
-const Fields<SentinelPicture>& sentinel_fields() {
-    using Sentinel = const SentinelPicture&;
-    static const Fields<SentinelPicture> fields{
-        {"name", is::text(), [](Sentinel s) -> Json { return s.name; }},
-        {"pod", is::text_or_null(), [](Sentinel s) { return text_or_null(s.pod); }},
-        {"k8sNode", is::text_or_null(), [](Sentinel s) { return text_or_null(s.k8s_node); }},
-        {"address", is::text_or_null("host:port"), [](Sentinel s) { return text_or_null(s.address); }},
-        {"version", is::text_or_null(), [](Sentinel s) { return text_or_null(of(s).version); }},
-        {"runId", is::text_or_null(), [](Sentinel s) { return text_or_null(of(s).run_id); }},
-        {"masterName", is::text_or_null("name under which this Sentinel monitors the instance's master"),
-         [](Sentinel s) { return text_or_null(master_of(s).name); }},
-        {"master", is::text_or_null("the node that this Sentinel reports as master"),
-         [](Sentinel s) { return text_or_null(s.master_node); }},
-        {"masterHost", is::text_or_null(), [](Sentinel s) { return text_or_null(master_of(s).host); }},
-        {"masterPort", is::integer_or_null(), [](Sentinel s) { return value_or_null(master_of(s).port); }},
-        {"epoch", is::integer_or_null(), [](Sentinel s) { return value_or_null(master_of(s).config_epoch); }},
-        {"quorum", is::integer_or_null(), [](Sentinel s) { return value_or_null(master_of(s).quorum); }},
-        {"knownReplicas", is::integer_or_null(), [](Sentinel s) { return value_or_null(master_of(s).known_replicas); }},
-        {"knownSentinels", is::integer_or_null("number of other Sentinels that this Sentinel has discovered"),
-         [](Sentinel s) { return value_or_null(master_of(s).known_sentinels); }},
-        {"tilt", is::boolean_or_null(), [](Sentinel s) { return value_or_null(of(s).tilt); }},
-        {"flags", is::text_or_null(), [](Sentinel s) { return text_or_null(master_of(s).flags); }},
-        {"error", is::or_null(is::ref("Error")), [](Sentinel s) { return error_or_null(s.error, s.name); }}};
-    return fields;
-}
-
-const Fields<ServicePicture>& service_fields() {
-    using Service = const ServicePicture&;
-    static const Fields<ServicePicture> fields{
-        {"name", is::text(), [](Service s) -> Json { return s.name; }},
-        {"type", is::service_type(), [](Service s) -> Json { return s.type; }},
-        {"selector", is::array(is::text("key=value")), [](Service s) -> Json { return s.selector; }},
-        {"ready", is::array(is::text("node name, or the address if the endpoint is not a node")),
-         [](Service s) -> Json { return s.ready; }},
-        {"notReady", is::array(is::text()), [](Service s) -> Json { return s.not_ready; }},
-        {"routesTo", is::service_routes_to(), [](Service s) -> Json { return s.routes_to; }}};
-    return fields;
-}
-
-const Fields<Witness>& witness_fields() {
-    static const Fields<Witness> fields{{"source", is::one_of({"role", "sentinel", "label", "service"}),
-                                         [](const Witness& w) -> Json { return w.source; }},
-                                        {"by", is::text(), [](const Witness& w) -> Json { return w.by; }},
-                                        {"says", is::text(), [](const Witness& w) -> Json { return w.says; }}};
-    return fields;
+void witness_fields(Fields& out, const Witness& witness) {
+    out.one_of("source", witness.source, {"role", "sentinel", "label", "service"});
+    out.add("by", witness.by);
+    out.add("says", witness.says);
 }
 
 Json system_schema() {
@@ -151,53 +81,46 @@ Json system_schema() {
     return {{"enum", names}};
 }
 
-const Fields<Picture>& instance_fields() {
-    using Instance = const Picture&;
-    static const Fields<Picture> fields{
-        {"name", is::text(), [](Instance i) -> Json { return i.name; }},
-        {"namespace", is::text_or_null("null without Kubernetes"), [](Instance i) { return text_or_null(i.ns); }},
-        {"system", system_schema(), [](Instance i) -> Json { return i.system; }},
-        {"evidence", is::array(is::text()), [](Instance i) -> Json { return i.evidence; }},
-        {"health", is::one_of({"healthy", "degraded", "critical", "unknown"}),
-         [](Instance i) -> Json { return topology::health_name(i.health); }},
-        {"master", is::text_or_null("null if nodes, Sentinels and Services disagree"),
-         [](Instance i) { return text_or_null(i.master); }},
-        {"witnesses", is::array(is::ref("Witness")), [](Instance i) { return each_of(witness_fields(), i.witnesses); }},
-        {"nodes", is::array(is::ref("Node")), [](Instance i) { return each_of(node_fields(), i.nodes); }},
-        {"sentinels", is::array(is::ref("Sentinel")),
-         [](Instance i) { return each_of(sentinel_fields(), i.sentinels); }},
-        {"services", is::array(is::ref("Service")), [](Instance i) { return each_of(service_fields(), i.services); }}};
-    return fields;
+void instance_fields(Fields& out, const Picture& instance) {
+    out.add("name", instance.name);
+    out.text_or_null("namespace", instance.ns, "null without Kubernetes");
+    out.custom("system", instance.system, system_schema());
+    out.texts("evidence", instance.evidence);
+    out.one_of("health", topology::health_name(instance.health), {"healthy", "degraded", "critical", "unknown"});
+    out.text_or_null("master", instance.master, "null if nodes, Sentinels and Services disagree");
+    out.list("witnesses", witness_fields, instance.witnesses).items_defined_as("Witness");
+    out.list("nodes", node_fields, instance.nodes).items_defined_as("Node");
+    out.list("sentinels", sentinel_fields, instance.sentinels).items_defined_as("Sentinel");
+    out.list("services", service_fields, instance.services).items_defined_as("Service");
 }
 
 }  // namespace
 
 Json to_json(const Witness& witness) {
-    return object_of(witness_fields(), witness);
+    return fields_of(witness_fields, witness).json;
 }
 
 Json to_json(const NodePicture& node) {
-    return object_of(node_fields(), node);
+    return fields_of(node_fields, node).json;
 }
 
 Json to_json(const Picture& picture) {
-    return object_of(instance_fields(), picture);
+    return fields_of(instance_fields, picture).json;
 }
 
 Json to_json(const NodePicture& node, const std::vector<const char*>& members) {
-    Json json = Json::object();
-    for (const std::string_view name : members)
-        json[std::string(name)] =
-            std::ranges::find_if(node_fields(), [&](const auto& field) { return field.name == name; })->value(node);
+    const Json all = to_json(node);
+    Json json;
+    for (const char* name : members) json[name] = all.at(name);
     return json;
 }
 
 std::vector<std::pair<std::string, Json>> instance_schemas() {
-    return {{"Instance", schema_of(instance_fields())},
-            {"Node", schema_of(node_fields())},
-            {"Sentinel", schema_of(sentinel_fields())},
-            {"Service", schema_of(service_fields())},
-            {"Witness", schema_of(witness_fields())}};
+    return {{"Instance", schema_of<instance_fields>()},
+            {"Node", schema_of<node_fields>()},
+            {"Sentinel", schema_of<sentinel_fields>()},
+            {"Service", schema_of<service_fields>()},
+            {"Witness", schema_of<witness_fields>()}};
 }
 
 }  // namespace redisctl

@@ -11,41 +11,35 @@
 
 namespace redisctl {
 
-Answered fill_rows(output::Document& document, const Asked& asked, const std::vector<output::Column>& columns,
-                   const FillRow& fill, const FinishItem& finish) {
+Answered fill_rows(output::Document& document, const Asked& asked, const FillRow& fill, const FinishItem& finish) {
     Answered answered;
     for (size_t i = 0; i < asked.nodes.size();) {
         const fleet::Instance& instance = *asked.nodes[i].instance;
         Json item{{"instance", instance.name}, {"namespace", text_or_null(instance.ns)}, {"nodes", Json::array()}};
-        output::Table table{instance.full_name(), columns, {}};
+        output::Table table{instance.full_name(), {}, {}};
         for (; i < asked.nodes.size() && asked.nodes[i].instance == &instance; i++) {
             const AskedNode& node = asked.nodes[i];
-            Json json{{"name", node.node->name}};
-            std::vector<output::Cell> cells{node.node->name};
-            const std::optional<Error> error = fill(node, {json, cells});
+            Fields row;
+            row.add("name", node.node->name).column("NODE");
+            const std::optional<Error> error = fill(node, row);
             answered.count(error);
-            json["error"] = error_or_null(error, node.node->name);
+            row.error(error, node.node->name);
             if (error) document.add_error({instance.full_name(), node.node->name, *error});
-            item["nodes"].push_back(std::move(json));
-            cells.resize(columns.size());
-            table.rows.push_back(std::move(cells));
+            item["nodes"].push_back(std::move(row.json));
+            table.columns = std::move(row.columns);
+            table.rows.push_back(std::move(row.cells));
             document.add_name(node.node->name);
         }
         if (finish) finish(instance, item);
         document.add_item(std::move(item));
-        if (!columns.empty()) document.add_table(std::move(table));
+        if (table.columns.size() > 1) document.add_table(std::move(table));
     }
     return answered;
 }
 
-Result<ExitCode> show_rows(Context& context, const char* kind, const Asked& asked,
-                           const std::vector<output::Column>& columns, const FillRow& fill) {
+Result<ExitCode> show_rows(Context& context, const char* kind, const Asked& asked, const FillRow& fill) {
     output::Document document(kind, context.kube_context());
-    return print_shown(context, document, fill_rows(document, asked, columns, fill));
-}
-
-output::Cell role_word(redis::Role role) {
-    return {redis::role_name(role), role == redis::Role::master ? output::Tone::strong : output::Tone::plain};
+    return print_shown(context, document, fill_rows(document, asked, fill));
 }
 
 output::Cell bytes_cell(std::optional<int64_t> bytes) {

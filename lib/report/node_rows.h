@@ -5,6 +5,7 @@
 #include "base/result.h"
 #include "output/document.h"
 #include "report/answer.h"
+#include "report/fields.h"
 #include "session/ask_each.h"
 
 #include <nlohmann/json_fwd.hpp>
@@ -16,24 +17,26 @@
 
 namespace redisctl {
 
-// Writes one item an instance: {"instance", "namespace", "nodes": [row(node)…]}. The row fills its JSON but for "error"
-// and adds cells; `error` is what went wrong with this node, also counted and listed in the document. Without columns
-// there is no table: the command adds its own.
-struct Row {
-    nlohmann::ordered_json& json;
-    std::vector<output::Cell>& cells;
-};
-using FillRow = std::function<std::optional<Error>(const AskedNode& node, Row row)>;
+// Writes one item per instance: {"instance", "namespace", "nodes"}. `fill` adds a node's fields between "name" and
+// "error", and returns that error. If it adds no columns, there is no table.
+using FillRow = std::function<std::optional<Error>(const AskedNode& node, Fields& row)>;
 // `finish` adds what is known of an instance once all its nodes are read.
 using FinishItem = std::function<void(const fleet::Instance& instance, nlohmann::ordered_json& item)>;
-Answered fill_rows(output::Document& document, const Asked& asked, const std::vector<output::Column>& columns,
-                   const FillRow& fill, const FinishItem& finish = {});
+Answered fill_rows(output::Document& document, const Asked& asked, const FillRow& fill, const FinishItem& finish = {});
 
 // A command whose whole answer is these rows: prints the document of that kind.
-Result<ExitCode> show_rows(Context& context, const char* kind, const Asked& asked,
-                           const std::vector<output::Column>& columns, const FillRow& fill);
+Result<ExitCode> show_rows(Context& context, const char* kind, const Asked& asked, const FillRow& fill);
 
-output::Cell role_word(redis::Role role);  // "master" stands out
+// The schema of such an item.
+template <auto describe>
+Json rows_schema() {
+    return is::per_instance({{"nodes", is::nodes_of(members_of<describe>())}});
+}
+
+template <class T>
+std::optional<Error> error_if_failed(const Result<T>& result) {
+    return result ? std::nullopt : std::optional(result.error());
+}
 
 // 1024 → "1.0KiB"; unknown stays empty.
 output::Cell bytes_cell(std::optional<int64_t> bytes);

@@ -3,21 +3,28 @@
 
 #include <nlohmann/json_fwd.hpp>
 
-#include <optional>
+#include <map>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace redisctl::schema {
 
-// The kinds that have a schema, sorted.
-std::vector<std::string_view> kinds();
+using Members = std::vector<std::pair<std::string, nlohmann::ordered_json>>;
 
-// The schema of a kind, its shared pieces under $defs; nullopt for an unknown kind. Every member that a document always
-// has is required, and no others are allowed: the contract changes by adding, and then this changes with it.
-std::optional<nlohmann::ordered_json> of(std::string_view kind);
+struct Kind {
+    nlohmann::ordered_json (*item)() = nullptr;
+    Members (*extra)() = nullptr;  // optional members of the envelope
+    Members (*whole)() = nullptr;  // the document has no envelope, and these members
+};
+using Kinds = std::map<std::string_view, Kind>;
 
-// The same as indented text.
-std::optional<std::string> text_of(std::string_view kind);
+// The kinds that no command declares in Spec::documents.
+Kinds library_kinds();
+
+// The schema of one of `kinds`, with its shared pieces under $defs. Every member that a document always has is
+// required, and no others are allowed.
+nlohmann::ordered_json of(const Kinds& kinds, std::string_view name);
 
 }  // namespace redisctl::schema

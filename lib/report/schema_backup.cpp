@@ -92,26 +92,10 @@ Json backup_list_item() {
                           {"state", one_of({"ok", "incomplete", "missing", "size", "unrestorable"})}});
 }
 
-Json backup_check_item() {
-    const Json name =
-        one_of({"manifest", "size", "sha256", "rdb", "checksum", "keys", "part", "commands", "complete", "read"});
-    const Json check =
-        object({{"check", name}, {"ok", boolean_or_null("null if it could not be checked")}, {"says", text()}});
-    return object({{"path", text()},
-                   {"id", text_or_null("null without a manifest")},
-                   {"instance", text_or_null()},
-                   {"namespace", text_or_null()},
-                   {"whole", boolean_or_null("true if no check failed; null if the backup could not be read")},
-                   {"checks", array(check)}});
-}
-
 }  // namespace
 
 Kinds backup_kinds() {
-    return {{"Backup", {backup_item}},
-            {"BackupCheck", {backup_check_item}},
-            {"BackupList", {backup_list_item}},
-            {"BackupPlan", {backup_plan_item}}};
+    return {{"Backup", {backup_item}}, {"BackupList", {backup_list_item}}, {"BackupPlan", {backup_plan_item}}};
 }
 
 }  // namespace redisctl::schema

@@ -7,18 +7,6 @@ namespace {
 
 using namespace pieces;
 
-Json background_save_item() {
-    return per_instance(
-        {{"nodes",
-          nodes_of({{"role", role()},
-                    {"state",
-                     {{"description",
-                       "joined: a save was already running, so the RDB contains the data from when that save started"},
-                      {"enum", Json::array({"unknown", "started", "scheduled", "joined", "done", "failed"})}}},
-                    {"seconds", integer_or_null("duration of the save or rewrite")},
-                    {"copyOnWriteBytes", integer_or_null("additional memory used by the save or rewrite")}})}});
-}
-
 Json config_change_item() {
     return per_instance(
         {{"parameter", text()},
@@ -55,45 +43,6 @@ Json flush_item() {
          {"done", boolean_or_null("false for a dry run; null if unknown")},
          {"nodes",
           nodes_of({{"role", role()}, {"keysBefore", or_null(databases)}, {"keysAfter", or_null(databases)}})}});
-}
-
-Json latency_item() {
-    Json trips = object({{"count", integer()},
-                         {"lost", integer("number of requests with no reply within one second")},
-                         {"minMs", number_or_null()},
-                         {"p50Ms", number_or_null()},
-                         {"p95Ms", number_or_null()},
-                         {"p99Ms", number_or_null()},
-                         {"maxMs", number_or_null()}});
-    Json spike = object({{"event", text("name of the event in LATENCY LATEST")},
-                         {"time", text("RFC 3339; time of the latest spike")},
-                         {"latestMs", integer()},
-                         {"worstMs", integer("highest latency since startup or the last LATENCY RESET")}});
-    return per_instance(
-        {{"nodes", nodes_of({{"role", role()},
-                             {"roundTrips", trips},
-                             {"thresholdMs", integer_or_null("latency-monitor-threshold; 0: spikes are not recorded")},
-                             {"spikes", array(spike)},
-                             {"doctor", text_or_null("output of LATENCY DOCTOR")}})}});
-}
-
-Members latency_extra() {
-    return {{"overSeconds", number_or_null("duration of the measurement")}};
-}
-
-Members kubernetes_event_members() {
-    return {{"time", text_or_null("RFC 3339; time the event last occurred")},
-            {"instance", text("namespace/name")},
-            {"type", text("Normal or Warning")},
-            {"reason", text()},
-            {"object", text("kind/name")},
-            {"count", integer("number of times the event occurred")},
-            {"by", text_or_null("the component that reported the event")},
-            {"message", text()}};
-}
-
-Json kubernetes_events_item() {
-    return per_instance({{"events", array(object(kubernetes_event_members()))}});
 }
 
 Json drill_item() {
@@ -142,34 +91,6 @@ Json metrics_item() {
                          {"metrics", array(sample)}});
 }
 
-Json delete_check_item() {
-    const Json backup = object({{"instance", text("namespace/name")},
-                                {"ok", boolean("true if the backup is complete and at most a day old")},
-                                {"value", text()}});
-    const Json volume = object({{"namespace", text()},
-                                {"claim", text_or_null("null if the pod has no volume")},
-                                {"pod", text_or_null("null if no pod uses the volume")},
-                                {"size", text_or_null()},
-                                {"volume", text_or_null("name of the PersistentVolume")},
-                                {"policy", text_or_null("reclaim policy; null if it was not read")},
-                                {"data", one_of({"lost", "kept", "unknown"})},
-                                {"why", text()}});
-    return object({{"what", one_of({"instance", "crd", "namespace"})},
-                   {"command", text("the command that would perform the deletion")},
-                   {"systems", array(text("namespace/name of an instance that would be deleted"))},
-                   {"clients", integer("connected applications")},
-                   {"backups", array(backup)},
-                   {"volumes", array(volume)}});
-}
-
-Json manifest_check_item() {
-    return object({{"kind", text()},
-                   {"name", text()},
-                   {"namespace", text()},
-                   {"accepted", boolean_or_null("null if the API server could not be queried")},
-                   {"reason", text_or_null("the API server's reason for rejecting the request")}});
-}
-
 Json metrics_rules_item() {
     const Json rule = object({{"alert", text()},
                               {"expr", text("PromQL")},
@@ -177,38 +98,6 @@ Json metrics_rules_item() {
                               {"labels", map_of(text())},
                               {"annotations", map_of(text())}});
     return object({{"groups", array(object({{"name", text()}, {"rules", array(rule)}}))}});
-}
-
-Members log_line_members() {
-    return {
-        {"time", text_or_null("RFC 3339; timestamp recorded by the kubelet")},
-        {"instance", text("namespace/name")},
-        {"node", text()},
-        {"pod", text()},
-        {"container", text()},
-        {"text", text("the log line; passwords that were set on a Sentinel are shown as \"(hidden)\"")},
-        {"failover", boolean("true if the line concerns a role change, a replication link or a Sentinel decision")}};
-}
-
-Json migration_status_item() {
-    Json side =
-        object({{"name", text()},
-                {"server", text("redis or valkey")},
-                {"version", text()},
-                {"keys", integer_or_null()},
-                {"clients", or_null(array(text("a connected application: its address, and its name if it has one")))}});
-    return per_instance({{"stage",
-                          {{"description", "follows: the target is a replica; moved: the source is a replica"},
-                           {"enum", Json::array({"apart", "follows", "moved"})}}},
-                         {"source", side},
-                         {"target", side},
-                         {"follower", text_or_null("the side that replicates from the other")},
-                         {"linkUp", boolean()},
-                         {"copying", boolean("whether a full resync is running")},
-                         {"behindBytes", integer_or_null()},
-                         {"refusedCommands", integer_or_null("number of commands that the replicating side did not "
-                                                             "recognize; null if that server has no such counter")},
-                         {"hints", array(text("a command to run next"))}});
 }
 
 Members monitor_line_members() {
@@ -234,21 +123,12 @@ Json shell_item() {
 }  // namespace
 
 Kinds operate_kinds() {
-    return {{"AofRewrite", {background_save_item}},
-            {"BackgroundSave", {background_save_item}},
-            {"ConfigChange", {config_change_item}},
+    return {{"ConfigChange", {config_change_item}},
             {"ConfigRestore", {config_restore_item}},
-            {"DeleteCheck", {delete_check_item}},
             {"DrillReport", {drill_item}},
             {"Flush", {flush_item}},
-            {"KubernetesEvent", {.whole = kubernetes_event_members}},
-            {"KubernetesEvents", {kubernetes_events_item}},
-            {"Latency", {latency_item, latency_extra}},
-            {"LogLine", {.whole = log_line_members}},
-            {"ManifestCheck", {manifest_check_item}},
             {"Metrics", {metrics_item}},
             {"MetricsRules", {metrics_rules_item}},
-            {"MigrationStatus", {migration_status_item}},
             {"MonitorLine", {.whole = monitor_line_members}},
             {"Shell", {shell_item}}};
 }

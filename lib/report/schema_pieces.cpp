@@ -10,12 +10,6 @@ namespace redisctl::schema::pieces {
 
 namespace {
 
-Json typed(Json type, std::string_view description) {
-    Json schema{{"type", std::move(type)}};
-    if (!description.empty()) schema["description"] = description;
-    return schema;
-}
-
 constexpr std::string_view kRefPrefix = "#/$defs/";
 
 Json finding() {
@@ -46,6 +40,12 @@ void collect_refs(const Json& schema, std::set<std::string>& names) {
 }
 
 }  // namespace
+
+Json typed(Json type, std::string_view description) {
+    Json schema{{"type", std::move(type)}};
+    if (!description.empty()) schema["description"] = description;
+    return schema;
+}
 
 Json text(std::string_view description) {
     return typed("string", description);

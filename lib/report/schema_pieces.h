@@ -2,9 +2,9 @@
 #pragma once
 
 #include "base/json_values.h"
+#include "report/schema.h"
 
 #include <initializer_list>
-#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -12,8 +12,9 @@
 
 namespace redisctl::schema::pieces {
 
-using Members = std::vector<std::pair<std::string, Json>>;
+using schema::Members;
 
+Json typed(Json type, std::string_view description);
 Json text(std::string_view description = {});
 Json text_or_null(std::string_view description = {});
 Json bytes(std::string_view description = {});  // see bytes_json()
@@ -47,18 +48,9 @@ Json used_definitions(const Json& schema);
 
 namespace redisctl::schema {
 
-struct Kind {
-    Json (*item)() = nullptr;
-    pieces::Members (*extra)() = nullptr;  // optional members of the envelope
-    pieces::Members (*whole)() = nullptr;  // the document has no envelope, and these members
-};
-using Kinds = std::map<std::string_view, Kind>;
-
 Kinds backup_kinds();
 Kinds changes_kinds();
-Kinds clients_kinds();
 Kinds inspect_kinds();
 Kinds operate_kinds();
-Kinds snapshot_kinds();
 
 }  // namespace redisctl::schema

@@ -1,4 +1,5 @@
 #include "cli/flags.h"
+#include "cli/registry.h"
 #include "cli/words.h"
 #include "report/schema.h"
 #include "topology/system_traits.h"
@@ -175,9 +176,8 @@ TEST_CASE("shared flags have names of their own and one line each") {
 using namespace nlohmann::literals;
 
 TEST_CASE("The schema knows every system that an instance can be") {
-    const auto schema = schema::of("Status");
-    REQUIRE(schema);
+    const auto schema = schema::of(cli::document_kinds(), "Status");
     std::vector<std::string> names;
     for (const topology::SystemTraits& one : topology::known_systems()) names.emplace_back(one.name);
-    CHECK(schema->at("/properties/items/items/properties/system/enum"_json_pointer) == names);
+    CHECK(schema.at("/properties/items/items/properties/system/enum"_json_pointer) == names);
 }

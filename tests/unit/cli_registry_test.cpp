@@ -4,7 +4,6 @@
 #include "cli/parser.h"
 #include "cli/registry.h"
 #include "cli/words.h"
-#include "report/schema.h"
 #include "topology/error_words.h"
 
 #include <doctest/doctest.h>
@@ -120,7 +119,7 @@ TEST_CASE("the kind that a command names has a schema") {
     for (const Command* command : all_commands()) {
         CAPTURE(command->name);
         CHECK(command->kind.empty() == (command->uses == Uses::nothing));
-        if (!command->kind.empty()) CHECK(schema::text_of(command->kind));
+        if (!command->kind.empty()) CHECK(cli::document_kinds().contains(command->kind));
     }
 }
 

@@ -1,4 +1,5 @@
 #include "base/fd.h"
+#include "cli/registry.h"
 #include "cli/run.h"
 #include "report/schema.h"
 #include "session/context.h"
@@ -138,7 +139,8 @@ TEST_CASE("with JSON an error comes in a valid envelope, once") {
     Ended ended = run_words({"missing", "--json"});
     CHECK(ended.code == 3);
     Json document = Json::parse(ended.out);
-    CHECK(test::SchemaCheck::problems(document, *schema::of("Role")) == std::vector<std::string>{});
+    CHECK(test::SchemaCheck::problems(document, schema::of(cli::document_kinds(), "Role")) ==
+          std::vector<std::string>{});
     CHECK(document["context"] == nullptr);
     CHECK(document["items"] == Json::array());
     CHECK(document["errors"] ==

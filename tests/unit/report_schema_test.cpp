@@ -1,3 +1,4 @@
+#include "cli/registry.h"
 #include "output/document.h"
 #include "report/schema.h"
 #include "tests/support/json_schema.h"
@@ -49,27 +50,28 @@ Json replication_info() {
 }  // namespace
 
 TEST_CASE("every kind has a schema, and an empty envelope is valid against each that has one") {
-    const std::vector<std::string_view> kinds = schema::kinds();
-    CHECK(std::is_sorted(kinds.begin(), kinds.end()));
-    CHECK(std::find(kinds.begin(), kinds.end(), "Status") != kinds.end());
-    for (std::string_view kind : schema::kinds()) {
+    const schema::Kinds kinds = cli::document_kinds();
+    CHECK(kinds.contains("Status"));
+    for (const auto& entry : kinds) {
+        const std::string_view kind = entry.first;
         CAPTURE(kind);
         // What changes, and what comes line by line, stands in documents of its own.
         if (kind == "ForwardEvent" || kind == "Event" || kind == "KubernetesEvent" || kind == "LogLine" ||
             kind == "MonitorLine" || kind == "OperationResult" || kind == "Plan" || kind == "WatchEvent")
             continue;
         Document document(kind, "");
-        CHECK(SchemaCheck::problems(document.json(), schema::of(kind).value()).empty());
+        CHECK(SchemaCheck::problems(document.json(), schema::of(kinds, kind)).empty());
         if (kind == "Version")
             document.set("client",
                          Json{{"version", "0.1.0"}, {"commit", "0a1b2c3"}, {"libraries", {{"fmt", "9.1.0"}}}});
-        CHECK(SchemaCheck::problems(document.json(), schema::of(kind).value()).empty());
+        CHECK(SchemaCheck::problems(document.json(), schema::of(kinds, kind)).empty());
     }
-    CHECK(!schema::of("Nothing"));
+    CHECK(!kinds.contains("Nothing"));
 }
 
 TEST_CASE("the contract's document is valid") {
-    CHECK(SchemaCheck::problems(replication_info(), *schema::of("ReplicationInfo")) == std::vector<std::string>{});
+    CHECK(SchemaCheck::problems(replication_info(), schema::of(cli::document_kinds(), "ReplicationInfo")) ==
+          std::vector<std::string>{});
 }
 
 TEST_CASE("what differs from the contract is found where it is") {
@@ -93,12 +95,13 @@ TEST_CASE("what differs from the contract is found where it is") {
     for (const auto& c : cases) {
         Json document = replication_info();
         c.change(document);
-        CHECK(SchemaCheck::problems(document, *schema::of("ReplicationInfo")) == std::vector<std::string>{c.problem});
+        CHECK(SchemaCheck::problems(document, schema::of(cli::document_kinds(), "ReplicationInfo")) ==
+              std::vector<std::string>{c.problem});
     }
 }
 
 TEST_CASE("a schema carries the pieces that it refers to and no others") {
-    Json role = *schema::of("Role");
+    Json role = schema::of(cli::document_kinds(), "Role");
     std::vector<std::string> names;
     for (const auto& [name, piece] : role.at("$defs").items()) names.push_back(name);
     CHECK(names == std::vector<std::string>{"Error", "Finding"});
