@@ -29,7 +29,16 @@ struct AtLeast {
 };
 
 struct ByteSize {
-    std::variant<int64_t*, size_t*> value;
+    std::variant<int64_t*, size_t*, std::optional<int64_t>*> value;
+};
+
+// A duration whose unit may be left out, rounded down to seconds.
+struct WholeSeconds {
+    std::optional<int64_t>* value;
+};
+
+struct PortNumber {
+    uint16_t* value;
 };
 
 struct DatabaseNumber {
@@ -40,7 +49,7 @@ struct DatabaseNumber {
 struct Option {
     // A duration, size or number keeps its initial value if the flag is absent or empty.
     using Target = std::variant<bool*, std::string*, std::vector<std::string>*, Millis*, std::optional<Millis>*,
-                                AtLeast, ByteSize, DatabaseNumber>;
+                                AtLeast, ByteSize, WholeSeconds, PortNumber, DatabaseNumber>;
     // "-n,--namespace". Long names after the first are released spellings: they are accepted, but never shown.
     std::string names;
     std::string value;  // the placeholder, which also selects the completion (cli/offers); empty for a switch

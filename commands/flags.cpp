@@ -22,24 +22,49 @@ Result<void> read_number(std::string_view flag, const std::string& text, const A
     }
     const auto initial = std::visit([](auto* value) { return std::optional<int64_t>(*value); }, target.value);
     const int64_t suggested = initial.value_or(target.example);
-    return fail(
-        ErrorCode::usage,
-        fmt::format("{}: '{}' must be an integer greater than or equal to {}", flag, printable(text), target.minimum),
-        {}, Hint::again(flag, std::to_string(suggested)));
+    return fail(ErrorCode::usage,
+                fmt::format("'{}' must be an integer greater than or equal to {}", printable(text), target.minimum), {},
+                Hint::again(flag, std::to_string(suggested)));
 }
 
 Result<void> read_size(const std::string& text, const ByteSize& target) {
     TRY_ASSIGN(const uint64_t bytes, parse_bytes(text));
-    std::visit([&]<class Integer>(Integer* value) { *value = static_cast<Integer>(bytes); }, target.value);
+    std::visit([&](auto* value) { *value = static_cast<int64_t>(bytes); }, target.value);
     return {};
 }
 
 Result<void> read_database(std::string_view flag, const std::string& text, const DatabaseNumber& target) {
     const auto number = parse_int(text);
     if (!number || *number < 0 || *number > kMostDatabases)
-        return fail(ErrorCode::usage, fmt::format("{}: '{}' is not a valid database number", flag, printable(text)), {},
+        return fail(ErrorCode::usage, fmt::format("'{}' is not a valid database number", printable(text)), {},
                     Hint::again(flag, "0"));
     *target.value = number;
+    return {};
+}
+
+Result<void> read_seconds(const std::string& text, const WholeSeconds& target) {
+    TRY_ASSIGN(const Millis duration, parse_duration_or_seconds(text));
+    *target.value = duration / std::chrono::seconds(1);
+    return {};
+}
+
+Result<void> read_port(std::string_view flag, const std::string& text, const PortNumber& target) {
+    const auto port = parse_port(text);
+    if (!port)
+        return fail(ErrorCode::usage, fmt::format("invalid port '{}'", printable(text)),
+                    "it must be between 1 and 65535", Hint::again(flag, std::to_string(*target.value)));
+    *target.value = *port;
+    return {};
+}
+
+Result<void> read_target(std::string_view flag, const std::string& text, const Option::Target& target) {
+    if (const auto* duration = std::get_if<Millis*>(&target)) return read_duration(text, **duration);
+    if (const auto* duration = std::get_if<std::optional<Millis>*>(&target)) return read_duration(text, **duration);
+    if (const auto* number = std::get_if<AtLeast>(&target)) return read_number(flag, text, *number);
+    if (const auto* size = std::get_if<ByteSize>(&target)) return read_size(text, *size);
+    if (const auto* seconds = std::get_if<WholeSeconds>(&target)) return read_seconds(text, *seconds);
+    if (const auto* port = std::get_if<PortNumber>(&target)) return read_port(flag, text, *port);
+    if (const auto* database = std::get_if<DatabaseNumber>(&target)) return read_database(flag, text, *database);
     return {};
 }
 
@@ -47,12 +72,9 @@ Result<void> read_database(std::string_view flag, const std::string& text, const
 
 Result<void> read_value(std::string_view flag, const std::string& text, const Option::Target& target) {
     if (text.empty()) return {};
-    if (const auto* duration = std::get_if<Millis*>(&target)) return read_duration(text, **duration);
-    if (const auto* duration = std::get_if<std::optional<Millis>*>(&target)) return read_duration(text, **duration);
-    if (const auto* number = std::get_if<AtLeast>(&target)) return read_number(flag, text, *number);
-    if (const auto* size = std::get_if<ByteSize>(&target)) return read_size(text, *size);
-    if (const auto* database = std::get_if<DatabaseNumber>(&target)) return read_database(flag, text, *database);
-    return {};
+    Result<void> result = read_target(flag, text, target);
+    if (!result) result.error().message = fmt::format("{}: {}", flag, result.error().message);
+    return result;
 }
 
 Result<void> require_kubernetes(const Context& context, std::string_view what, std::string hint, ErrorCode code) {

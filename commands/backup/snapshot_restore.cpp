@@ -14,13 +14,14 @@ namespace {
 struct SnapshotRestoreFlags {
     SnapshotRestoreOptions options;
     std::vector<std::string> what;
-    std::string load_wait;
+    std::optional<Millis> load_wait;
 };
 
 Result<ExitCode> run(Context& context, const SnapshotRestoreFlags& flags) {
     SnapshotRestoreOptions options = flags.options;
     options.snapshot = flags.what.front();
-    TRY(read_duration(flags.load_wait.empty() ? options.restore.wait : flags.load_wait, options.load_wait));
+    TRY(read_duration(options.restore.wait, options.load_wait));
+    if (flags.load_wait) options.load_wait = *flags.load_wait;
     Console console(context);
     return console.ended(restore_snapshot(context, options, console));
 }

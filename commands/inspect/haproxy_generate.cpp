@@ -19,20 +19,11 @@ namespace redisctl {
 namespace {
 
 struct HaproxyGenerateOptions {
-    std::string write_port, read_port, bind, interval, cluster_domain, password_variable, certificates;
+    clients::HaproxyWish config;
+    std::string bind, cluster_domain, password_variable, certificates;
     std::string image, service_type;
-    bool with_secrets = false, bind_tls = false, manifests = false;
+    bool manifests = false;
 };
-
-Result<void> take_port(std::string_view flag, const std::string& text, uint16_t& target) {
-    if (text.empty()) return {};
-    const auto port = parse_port(text);
-    if (!port)
-        return fail(ErrorCode::usage, fmt::format("{}: invalid port '{}'", flag, printable(text)),
-                    "it must be between 1 and 65535", Hint::again(flag, std::to_string(target)));
-    target = *port;
-    return {};
-}
 
 // It becomes a word of haproxy.cfg, and must not become two or end the line.
 Result<void> take_word(std::string_view flag, const std::string& text, std::string& target) {
@@ -48,9 +39,7 @@ Result<void> take_word(std::string_view flag, const std::string& text, std::stri
 }
 
 Result<clients::HaproxyWish> wish_of(const HaproxyGenerateOptions& options) {
-    clients::HaproxyWish wish;
-    TRY(take_port("--write-port", options.write_port, wish.write_port));
-    TRY(take_port("--read-port", options.read_port, wish.read_port));
+    clients::HaproxyWish wish = options.config;
     if (wish.write_port == wish.read_port)
         return fail(ErrorCode::usage, "--write-port and --read-port are the same",
                     "HAProxy cannot tell writes from reads, so each needs its own port",
@@ -69,15 +58,9 @@ Result<clients::HaproxyWish> wish_of(const HaproxyGenerateOptions& options) {
                         Hint::again("--password-variable", "REDIS_PASSWORD"));
         wish.password_variable = name;
     }
-    if (!options.interval.empty()) {
-        auto interval = parse_duration(options.interval);
-        if (!interval || *interval < Millis(10) || *interval > Millis(60'000))
-            return fail(ErrorCode::usage, fmt::format("--interval: invalid duration '{}'", printable(options.interval)),
-                        "it must be between 10ms and 60s", Hint::again("--interval", "100ms"));
-        wish.interval = *interval;
-    }
-    wish.with_secrets = options.with_secrets;
-    wish.bind_tls = options.bind_tls;
+    if (wish.interval < Millis(10) || wish.interval > Millis(60'000))
+        return fail(ErrorCode::usage, fmt::format("--interval: invalid duration '{}ms'", wish.interval.count()),
+                    "it must be between 10ms and 60s", Hint::again("--interval", "100ms"));
     return wish;
 }
 
@@ -88,7 +71,7 @@ Result<clients::HaproxyDeployment> deployment_of(const Context& context, const H
         return fail(ErrorCode::usage, "--image and --service-type need --manifests", {}, Hint::again("--manifests"));
     }
     TRY(require_kubernetes(context, "--manifests", Hint("haproxy generate")));
-    if (options.with_secrets)
+    if (options.config.with_secrets)
         return fail(ErrorCode::usage, "--with-secrets cannot be used with --manifests",
                     "a ConfigMap must not hold a password; the Deployment reads it from a Secret",
                     Hint("haproxy generate", "--manifests"));
@@ -148,17 +131,19 @@ Result<ExitCode> run(Context& context, const HaproxyGenerateOptions& options) {
 void bind_haproxy_generate(Spec& spec) {
     auto options = std::make_shared<HaproxyGenerateOptions>();
     spec.options = {
-        {"--write-port", "PORT", "Port for the master (default: 6379)", &options->write_port},
-        {"--read-port", "PORT", "Port for the connected replicas (default: 6380)", &options->read_port},
+        {"--write-port", "PORT", "Port for the master (default: 6379)", PortNumber{&options->config.write_port}},
+        {"--read-port", "PORT", "Port for the connected replicas (default: 6380)",
+         PortNumber{&options->config.read_port}},
         {"--bind", "ADDRESS", "Address to listen on (default: all)", &options->bind},
         {"--interval", "DURATION", "Interval between health checks of each server (default: 100ms)",
-         &options->interval},
+         &options->config.interval},
         {"--password-variable", "NAME", "HAProxy environment variable for the password (default: REDIS_PASSWORD)",
          &options->password_variable},
-        {"--with-secrets", "", "Write the password into the file instead of using a variable", &options->with_secrets},
+        {"--with-secrets", "", "Write the password into the file instead of using a variable",
+         &options->config.with_secrets},
         {"--certificates", "DIR", "Directory with ca.crt, client.pem and server.pem (default: /etc/haproxy/redis)",
          &options->certificates},
-        {"--bind-tls", "", "Accept TLS from clients, using server.pem from --certificates", &options->bind_tls},
+        {"--bind-tls", "", "Accept TLS from clients, using server.pem from --certificates", &options->config.bind_tls},
         {"--cluster-domain", "NAME", "DNS domain of the cluster (default: cluster.local)", &options->cluster_domain},
         {"--manifests", "", "Print a ConfigMap, a Deployment and a Service instead", &options->manifests},
         {"--image", "IMAGE", "Image for --manifests (default: docker.io/library/haproxy:3.2)", &options->image},

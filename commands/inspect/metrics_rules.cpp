@@ -15,12 +15,10 @@ namespace redisctl {
 namespace {
 
 struct RulesOptions {
-    std::string max_bytes, max_age;
+    size_t max_bytes = 10 << 20;
+    Millis max_age = std::chrono::hours(26);  // a daily backup, plus two hours for it to finish
     bool kubernetes = false;
 };
-
-constexpr uint64_t default_bytes = 10 << 20;
-constexpr Millis default_age{26 * 3600 * 1000};  // a daily backup, plus two hours for it to finish
 
 // An earlier alert suppresses those that it causes: without a master, broken replica links raise no second alert.
 struct Alert {
@@ -100,23 +98,9 @@ Json rules_of(uint64_t max_bytes, Millis max_age) {
 }
 
 Result<ExitCode> run(Context& context, const RulesOptions& options) {
-    uint64_t max_bytes = default_bytes;
-    Millis max_age = default_age;
-    if (!options.max_bytes.empty()) {
-        auto bytes = parse_bytes(options.max_bytes);
-        if (!bytes)
-            return fail(ErrorCode::usage, fmt::format("--max-bytes: invalid size '{}'", printable(options.max_bytes)),
-                        {}, Hint::again("--max-bytes", "10MiB"));
-        max_bytes = *bytes;
-    }
-    if (!options.max_age.empty()) {
-        auto age = parse_duration(options.max_age);
-        if (!age || *age < Millis(1000))
-            return fail(ErrorCode::usage, fmt::format("--max-age: invalid duration '{}'", printable(options.max_age)),
-                        {}, Hint::again("--max-age", "26h"));
-        max_age = *age;
-    }
-    const Json groups = Json::array({{{"name", "redisctl"}, {"rules", rules_of(max_bytes, max_age)}}});
+    if (options.max_age < Millis(1000))
+        return fail(ErrorCode::usage, "--max-age must be at least 1s", {}, Hint::again("--max-age", "26h"));
+    const Json groups = Json::array({{{"name", "redisctl"}, {"rules", rules_of(options.max_bytes, options.max_age)}}});
     output::Document document("MetricsRules", "");
     document.add_item({{"groups", groups}});
     for (const Json& one : groups.front().at("rules")) document.add_name(one.at("alert").get<std::string>());
@@ -141,7 +125,7 @@ void bind_metrics_rules(Spec& spec) {
     auto options = std::make_shared<RulesOptions>();
     spec.options = {
         {"--kubernetes", "", "Print a PrometheusRule manifest for the Prometheus operator", &options->kubernetes},
-        {"--max-bytes", "SIZE", "Maximum replica lag (default: 10MiB)", &options->max_bytes},
+        {"--max-bytes", "SIZE", "Maximum replica lag (default: 10MiB)", ByteSize{&options->max_bytes}},
         {"--max-age", "DURATION", "Maximum age of the newest backup (default: 26h)", &options->max_age}};
     spec.examples = {"redisctl metrics rules", "redisctl metrics rules --kubernetes --max-age 50h"};
     spec.run = [options](Context& context) { return run(context, *options); };

@@ -16,34 +16,10 @@ namespace redisctl {
 
 namespace {
 
-struct ReplicaLagOptions {
-    std::string max_bytes, max_seconds;
-};
-
 struct Limits {
     std::optional<int64_t> bytes, seconds;
     bool any() const { return bytes || seconds; }
 };
-
-Error of_flag(std::string_view flag, Error error) {
-    error.message = fmt::format("{}: {}", flag, error.message);
-    return error;
-}
-
-Result<Limits> parse(const ReplicaLagOptions& options) {
-    Limits limits;
-    if (!options.max_bytes.empty()) {
-        const Result<uint64_t> bytes = parse_bytes(options.max_bytes);
-        if (!bytes) return fail(of_flag("--max-bytes", bytes.error()));
-        limits.bytes = static_cast<int64_t>(*bytes);
-    }
-    if (!options.max_seconds.empty()) {
-        const Result<Millis> duration = parse_duration_or_seconds(options.max_seconds);
-        if (!duration) return fail(of_flag("--max-seconds", duration.error()));
-        limits.seconds = std::chrono::duration_cast<std::chrono::seconds>(*duration).count();
-    }
-    return limits;
-}
 
 bool is_replica(const topology::NodePicture& node) {
     return !node.view || node.view->role != redis::Role::master;
@@ -104,8 +80,7 @@ output::Table lag_table(const topology::Picture& picture, const Limits& limits) 
     return table;
 }
 
-Result<ExitCode> run(Context& context, const ReplicaLagOptions& options) {
-    TRY_ASSIGN(const Limits limits, parse(options));
+Result<ExitCode> run(Context& context, const Limits& limits) {
     TRY_ASSIGN(const Look seen, look(context));
     output::Document document = begin_document("ReplicaLag", context, seen);
     bool good = true;
@@ -142,12 +117,12 @@ Result<ExitCode> run(Context& context, const ReplicaLagOptions& options) {
 }  // namespace
 
 void bind_replica_lag(Spec& spec) {
-    auto options = std::make_shared<ReplicaLagOptions>();
+    auto options = std::make_shared<Limits>();
     spec.options = {
         {"--max-bytes", "SIZE", "Exit 1 if a replica lags more than this (64KiB, 1MiB), or if its lag is unknown",
-         &options->max_bytes},
+         ByteSize{&options->bytes}},
         {"--max-seconds", "SECONDS", "Exit 1 if a replica's last acknowledgement is older than this",
-         &options->max_seconds}};
+         WholeSeconds{&options->seconds}}};
     spec.examples = {"redisctl replica-lag", "redisctl replica-lag --max-bytes 1MiB --max-seconds 10",
                      "redisctl replica-lag --host db1:6379 --json"};
     spec.run = [options](Context& context) { return run(context, *options); };
