@@ -2,7 +2,6 @@
 
 #include "backup/backup_part.h"
 #include "backup/find.h"
-#include "base/json_values.h"
 #include "base/text.h"
 #include "commands/command.h"
 #include "commands/flags.h"
@@ -12,6 +11,7 @@
 #include "redis/directives.h"
 #include "redis/sensitive.h"
 #include "report/console.h"
+#include "report/fields.h"
 #include "report/plan_view.h"
 #include "restore/restore.h"
 #include "session/look.h"
@@ -61,6 +61,29 @@ std::string sentinels_not_restored() {
         "the Sentinel settings in the backup are not restored; to give all Sentinels the same settings: {}; to print "
         "the saved settings: {}",
         Hint("sentinel sync"), Hint("backup show", "BACKUP", "PART"));
+}
+
+void restored_setting_fields(Fields& out, const SettingChange& change) {
+    const std::string& name = change.parameter;
+    std::optional<std::string> after;
+    if (change.after) after = shown_value(name, *change.after);
+    out.add("node", or_empty(change.node).name).column("NODE");
+    out.custom("role", redis::role_name(change.role), is::role());
+    out.add("parameter", name).column("PARAMETER");
+    out.add("before", shown_value(name, change.before), "passwords are shown as \"(hidden)\"").column("BEFORE");
+    out.add("saved", shown_value(name, change.value), "value in the backup");
+    out.add("after", after, "value reported by the node; null if the parameter was not set").column("NOW");
+}
+
+void config_restore_fields(Fields& out, const topology::Picture& instance, std::string_view backup,
+                           std::string_view outcome, const std::vector<std::string>& notes,
+                           const std::set<std::string>& left_alone, const std::vector<SettingChange>& changes) {
+    out.instance(instance.name, instance.ns);
+    out.add("backup", backup);
+    out.one_of("outcome", outcome, {"noop", "planned", "done", "rolled-back", "incomplete"});
+    out.texts("notes", notes, "a note on the persistence of the changes");
+    out.texts("leftAlone", left_alone, "a parameter that differs but is left unchanged because it is node-specific");
+    out.list("settings", restored_setting_fields, changes);
 }
 
 class RestoreConfig {
@@ -212,28 +235,15 @@ class RestoreConfig {
 
     Result<void> print(std::string_view outcome) {
         output::Document document("ConfigRestore", context_.kube_context());
-        Json item{{"instance", picture().name}, {"namespace", text_or_null(picture().ns)}};
-        item["backup"] = options_.backup.front();
-        item["outcome"] = outcome;
-        item["notes"] = notes_;
-        item["leftAlone"] = left_alone_;
-        item["settings"] = Json::array();
-        output::Table table{picture().full_name(), {{"NODE"}, {"PARAMETER"}, {"BEFORE"}, {"NOW"}}, {}};
-        for (const SettingChange& change : changes_) {
-            const std::string& name = change.parameter;
-            Json json{{"node", change.node->name}, {"role", redis::role_name(change.role)}, {"parameter", name}};
-            json["before"] = shown_value(name, change.before);
-            json["saved"] = shown_value(name, change.value);
-            json["after"] = change.after ? Json(shown_value(name, *change.after)) : Json(nullptr);
-            item["settings"].push_back(std::move(json));
+        for (const SettingChange& change : changes_)
             if (change.error) document.add_error({picture().full_name(), change.node->name, error_of(change)});
-            table.rows.push_back({change.node->name, name, shown_value(name, change.before),
-                                  change.after ? output::Cell(shown_value(name, *change.after)) : output::Cell()});
-        }
         for (const auto& [node, error] : set_.not_rewritten) document.add_error({picture().full_name(), node, error});
         for (const Error& error : set_.others) document.add_error({picture().full_name(), "", error});
-        document.add_item(std::move(item));
-        if (outcome != "planned" && outcome != "noop") document.add_table(std::move(table));
+        document.add_item(
+            fields_of(config_restore_fields, picture(), options_.backup.front(), outcome, notes_, left_alone_, changes_)
+                .json);
+        if (outcome != "planned" && outcome != "noop")
+            document.add_table(tabulate(picture().full_name(), restored_setting_fields, changes_));
         document.add_name(picture().full_name());
         return context_.output().print(document);
     }
@@ -276,6 +286,7 @@ void bind_restore_config(Spec& spec) {
                      "redisctl restore config 20261122T033000Z-1a2b3c4d maxmemory maxmemory-policy --node redis-0",
                      "redisctl restore config 20261122T033000Z-1a2b3c4d --rewrite --yes --json"};
     spec.obeys_node = true;
+    spec.documents = {{"ConfigRestore", {schema_of<config_restore_fields>}}};
     spec.run = [options](Context& context) -> Result<ExitCode> {
         options->flags = context.globals().change;
         TRY_ASSIGN(const SettingsRestored restored, restore_settings(context, *options));

@@ -1,10 +1,10 @@
-#include "base/json_values.h"
 #include "commands/command.h"
 #include "commands/status/status_tables.h"
 #include "doctor/examine.h"
 #include "migrate/explanation.h"
 #include "observe/trends.h"
 #include "report/answer.h"
+#include "report/fields.h"
 #include "report/node_columns.h"
 #include "session/look.h"
 #include "topology/codes/finding_codes.h"
@@ -65,19 +65,25 @@ output::Cell verdict_cell(const Area& area) {
     return {word, area.worst == Severity::warning || word == "unknown" ? Tone::warn : Tone::good};
 }
 
+void area_fields(Fields& out, const Area& area) {
+    out.add("area", area.name, "a heading in docs/reference/findings.md").column("AREA");
+    out.one_of("verdict", area.verdict(), {"ok", "info", "warning", "critical", "unknown"})
+        .column("VERDICT", verdict_cell(area));
+    out.add("findings", area.count).extra_column({"FINDINGS"}, area.count);
+}
+
+void doctor_fields(Fields& out, const topology::Picture& picture, const std::vector<Area>& areas) {
+    out.instance(picture.name, picture.ns);
+    out.add("system", picture.system);
+    out.one_of("health", topology::health_name(picture.health), {"healthy", "degraded", "critical", "unknown"});
+    out.list("areas", area_fields, areas);
+}
+
 void add_item(output::Document& document, const topology::Picture& picture, bool services_known) {
-    Json item{{"instance", picture.name}, {"namespace", text_or_null(picture.ns)}};
-    item["system"] = picture.system;
-    item["health"] = topology::health_name(picture.health);
-    item["areas"] = Json::array();
-    output::Table table{heading(picture), {{"AREA"}, {"VERDICT"}, {"FINDINGS"}}, {}};
-    for (const Area& area : areas_of(picture, services_known)) {
-        item["areas"].push_back({{"area", area.name}, {"verdict", area.verdict()}, {"findings", area.count}});
-        table.rows.push_back({std::string(area.name), verdict_cell(area), std::to_string(area.count)});
-    }
+    const std::vector<Area> areas = areas_of(picture, services_known);
     document.add_verdict(verdict_line(picture));
-    document.add_item(std::move(item));
-    document.add_table(std::move(table));
+    document.add_item(fields_of(doctor_fields, picture, areas).json);
+    document.add_table(tabulate(heading(picture), area_fields, areas));
     document.add_name(picture.full_name());
 }
 
@@ -98,6 +104,7 @@ Result<ExitCode> run_doctor(Context& context) {
 void bind_doctor(Spec& spec) {
     spec.examples = {"redisctl doctor", "redisctl doctor --instance redis --fail-on warning",
                      "redisctl doctor --host db1:6379"};
+    spec.documents = {{"Doctor", {schema_of<doctor_fields>}}};
     spec.run = run_doctor;
 }
 

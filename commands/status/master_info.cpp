@@ -1,6 +1,6 @@
-#include "base/json_values.h"
 #include "commands/command.h"
 #include "report/answer.h"
+#include "report/fields.h"
 #include "report/instance_fields.h"
 #include "report/node_columns.h"
 #include "session/look.h"
@@ -17,15 +17,13 @@ const topology::NodePicture* agreed_master(const topology::Picture& picture) {
     return picture.master.empty() || found == picture.nodes.end() ? nullptr : &*found;
 }
 
-Json item_of(const topology::Picture& picture) {
+void master_info_fields(Fields& out, const topology::Picture& picture) {
     const topology::NodePicture* master = agreed_master(picture);
-    Json item{{"instance", picture.name}, {"namespace", text_or_null(picture.ns)}};
-    item["master"] = text_or_null(picture.master);
-    item["agreed"] = !picture.master.empty();
-    item["witnesses"] = Json::array();
-    for (const topology::Witness& witness : picture.witnesses) item["witnesses"].push_back(to_json(witness));
-    item["node"] = master ? to_json(*master) : Json(nullptr);
-    return item;
+    out.instance(picture.name, picture.ns);
+    out.text_or_null("master", picture.master, "null if nodes, Sentinels and Services disagree");
+    out.add("agreed", !picture.master.empty());
+    out.list("witnesses", witness_fields, picture.witnesses).items_defined_as("Witness");
+    out.custom("node", to_json(or_empty(master)), is::ref("Node")).null_unless(master != nullptr);
 }
 
 output::Table master_table(const topology::Picture& picture) {
@@ -60,7 +58,7 @@ Result<ExitCode> run_master_info(Context& context) {
     for (const topology::Picture& picture : seen.pictures) {
         const bool known = !picture.master.empty();
         agreed = agreed && known;
-        document.add_item(item_of(picture));
+        document.add_item(fields_of(master_info_fields, picture).json);
         if (known) document.add_table(master_table(picture));
         if (!known || context.output().settings().format == output::Format::wide)
             document.add_table(witness_table(picture, known));
@@ -77,6 +75,7 @@ Result<ExitCode> run_master_info(Context& context) {
 void bind_master_info(Spec& spec) {
     spec.examples = {"redisctl master-info", "redisctl master-info --instance redis -o name",
                      "redisctl master-info --json"};
+    spec.documents = {{"MasterInfo", {schema_of<master_info_fields>}}};
     spec.run = run_master_info;
 }
 

@@ -1,14 +1,14 @@
-#include "base/json_values.h"
 #include "base/text.h"
 #include "commands/command.h"
 #include "report/answer.h"
-#include "report/instance_fields.h"
+#include "report/fields.h"
 #include "report/node_columns.h"
 #include "session/look.h"
 
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <functional>
 #include <memory>
 #include <optional>
 
@@ -34,11 +34,17 @@ std::optional<bool> within(const topology::NodePicture& node, const Limits& limi
     return holds(limits.bytes, node.lag_bytes) && holds(limits.seconds, node.lag_seconds);
 }
 
-Json replica_json(const topology::NodePicture& node, const Limits& limits) {
-    Json json = to_json(node, {"name", "role", "linkStatus", "offset", "lagBytes", "lagSeconds", "lastIoSeconds"});
-    json["withinLimits"] = value_or_null(within(node, limits));
-    json.update(to_json(node, {"error"}));
-    return json;
+void replica_lag_fields(Fields& out, const topology::NodePicture& node, const Limits& limits) {
+    const redis::NodeView& view = or_empty(node.view);
+    out.add("name", node.name);
+    out.role(view.role);
+    out.link_status(view.link_up);
+    out.add("offset", node.offset, "bytes that the replica has applied");
+    out.add("lagBytes", node.lag_bytes, "bytes behind the master, in the same replication history");
+    out.add("lagSeconds", node.lag_seconds, "seconds since the replica's last acknowledgement to the master");
+    out.add("lastIoSeconds", view.last_io_seconds, "master_last_io_seconds_ago from INFO; this is not the lag");
+    out.add("withinLimits", within(node, limits), "null if no limit was given");
+    out.error(node.error, node.name);
 }
 
 const topology::NodePicture* master_node(const topology::Picture& picture) {
@@ -46,6 +52,15 @@ const topology::NodePicture* master_node(const topology::Picture& picture) {
         return node.view && node.view->role == redis::Role::master;
     });
     return found == picture.nodes.end() ? nullptr : &*found;
+}
+
+void instance_lag_fields(Fields& out, const topology::Picture& picture, const Limits& limits) {
+    auto replicas = picture.nodes;
+    std::erase_if(replicas, std::not_fn(is_replica));
+    out.instance(picture.name, picture.ns);
+    out.text_or_null("master", picture.master);
+    out.add("masterOffset", picture.master.empty() ? std::nullopt : or_empty(master_node(picture)).offset);
+    out.list("replicas", replica_lag_fields, replicas, limits);
 }
 
 Finding over_limit(const topology::Picture& picture, const topology::NodePicture& node, const Limits& limits) {
@@ -85,15 +100,8 @@ Result<ExitCode> run(Context& context, const Limits& limits) {
     output::Document document = begin_document("ReplicaLag", context, seen);
     bool good = true;
     for (const topology::Picture& picture : seen.pictures) {
-        const topology::NodePicture* master = master_node(picture);
-        Json item{{"instance", picture.name}, {"namespace", text_or_null(picture.ns)}};
-        item["master"] = text_or_null(picture.master);
-        item["masterOffset"] =
-            master && !picture.master.empty() && master->offset ? Json(*master->offset) : Json(nullptr);
-        item["replicas"] = Json::array();
         for (const topology::NodePicture& node : picture.nodes) {
             if (!is_replica(node)) continue;
-            item["replicas"].push_back(replica_json(node, limits));
             document.add_name(node.name);
             if (within(node, limits).value_or(true)) continue;
             good = false;
@@ -105,7 +113,7 @@ Result<ExitCode> run(Context& context, const Limits& limits) {
                                   fmt::format("the lag of {} is unknown", counted(picture.missing_pods, "missing pod")),
                                   Hint("status")});
         }
-        document.add_item(std::move(item));
+        document.add_item(fields_of(instance_lag_fields, picture, limits).json);
         document.add_table(lag_table(picture, limits));
     }
     TRY(context.output().print(document));
@@ -125,6 +133,7 @@ void bind_replica_lag(Spec& spec) {
          WholeSeconds{&options->seconds}}};
     spec.examples = {"redisctl replica-lag", "redisctl replica-lag --max-bytes 1MiB --max-seconds 10",
                      "redisctl replica-lag --host db1:6379 --json"};
+    spec.documents = {{"ReplicaLag", {schema_of<instance_lag_fields>}}};
     spec.run = [options](Context& context) { return run(context, *options); };
 }
 

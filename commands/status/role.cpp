@@ -2,7 +2,7 @@
 #include "commands/command.h"
 #include "commands/flags.h"
 #include "report/answer.h"
-#include "report/instance_fields.h"
+#include "report/fields.h"
 #include "report/node_columns.h"
 #include "session/look.h"
 #include "session/node_names.h"
@@ -13,11 +13,22 @@ namespace redisctl {
 
 namespace {
 
-Json node_json(const topology::NodePicture& node) {
-    Json json = to_json(node, {"name", "role", "masterHost", "masterPort", "masterNode", "linkStatus", "offset"});
-    json["replicas"] = to_json(node, {"connectedReplicas"}).front();
-    json.update(to_json(node, {"error"}));
-    return json;
+void role_fields(Fields& out, const topology::NodePicture& node) {
+    const redis::NodeView& view = or_empty(node.view);
+    out.add("name", node.name);
+    out.role(view.role);
+    out.text_or_null("masterHost", view.master_host);
+    out.add("masterPort", view.master_port);
+    out.text_or_null("masterNode", node.master_node,
+                     "the node at masterHost:masterPort; null if it does not belong to the instance");
+    out.link_status(view.link_up);
+    out.add("offset", node.offset, "master: bytes written; replica: bytes applied");
+    out.add("replicas", view.connected_replicas, "attached");
+    out.error(node.error, node.name);
+}
+
+Json role_item() {
+    return is::per_instance({{"nodes", is::array(schema_of<role_fields>())}});
 }
 
 Result<ExitCode> run_role(Context& context, const std::vector<std::string>& nodes) {
@@ -33,7 +44,7 @@ Result<ExitCode> run_role(Context& context, const std::vector<std::string>& node
             if (!wanted.has(node.name)) continue;
             answered.count(node.error);
             if (node.error) document.add_error({picture.full_name(), node.name, *node.error});
-            item["nodes"].push_back(node_json(node));
+            item["nodes"].push_back(fields_of(role_fields, node).json);
             document.add_name(node.name);
             table.rows.push_back(row_of(columns, node));
         }
@@ -50,6 +61,7 @@ void bind_role(Spec& spec) {
     auto nodes = std::make_shared<std::vector<std::string>>();
     spec.positionals = {nodes_to_show(*nodes)};
     spec.examples = {"redisctl role", "redisctl role redis-0 redis-1", "redisctl role --host 10.0.0.5:6379"};
+    spec.documents = {{"Role", {role_item}}};
     spec.run = [nodes](Context& context) { return run_role(context, *nodes); };
 }
 

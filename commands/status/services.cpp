@@ -2,7 +2,7 @@
 #include "commands/command.h"
 #include "commands/flags.h"
 #include "report/answer.h"
-#include "report/instance_fields.h"
+#include "report/fields.h"
 #include "report/node_columns.h"
 #include "session/look.h"
 #include "topology/service_verdict.h"
@@ -47,27 +47,33 @@ std::vector<ServiceEndpoint> endpoints_of(const ServicePicture& service, const t
     return endpoints;
 }
 
-Json endpoint_json(const ServiceEndpoint& endpoint) {
-    const Json node = endpoint.node ? to_json(*endpoint.node) : Json();
-    Json json{{"name", endpoint.name}};
-    json["kind"] = endpoint.kind;
-    json["ready"] = endpoint.ready;
-    json["role"] = endpoint.node ? node.at("role") : Json("unknown");
-    json["linkStatus"] = endpoint.node ? node.at("linkStatus") : Json(nullptr);
-    return json;
+void endpoint_fields(Fields& out, const ServiceEndpoint& endpoint) {
+    const redis::NodeView& view = or_empty(or_empty(endpoint.node).view);
+    out.add("name", endpoint.name, "name of the node, or the pod or address if the endpoint is not a node");
+    out.one_of("kind", endpoint.kind, {"redis", "sentinel", "proxy", "other"});
+    out.add("ready", endpoint.ready, "true if clients are routed to this endpoint");
+    out.role(view.role);
+    out.link_status(view.link_up);
 }
 
-Json service_json(const ServicePicture& service, const ServiceVerdict& verdict,
-                  const std::vector<ServiceEndpoint>& endpoints) {
-    Json json{{"name", service.name},
-              {"type", service.type},
-              {"selector", service.selector},
-              {"routesTo", service.routes_to},
-              {"verdict", text_or_null(verdict.word)},
-              {"code", text_or_null(verdict.code)},
-              {"endpoints", Json::array()}};
-    for (const ServiceEndpoint& endpoint : endpoints) json["endpoints"].push_back(endpoint_json(endpoint));
-    return json;
+void checked_service_fields(Fields& out, const ServicePicture& service, const topology::Picture& picture) {
+    const ServiceVerdict verdict = topology::verdict_of(service, picture);
+    out.add("name", service.name);
+    out.custom("type", service.type, is::service_type());
+    out.texts("selector", service.selector, "key=value");
+    out.custom("routesTo", service.routes_to, is::service_routes_to());
+    out.custom(
+        "verdict", text_or_null(verdict.word),
+        {{"enum", {"ok", "warning", "critical", "unknown", nullptr}},
+         {"description", "null if the Service is not checked (headless, of type other, or part of a Redis Cluster)"}});
+    out.text_or_null("code", verdict.code, "code of the finding that caused the verdict");
+    out.list("endpoints", endpoint_fields, endpoints_of(service, picture));
+}
+
+void services_fields(Fields& out, const topology::Picture& picture) {
+    out.instance(picture.name, picture.ns);
+    out.text_or_null("master", picture.master, "null if nodes, Sentinels and Services disagree");
+    out.list("services", checked_service_fields, picture.services, picture);
 }
 
 output::Cell verdict_cell(const ServiceVerdict& verdict) {
@@ -117,18 +123,12 @@ Result<ExitCode> run_services(Context& context) {
     if (seen.found.services_error) return fail(*seen.found.services_error);
     output::Document document = begin_document("Services", context, seen);
     for (const topology::Picture& picture : seen.pictures) {
-        Json item{{"instance", picture.name}, {"namespace", text_or_null(picture.ns)}};
-        item["master"] = text_or_null(picture.master);
-        item["services"] = Json::array();
         output::Table table = services_table(picture);
         for (const ServicePicture& service : picture.services) {
-            const ServiceVerdict verdict = topology::verdict_of(service, picture);
-            const std::vector<ServiceEndpoint> endpoints = endpoints_of(service, picture);
-            item["services"].push_back(service_json(service, verdict, endpoints));
-            add_rows(table, service, verdict, endpoints);
+            add_rows(table, service, topology::verdict_of(service, picture), endpoints_of(service, picture));
             document.add_name(service.name);
         }
-        document.add_item(std::move(item));
+        document.add_item(fields_of(services_fields, picture).json);
         document.add_table(std::move(table));
     }
     return print_judged(context, document, seen);
@@ -139,6 +139,7 @@ Result<ExitCode> run_services(Context& context) {
 void bind_services(Spec& spec) {
     spec.examples = {"redisctl services", "redisctl services -A --fail-on warning",
                      "redisctl services --instance redis -o wide"};
+    spec.documents = {{"Services", {schema_of<services_fields>}}};
     spec.run = run_services;
 }
 

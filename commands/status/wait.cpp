@@ -1,9 +1,9 @@
 #include "base/interrupt.h"
-#include "base/json_values.h"
 #include "base/text.h"
 #include "base/time.h"
 #include "commands/command.h"
 #include "report/answer.h"
+#include "report/fields.h"
 #include "session/journal_directory.h"
 #include "session/left_changes.h"
 #include "session/look.h"
@@ -116,6 +116,22 @@ bool may_pass(const Error& error) {
     }
 }
 
+void wait_condition_fields(Fields& out, const WaitCondition& condition, const topology::Picture& picture) {
+    const std::string lack = missing(condition, picture);
+    const auto met = lack.empty() ? output::Cell("yes", output::Tone::good) : output::Cell("no", output::Tone::bad);
+    out.extra_column({"INSTANCE"}, picture.full_name());
+    out.add("condition", condition.text, "the condition as it was typed").column("CONDITION");
+    out.add("met", lack.empty(), "true if the condition was met at the last check").column("MET", met);
+    out.text_or_null("missing", lack, "reason the condition is not met; null if it is met").column("MISSING");
+}
+
+void wait_fields(Fields& out, const topology::Picture& picture, const std::vector<WaitCondition>& conditions) {
+    out.instance(picture.name, picture.ns);
+    out.text_or_null("master", picture.master, "null if nodes, Sentinels and Services disagree");
+    out.one_of("health", topology::health_name(picture.health), {"healthy", "degraded", "critical", "unknown"});
+    out.list("conditions", wait_condition_fields, conditions, picture);
+}
+
 class WaitingFor {
   public:
     WaitingFor(Context& context, const WaitOptions& options) : context_(context), options_(options) {}
@@ -195,7 +211,7 @@ class WaitingFor {
         if (seen.look) {
             document = begin_document("Wait", context_, *seen.look);
             for (const topology::Picture& picture : seen.look->pictures) {
-                document.add_item(item_of(picture));
+                document.add_item(fields_of(wait_fields, picture, conditions_).json);
                 document.add_name(picture.full_name());
             }
             document.add_table(table_of(seen.look->pictures));
@@ -212,29 +228,11 @@ class WaitingFor {
     }
 
     output::Table table_of(const std::vector<topology::Picture>& pictures) const {
-        using output::Tone;
-        output::Table table{"", {{"INSTANCE"}, {"CONDITION"}, {"MET"}, {"MISSING"}}, {}};
+        output::Table table = empty_table("", wait_condition_fields);
         for (const topology::Picture& picture : pictures)
-            for (const WaitCondition& condition : conditions_) {
-                const std::string lack = missing(condition, picture);
-                table.rows.push_back({picture.full_name(), condition.text,
-                                      lack.empty() ? output::Cell("yes", Tone::good) : output::Cell("no", Tone::bad),
-                                      lack});
-            }
+            for (const WaitCondition& condition : conditions_)
+                table.rows.push_back(fields_of(wait_condition_fields, condition, picture).cells);
         return table;
-    }
-
-    Json item_of(const topology::Picture& picture) const {
-        Json item{{"instance", picture.name}, {"namespace", text_or_null(picture.ns)}};
-        item["master"] = text_or_null(picture.master);
-        item["health"] = topology::health_name(picture.health);
-        item["conditions"] = Json::array();
-        for (const WaitCondition& condition : conditions_) {
-            const std::string lack = missing(condition, picture);
-            item["conditions"].push_back(
-                {{"condition", condition.text}, {"met", lack.empty()}, {"missing", text_or_null(lack)}});
-        }
-        return item;
     }
 
     Context& context_;
@@ -255,6 +253,7 @@ void bind_wait(Spec& spec) {
     spec.examples = {"redisctl wait --for healthy --timeout 2m",
                      "redisctl wait --instance redis --for master=redis-0 --for replicas=2",
                      "redisctl wait --host db1:6379 --for 'lag<=1MiB'"};
+    spec.documents = {{"Wait", {schema_of<wait_fields>}}};
     spec.run = [options](Context& context) { return WaitingFor(context, *options).run(); };
 }
 

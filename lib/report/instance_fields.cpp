@@ -69,12 +69,6 @@ void service_fields(Fields& out, const ServicePicture& service) {
     out.custom("routesTo", service.routes_to, is::service_routes_to());
 }
 
-void witness_fields(Fields& out, const Witness& witness) {
-    out.one_of("source", witness.source, {"role", "sentinel", "label", "service"});
-    out.add("by", witness.by);
-    out.add("says", witness.says);
-}
-
 Json system_schema() {
     Json names = Json::array();
     for (const topology::SystemTraits& system : topology::known_systems()) names.push_back(system.name);
@@ -96,8 +90,10 @@ void instance_fields(Fields& out, const Picture& instance) {
 
 }  // namespace
 
-Json to_json(const Witness& witness) {
-    return fields_of(witness_fields, witness).json;
+void witness_fields(Fields& out, const Witness& witness) {
+    out.one_of("source", witness.source, {"role", "sentinel", "label", "service"});
+    out.add("by", witness.by);
+    out.add("says", witness.says);
 }
 
 Json to_json(const NodePicture& node) {
@@ -106,13 +102,6 @@ Json to_json(const NodePicture& node) {
 
 Json to_json(const Picture& picture) {
     return fields_of(instance_fields, picture).json;
-}
-
-Json to_json(const NodePicture& node, const std::vector<const char*>& members) {
-    const Json all = to_json(node);
-    Json json;
-    for (const char* name : members) json[name] = all.at(name);
-    return json;
 }
 
 std::vector<std::pair<std::string, Json>> instance_schemas() {

@@ -12,12 +12,11 @@
 
 namespace redisctl {
 
+class Fields;
+
 nlohmann::ordered_json to_json(const topology::Picture& picture);
 nlohmann::ordered_json to_json(const topology::NodePicture& node);
-nlohmann::ordered_json to_json(const topology::Witness& witness);
-
-// Only these members of a node.
-nlohmann::ordered_json to_json(const topology::NodePicture& node, const std::vector<const char*>& members);
+void witness_fields(Fields& out, const topology::Witness& witness);
 
 // The schemas of "Instance", "Node", "Sentinel", "Service" and "Witness".
 std::vector<std::pair<std::string, nlohmann::ordered_json>> instance_schemas();

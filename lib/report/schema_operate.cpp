@@ -19,21 +19,6 @@ Json config_change_item() {
                              {"rewritten", boolean_or_null("null if CONFIG REWRITE was not requested")}})}});
 }
 
-Json config_restore_item() {
-    Json setting = object({{"node", text()},
-                           {"role", role()},
-                           {"parameter", text()},
-                           {"before", text("passwords are shown as \"(hidden)\"")},
-                           {"saved", text("value in the backup")},
-                           {"after", text_or_null("value reported by the node; null if the parameter was not set")}});
-    return per_instance(
-        {{"backup", text()},
-         {"outcome", one_of({"noop", "planned", "done", "rolled-back", "incomplete"})},
-         {"notes", array(text("a note on the persistence of the changes"))},
-         {"leftAlone", array(text("a parameter that differs but is left unchanged because it is node-specific"))},
-         {"settings", array(setting)}});
-}
-
 Json flush_item() {
     const Json databases = map_of(integer());
     return per_instance(
@@ -124,7 +109,6 @@ Json shell_item() {
 
 Kinds operate_kinds() {
     return {{"ConfigChange", {config_change_item}},
-            {"ConfigRestore", {config_restore_item}},
             {"DrillReport", {drill_item}},
             {"Flush", {flush_item}},
             {"Metrics", {metrics_item}},
