@@ -1,12 +1,10 @@
 #include "base/text.h"
 #include "cli/registry.h"
 #include "commands/command.h"
-#include "output/json_text.h"
 #include "report/schema.h"
 #include "session/context.h"
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
 #include <memory>
 
@@ -26,7 +24,7 @@ Result<ExitCode> run(Context& context, const SchemaOptions& options) {
     if (options.kind.empty()) {
         for (const std::string& kind : kinds) text += kind + '\n';
     } else if (all.contains(options.kind.front())) {
-        text = output::json_text(schema::of(all, options.kind.front()), output::Layout::indented);
+        text = schema::text_of(all, options.kind.front());
     } else {
         auto meant = nearest(options.kind.front(), kinds);
         return fail(ErrorCode::usage,

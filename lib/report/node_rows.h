@@ -38,7 +38,7 @@ std::optional<Error> error_if_failed(const Result<T>& result) {
     return result ? std::nullopt : std::optional(result.error());
 }
 
-// 1024 → "1.0KiB"; unknown stays empty.
+// 1024 → "1KiB"; unknown stays empty.
 output::Cell bytes_cell(std::optional<int64_t> bytes);
 // 3700 → "1h1m"; unknown stays empty.
 output::Cell seconds_cell(std::optional<int64_t> seconds);

@@ -1,5 +1,6 @@
 #include "report/schema.h"
 
+#include "output/json_text.h"
 #include "report/schema_pieces.h"
 
 #include <string>
@@ -97,6 +98,10 @@ Json of(const Kinds& kinds, std::string_view name) {
         for (auto& [member, part] : kind.extra()) result["properties"][member] = std::move(part);
     result["$defs"] = used_definitions(result);
     return result;
+}
+
+std::string text_of(const Kinds& kinds, std::string_view name) {
+    return output::json_text(of(kinds, name), output::Layout::indented);
 }
 
 }  // namespace redisctl::schema

@@ -27,4 +27,7 @@ Kinds library_kinds();
 // required, and no others are allowed.
 nlohmann::ordered_json of(const Kinds& kinds, std::string_view name);
 
+// The same as indented text.
+std::string text_of(const Kinds& kinds, std::string_view name);
+
 }  // namespace redisctl::schema

@@ -39,6 +39,6 @@ TEST_CASE("A field description gives the table") {
     CHECK(table.columns[0].align == output::Align::left);
     CHECK(table.columns[1].align == output::Align::right);
     CHECK(table.columns[1].show == output::Show::wide_only);
-    CHECK(table.rows.at(0).at(1).text == "1.0KiB");
+    CHECK(table.rows.at(0).at(1).text == "1KiB");
     CHECK(table.rows.at(1).at(1).text.empty());
 }
