@@ -63,6 +63,11 @@ TEST_CASE("the checksum is the same however many bytes are given at once") {
     for (const char& byte : bytes) one_by_one = crc64(one_by_one, {&byte, 1});
     for (const size_t cut : {0, 1, 7, 8, 2047, 8191, 8192, 8193, 16'385, 19'999})
         CHECK(crc64(crc64(0, bytes.substr(0, cut)), bytes.substr(cut)) == one_by_one);
+    CHECK(portable_crc64(0, bytes) == one_by_one);
+    for (size_t size = 0; size < 300; size++) {
+        const std::string_view piece = std::string_view(bytes).substr(size, size);
+        CHECK(crc64(one_by_one, piece) == portable_crc64(one_by_one, piece));
+    }
 }
 
 TEST_CASE("keys are counted by database, and those that expire") {
