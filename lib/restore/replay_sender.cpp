@@ -33,6 +33,7 @@ std::string word(std::string_view text) {
 }
 
 const std::string ask_replicas = head(2) + word("INFO") + word("replication");
+const std::string after_payload = "\r\n" + word("REPLACE") + word("ABSTTL");
 
 // By how many bytes a connected replica is behind its master at most.
 int64_t furthest_replica(const redis::Value& reply) {
@@ -107,11 +108,11 @@ Result<void> ReplaySender::send_key(uint64_t length) {
     pending_.push_back({Pending::What::key, key_.database, key_.name});
     awaited_++;
     const bool has_use = key_.idle_seconds || key_.frequency;
-    std::string request = head(has_use ? 8 : 6) + word("RESTORE") + word(key_.name) +
-                          word(std::to_string(key_.expires_at_ms.value_or(0)));
-    request += fmt::format("${}\r\n", 1 + length + redis::DumpPayload::footer_size);
-    request += static_cast<char>(key_.type);
-    return put(request);
+    const int words = has_use ? 8 : 6;
+    const std::string expiry = std::to_string(key_.expires_at_ms.value_or(0));
+    const uint64_t payload_size = 1 + length + redis::DumpPayload::footer_size;
+    return put(fmt::format("*{}\r\n$7\r\nRESTORE\r\n${}\r\n{}\r\n${}\r\n{}\r\n${}\r\n{}", words, key_.name.size(),
+                           key_.name, expiry.size(), expiry, payload_size, static_cast<char>(key_.type)));
 }
 
 Result<void> ReplaySender::value_ends() {
@@ -121,13 +122,15 @@ Result<void> ReplaySender::value_ends() {
         TRY(send_key(held_.size()));
         TRY(put(held_));
     }
-    std::string end = payload_->footer(task_.file->payload_format()) + "\r\n" + word("REPLACE") + word("ABSTTL");
+    std::string end = payload_->footer(task_.file->payload_format()) + after_payload;
     if (key_.idle_seconds)
         end += word("IDLETIME") + word(std::to_string(*key_.idle_seconds));
     else if (key_.frequency)
         end += word("FREQ") + word(std::to_string(*key_.frequency));
     TRY(put(end));
-    if (awaited_ > most_unanswered) TRY(take(awaited_ - most_unanswered));
+    // Freeing half of the window lets the next requests leave in one large write.
+    if (awaited_ > most_unanswered)
+        while (awaited_ > most_unanswered / 2) TRY(take(1));
     return put_since_look_ >= replay_looks_every ? look_at_replicas() : Result<void>{};
 }
 
