@@ -68,8 +68,10 @@ Result<Saved> finish_backup(backup::BackupWriter& backup, const backup::Retentio
         done.not_deleted = not_restorable_error(done);
     } else if (retention.deletes() && manifest.missing.empty()) {
         const interrupt::Patience until_second_signal(2);  // as in BackupWriter::keep()
-        const backup::Retention rules{retention.count, retention.age, backup.files_before()};
-        const Result<void> pruned = prune_older(backup.store(), backup.folder(), rules, backup.is_dry_run(), done);
+        const Result<void> pruned = backup.files_before().and_then([&](const auto& files) {
+            const backup::Retention rules{retention.count, retention.age, files};
+            return prune_older(backup.store(), backup.folder(), rules, backup.is_dry_run(), done);
+        });
         if (backup.is_dry_run()) TRY(pruned);
         if (!pruned) done.not_deleted = pruned.error();
     }

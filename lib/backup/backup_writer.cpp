@@ -38,8 +38,14 @@ Result<BackupWriter> BackupWriter::begin(std::shared_ptr<storage::Storage> store
 }
 
 void BackupWriter::list_files_before() {
-    for (storage::Entry& entry : store_->list(directory_).value_or(std::vector<storage::Entry>{}))
-        files_before_.insert(std::move(entry.name));
+    const Result<std::vector<storage::Entry>> entries = store_->list(directory_);
+    if (entries) {
+        for (const storage::Entry& entry : *entries) files_before_->insert(entry.name);
+    } else if (entries.error().code != ErrorCode::not_found) {  // the first backup creates the directory
+        Error error = entries.error();
+        error.message += ", so no older backup was deleted";
+        files_before_ = fail(std::move(error));
+    }
 }
 
 std::string BackupWriter::manifest_path() const {

@@ -27,9 +27,9 @@ class BackupWriter {
     static Result<BackupWriter> begin(std::shared_ptr<storage::Storage> store, std::string directory, Manifest manifest,
                                       Encodings encodings, bool dry_run = false);
 
-    // Remembers the directory's files for the retention. If they cannot be listed, none counts as older.
+    // Remembers the directory's files for the retention, or why they cannot be listed.
     void list_files_before();
-    const std::set<std::string>& files_before() const { return files_before_; }
+    const Result<std::set<std::string>>& files_before() const { return files_before_; }
 
     // keep() writes it.
     Manifest& manifest() { return manifest_; }
@@ -59,7 +59,7 @@ class BackupWriter {
     Manifest manifest_;
     Encodings encodings_;
     bool dry_run_ = false;
-    std::set<std::string> files_before_;
+    Result<std::set<std::string>> files_before_;
     std::vector<std::pair<std::string, std::unique_ptr<storage::FileWriter>>> files_;  // with their names
 };
 

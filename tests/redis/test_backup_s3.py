@@ -213,6 +213,14 @@ class Faults(InBucket):
                 self.ask("restore", "rdb", full["id"], "--dir", self.dir, "--host", self.server.address, "--dry-run", env=proxy.env, code=5)
         self.assertIn(full["file"], STORE.names(self.dir))
 
+    def test_a_failed_listing_before_the_backup_is_reported(self):
+        old = self.back_up()
+        errors = [s3_error(403, "AccessDenied")]
+        with FaultyProxy(STORE, lambda _method, path, _: "list-type" in path and errors and errors.pop()) as proxy:
+            done = self.document("backup rdb", "Backup", "--host", self.server.address, "--dir", self.dir, "--retain", 1, env=proxy.env, code=7)
+        self.assertIn("no older backup was deleted", self.only(done["errors"])["message"])
+        self.assertEqual(self.back_up("--retain", 1)["deleted"], [old["path"], self.only(done["items"])["path"]])
+
     def test_one_backup_needs_one_manifest(self):
         item = [self.back_up() for _ in range(4)][1]
         for what in item["path"], item["id"], "latest":
