@@ -1,6 +1,7 @@
 #include "backup/backup_receive.h"
 
 #include "backup/check.h"
+#include "backup/key_dump.h"
 #include "backup/transfer_progress.h"
 #include "base/interrupt.h"
 #include "base/text.h"
@@ -41,6 +42,8 @@ void note_of_source(Context& context, const fleet::Instance& instance, const Bac
 
 void measure_data(Context& context, const BackupSource& source, backup::Manifest& manifest) {
     describe_source(source, *source.picture->view, manifest);
+    // Retention compares the history, in a dry run too. A dump of keys records none.
+    if (!needs_key_dump(source)) manifest.replid = source.picture->view->replid;
     const fleet::Call call{source.node, {{"INFO"}}};
     const auto replies = context.ask({&call, 1}).front().replies;
     const auto info = replies ? redis::read_info(replies->front(), "server") : fail(replies.error());

@@ -1,6 +1,7 @@
 #include "backup/find.h"
 
 #include "backup/catalog.h"
+#include "backup/identity.h"
 #include "base/reasons.h"
 #include "base/text.h"
 #include "storage/s3.h"
@@ -9,6 +10,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <functional>
 #include <map>
 #include <set>
 #include <utility>
@@ -32,6 +34,19 @@ bool is_stream(const std::string& path) {
 std::string stem_in(const std::string& name) {
     const std::string id = id_in(name);
     return id.empty() ? id : name.substr(0, name.find(id) + id.size());
+}
+
+// An instance on plain hosts has backups under each address that was typed for it. They form one series.
+void add_latest(std::vector<Named>& found, Named latest) {
+    const auto known = std::ranges::find_if(found, [&](const Named& one) {
+        return one.manifest && latest.manifest && compare_origin(*one.manifest, *latest.manifest) != Origin::other;
+    });
+    if (known == found.end()) return found.push_back(std::move(latest));
+    if (known->id() < latest.id()) std::swap(*known, latest);
+    std::vector<std::string>& older = known->older->manifests;
+    older.push_back(manifest_name(*latest.manifest));
+    older.insert(older.end(), latest.older->manifests.begin(), latest.older->manifests.end());
+    std::ranges::sort(older, std::greater(), id_in);
 }
 
 class BackupFinder {
@@ -87,7 +102,7 @@ class BackupFinder {
                 TRY_ASSIGN(std::optional<Named> one, by_manifest(*name));
                 if (!one || !can_be_latest(*one, contents)) continue;
                 one->older = OlderBackups{directory_, std::string(contents), {std::next(name), manifests.end()}};
-                found.push_back(std::move(*one));
+                add_latest(found, std::move(*one));
                 break;
             }
         return found;
@@ -164,6 +179,10 @@ Result<std::vector<Named>> at_least_one(std::vector<Named> found, const std::str
 
 }  // namespace
 
+std::string Named::id() const {
+    return manifest ? manifest->id : id_in(storage::name_of(path));
+}
+
 bool Named::is_local_file() const {
     return !storage::is_url(path) && !is_stream(path);
 }
@@ -218,9 +237,12 @@ Result<std::vector<Named>> latest_and_older(const Named& latest, const std::func
 }
 
 bool is_named_after(const Named& backup, Manifest instance) {
-    const std::string name = backup.manifest ? manifest_name(*backup.manifest) : storage::name_of(backup.path);
-    instance.id = id_in(name);
-    return name == manifest_name(instance);
+    const auto matches = [&](const std::string& name) {
+        instance.id = id_in(name);
+        return name == manifest_name(instance);
+    };
+    if (backup.older && std::ranges::any_of(backup.older->manifests, matches)) return true;
+    return matches(backup.manifest ? manifest_name(*backup.manifest) : storage::name_of(backup.path));
 }
 
 Result<std::vector<Named>> all_backups(Context& context, const Search& search) {

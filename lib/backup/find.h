@@ -18,7 +18,7 @@
 
 namespace redisctl::backup {
 
-// What "latest" has not read: the older manifests with the same instance name.
+// What "latest" has not read: the older manifests under the names of the same instance.
 struct OlderBackups {
     std::string directory, contents;
     std::vector<std::string> manifests;  // the newest first
@@ -44,6 +44,7 @@ struct Named {
     std::optional<LoadedAof> loaded = {};
 
     Result<void> readable() const { return read_error ? fail(*read_error) : Result<void>{}; }
+    std::string id() const;      // empty: it has none
     bool is_local_file() const;  // or directory; not in a bucket, and no pipe
     std::string folder() const;  // of its manifest or file; "." for a pipe
 };
@@ -65,7 +66,7 @@ Result<std::vector<Named>> find_backups(Context& context, const std::string& wha
 Result<std::vector<Named>> latest_and_older(const Named& latest, const std::function<bool(const Named&)>& is_wanted,
                                             std::optional<int64_t> begun_by = {});
 
-// Whether the names of the backup's files are those that `instance` gives its backups.
+// Whether the backup, or an older one of its series, has the file names that `instance` gives its backups.
 bool is_named_after(const Named& backup, Manifest instance);
 
 // Every backup in the directory, including those whose manifest is damaged or missing. Errors: as above.

@@ -7,12 +7,15 @@
 #include <array>
 #include <set>
 #include <string>
+#include <string_view>
 
 #include <unistd.h>
 
 namespace redisctl::backup {
 
 namespace {
+
+constexpr std::string_view sentinel_entry = "sentinel:";
 
 // A loopback address is another server on each machine, and machines may share a bucket.
 std::string qualified_address(const std::string& address) {
@@ -33,6 +36,34 @@ std::set<std::string> identity_in(const Manifest& manifest) {
     return addresses;
 }
 
+// Stricter than changes::server_key(): 127.0.0.2 can be another server than 127.0.0.1, and a deletion is final.
+std::string comparable_address(std::string_view address) {
+    if (address.starts_with("localhost:")) return "127.0.0.1" + lower(address.substr(address.find(':')));
+    return lower(address);
+}
+
+changes::SystemId system_in(const Manifest& manifest) {
+    changes::SystemId id{manifest.context, manifest.ns, manifest.instance, {}};
+    if (!manifest.run_id.empty()) id.run_ids = {manifest.run_id};
+    for (const std::string& entry : identity_in(manifest)) {
+        if (!manifest.ns.empty())
+            id.identity.push_back(entry);
+        else if (entry.starts_with(sentinel_entry))
+            id.sentinels.insert(comparable_address(entry.substr(sentinel_entry.size())));
+        else
+            id.servers.insert(comparable_address(entry));
+    }
+    for (const std::string& sentinel : id.sentinels) id.servers.erase(sentinel);
+    return id;
+}
+
+// Without a master name, an instance on plain hosts is named after the first address that the user typed.
+bool is_named_by_address(const changes::SystemId& id) {
+    const std::string name = comparable_address(id.instance);
+    const auto is_name = [&](const std::string& address) { return address == name || address.starts_with(name + "@"); };
+    return std::ranges::any_of(id.servers, is_name) || std::ranges::any_of(id.sentinels, is_name);
+}
+
 }  // namespace
 
 Manifest manifest_for(const Context& context, const fleet::Instance& instance) {
@@ -45,6 +76,9 @@ Manifest manifest_for(const Context& context, const fleet::Instance& instance) {
     for (const auto* nodes : {&instance.nodes, &instance.sentinels})
         for (const fleet::Node& node : *nodes)
             if (node.pod.empty()) manifest.identity.insert(qualified_address(net::to_string(node.address)));
+    for (const fleet::Node& node : instance.sentinels)
+        if (node.pod.empty())
+            manifest.identity.insert(std::string(sentinel_entry) + qualified_address(net::to_string(node.address)));
     return manifest;
 }
 
@@ -60,11 +94,22 @@ bool is_of_earlier_installation(const Manifest& backup, const Context& context, 
 }
 
 Origin compare_origin(const Manifest& a, const Manifest& b) {
-    if (a.ns != b.ns || a.instance != b.instance) return Origin::other;
-    if (!a.run_id.empty() && a.run_id == b.run_id) return Origin::same;
-    const std::set<std::string> of_a = identity_in(a), of_b = identity_in(b);
-    if (of_a.empty() || of_b.empty()) return a.context == b.context ? Origin::unknown : Origin::other;
-    return std::ranges::find_first_of(of_a, of_b) == of_a.end() ? Origin::other : Origin::same;
+    const changes::SystemId of_a = system_in(a), of_b = system_in(b);
+    if (!changes::same_system(of_a, of_b)) return Origin::other;
+    const bool same_process = !a.run_id.empty() && a.run_id == b.run_id;
+    if (a.instance == b.instance) {
+        const bool lacks_identity = identity_in(a).empty() || identity_in(b).empty();
+        if (same_process || !lacks_identity) return Origin::same;
+        return a.context == b.context ? Origin::unknown : Origin::other;
+    }
+    if (!is_named_by_address(of_a) && !is_named_by_address(of_b)) return Origin::other;
+
+    // One server in common is not enough under another name: a replica may have become an instance of its own.
+    const bool same_history = !a.replid.empty() && a.replid == b.replid;
+    const bool same_servers = !of_a.servers.empty() && of_a.servers == of_b.servers;
+    const bool are_standalone = of_a.servers.size() == 1 && of_b.servers.size() == 1;
+    if (same_history || (same_process && (same_servers || are_standalone))) return Origin::same;
+    return same_servers ? Origin::unknown : Origin::other;
 }
 
 }  // namespace redisctl::backup

@@ -11,8 +11,9 @@ namespace redisctl::backup {
 // A manifest that describes only the instance: its names, its identity, and the current time.
 Manifest manifest_for(const Context& context, const fleet::Instance& instance);
 
-// same: the names are equal, and both share a server process or an entry of their identities.
-// unknown: the names are equal, but one was written before identities were recorded.
+// Narrows changes::same_system(), because servers can change their instance during the life of a backup.
+// same: certain enough to delete. Under different names, that needs the same replication history or process.
+// unknown: probably the same. One was written before identities were recorded, or only their addresses agree.
 enum class Origin { same, unknown, other };
 Origin compare_origin(const Manifest& a, const Manifest& b);
 

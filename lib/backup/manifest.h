@@ -59,7 +59,7 @@ struct Manifest {
     std::string time;  // RFC 3339, when it was asked for: all that was acknowledged before is in it, up to the lag
     std::string context, ns, instance, node;
     // What tells the instance from others of its name: the UIDs of its Services and pods, or the addresses of its
-    // hosts.
+    // hosts. A Sentinel also has the entry "sentinel:ADDRESS".
     std::set<std::string> identity;
     bool safety = false;  // made before a change discards data; retention and "latest" ignore it
     std::string role;  // master | replica, of the node then

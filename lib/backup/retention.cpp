@@ -76,8 +76,8 @@ bool is_young(const Manifest& backup, const Manifest& newest, std::optional<Mill
 
 bool may_replace(const Manifest& newest, const Manifest& old) {
     const bool is_older = std::tie(old.time, old.id) < std::tie(newest.time, newest.id);
-    return is_older && old.id != newest.id && !old.safety && old.full_name() == newest.full_name() &&
-           old.context == newest.context && old.contents() == newest.contents();
+    return is_older && old.id != newest.id && !old.safety && old.context == newest.context &&
+           old.contents() == newest.contents();
 }
 
 Finding shrunk_finding(const Manifest& newest, const CatalogEntry& full) {
@@ -103,7 +103,7 @@ Result<Pruning> plan_pruning(const Catalog& catalog, const Manifest& newest, con
         if (!may_replace(newest, old->manifest)) continue;
         if (compare_origin(old->manifest, newest) == Origin::same)
             older.push_back(&*old);
-        else
+        else if (old->manifest.full_name() == newest.full_name())
             namesakes++;
     }
     // Nothing is read unless a backup can expire.

@@ -28,6 +28,7 @@ struct RestoreFile {
     std::string checked_path;
     std::shared_ptr<backup::ScratchFile> copy;  // owns checked_path, unless the source was private
     bool is_of_namesake = false;                // of another instance with the name of the target
+    bool is_of_alias = false;                   // of the target, under another name
     std::optional<backup::Manifest> manifest;
     redis::RdbFacts facts;
     uint64_t bytes = 0;                        // plain

@@ -60,7 +60,8 @@ class RestoreJudge {
         if (!file_.manifest) return;
         const backup::Manifest& manifest = *file_.manifest;
         const std::string name = printable(manifest.full_name());
-        const bool same = manifest.instance == picture_.name && manifest.ns == picture_.ns && !file_.is_of_namesake;
+        const bool same_name = manifest.instance == picture_.name && manifest.ns == picture_.ns;
+        const bool same = same_name ? !file_.is_of_namesake : file_.is_of_alias;
         add("origin", same ? Verdict::ok : Verdict::warn,
             file_.is_of_namesake ? fmt::format("a backup of another instance named {}, from {}", name, manifest.time)
                                  : fmt::format("a backup of {}, from {}", name, manifest.time),

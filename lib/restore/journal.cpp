@@ -66,18 +66,14 @@ void read(const Json& record, StoppedRestore& stopped) {
     }
 }
 
-// A plain host is called as the user names it, and may be called by another node's address after a failover.
-bool is_of(const changes::Recorded& recorded, const StoppedRestore& stopped, const std::string& kube_context,
-           const topology::Picture& picture, const RestoreTarget& target) {
+bool is_of(const StoppedRestore& stopped, const changes::SystemId& system, const RestoreTarget& target) {
     if (stopped.run_id == target.run_id || stopped.replid == target.replid2) return true;
-    if (recorded.plan.ns != picture.ns || recorded.plan.context != kube_context) return false;
-    if (recorded.plan.instance == picture.name) return true;
-    return picture.ns.empty() && std::ranges::count(picture.nodes, stopped.master, &topology::NodePicture::name) > 0;
+    return changes::same_system(changes::system_of(stopped.recorded.plan), system);
 }
 
 }  // namespace
 
-Result<StoppedRestore> find_stopped(const Environment& environment, const std::string& kube_context,
+Result<StoppedRestore> find_stopped(const Environment& environment, const changes::SystemId& system,
                                     const topology::Picture& picture, const RestoreFile& file,
                                     const RestoreTarget& target) {
     const auto nothing = [&](const std::string& cause) {
@@ -96,7 +92,7 @@ Result<StoppedRestore> find_stopped(const Environment& environment, const std::s
         StoppedRestore stopped;
         stopped.recorded = recorded;
         for (const Json& record : records) read(record, stopped);
-        if (stopped.sha256.empty() || !is_of(recorded, stopped, kube_context, picture, target)) continue;
+        if (stopped.sha256.empty() || !is_of(stopped, system, target)) continue;
         if (recorded.running)
             return fail(Error{ErrorCode::refused, fmt::format("another restore of {} is running", picture.name),
                               fmt::format("operation {} is running", recorded.operation), Hint("history"),

@@ -5,6 +5,7 @@
 #include "base/environment.h"
 #include "base/result.h"
 #include "changes/plan/journal.h"
+#include "changes/plan/same_system.h"
 #include "restore/checks.h"
 #include "restore/replay.h"
 #include "topology/picture.h"
@@ -35,7 +36,7 @@ struct StoppedRestore {
 // The last restore of this file to this instance, by this machine's journals. Errors: refused (NOTHING_TO_RESUME), and
 // why: there is none, it is done, it was of another file, or another one has been there since; refused (LOCKED): it is
 // still at work. `kube_context`: of the instance; empty: none.
-Result<StoppedRestore> find_stopped(const Environment& environment, const std::string& kube_context,
+Result<StoppedRestore> find_stopped(const Environment& environment, const changes::SystemId& system,
                                     const topology::Picture& picture, const RestoreFile& file,
                                     const RestoreTarget& target);
 

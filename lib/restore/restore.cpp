@@ -5,6 +5,7 @@
 #include "base/reasons.h"
 #include "base/text.h"
 #include "restore/journal.h"
+#include "session/identity.h"
 #include "storage/storage.h"
 #include "topology/system.h"
 
@@ -12,6 +13,7 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 namespace redisctl {
@@ -101,9 +103,13 @@ Result<void> Restore::load(const backup::Named& source) {
     TRY_ASSIGN(target_, ask_restore_target(context_, *master_, *file_));
     const fleet::Instance& instance = seen_->found.inventory.instances.front();
     const backup::Manifest ours = backup::manifest_for(context_, instance);
-    file_->is_of_namesake = source.manifest && source.manifest->full_name() == ours.full_name() &&
-                            backup::compare_origin(*source.manifest, ours) == backup::Origin::other &&
-                            !backup::is_of_earlier_installation(*source.manifest, context_, instance);
+    if (source.manifest) {
+        const bool has_our_name = source.manifest->full_name() == ours.full_name();
+        const bool is_ours = backup::compare_origin(*source.manifest, ours) != backup::Origin::other ||
+                             backup::is_of_earlier_installation(*source.manifest, context_, instance);
+        file_->is_of_namesake = has_our_name && !is_ours;
+        file_->is_of_alias = !has_our_name && is_ours;
+    }
     result_.source = source.loaded ? source.loaded->path : source.path;
     if (source.manifest) result_.time = source.manifest->time;
     if (source.loaded) {
@@ -160,8 +166,10 @@ Result<void> Restore::find_stopped_one() {
         return fail(Error{ErrorCode::refused, "a restore through a local server cannot be resumed",
                           "the server returns the keys in a different order each time", again_, "NOTHING_TO_RESUME"});
     RestoreTarget& target = *target_;
+    const changes::SystemId system =
+        identify(context_, seen_->found.inventory.instances.front(), seen_->pictures.front());
     Result<StoppedRestore> found =
-        find_stopped(context_.environment(), context_.kube_context(), seen_->pictures.front(), *file_, target);
+        find_stopped(context_.environment(), system, seen_->pictures.front(), *file_, target);
     if (!found && found.error().hint.empty()) found.error().hint = again_;
     TRY_ASSIGN(stopped_, std::move(found));
     const StoppedRestore& stopped = *stopped_;
@@ -245,11 +253,12 @@ Result<void> check_restore_options(const RestoreOptions& options) {
 
 namespace {
 
+bool may_be_of(const backup::Named& one, const backup::Manifest& instance) {
+    return !one.manifest || backup::compare_origin(*one.manifest, instance) != backup::Origin::other;
+}
+
 // The newest backup of a name may be that of another instance. Returns our newest one; else the newest of each other.
 Result<std::vector<backup::Named>> newest_of_each_namesake(const backup::Named& latest, const backup::Manifest& ours) {
-    const auto may_be_of = [](const backup::Named& one, const backup::Manifest& instance) {
-        return !one.manifest || backup::compare_origin(*one.manifest, instance) != backup::Origin::other;
-    };
     const auto may_be_ours = [&](const backup::Named& one) { return may_be_of(one, ours); };
     TRY_ASSIGN(const std::vector<backup::Named> found, backup::latest_and_older(latest, may_be_ours));
     if (may_be_ours(found.back())) return std::vector{found.back()};
@@ -268,10 +277,17 @@ Result<backup::Named> backup_of(const Context& context, const fleet::Instance& i
     const backup::Manifest ours = backup::manifest_for(context, instance);
     std::vector<backup::Named> fit;
     for (const backup::Named& one : named) {
-        if (named.size() > 1 && !backup::is_named_after(one, ours)) continue;
-        TRY_ASSIGN(const std::vector<backup::Named> newest,
-                   backup::is_named_after(one, ours) ? newest_of_each_namesake(one, ours) : std::vector{one});
-        fit.insert(fit.end(), newest.begin(), newest.end());
+        if (backup::is_named_after(one, ours)) {
+            TRY_ASSIGN(const std::vector<backup::Named> newest, newest_of_each_namesake(one, ours));
+            fit.insert(fit.end(), newest.begin(), newest.end());
+        } else if (named.size() == 1 || (one.manifest && may_be_of(one, ours))) {
+            fit.push_back(one);
+        }
+    }
+    const auto may_be_ours = [&](const backup::Named& one) { return may_be_of(one, ours); };
+    if (std::ranges::any_of(fit, may_be_ours)) {
+        std::erase_if(fit, std::not_fn(may_be_ours));
+        fit = {std::ranges::max(fit, {}, &backup::Named::id)};
     }
     if (fit.size() == 1) {
         TRY(fit.front().readable());

@@ -187,6 +187,37 @@ class Retention(Stored):
             self.ask("restore", "rdb", "latest", "--dir", self.folder, *ours, "--confirm", "mymaster")
             self.assertEqual(self.server.command("DEBUG", "DIGEST"), self.digest)
 
+    def test_the_typed_address_does_not_matter(self):
+        replica = self.enterContext(Server(replica_of=self.server)).wait_linked()
+        sentinel = self.enterContext(Sentinel(monitors={"mymaster": self.server}))
+        previous = self.back_up()
+        for target in (["--host", replica.address], ["--host", f"localhost:{self.server.port}"],
+                       ["--sentinel", sentinel.address, "--master-name", "mymaster"]):
+            self.assertRegex(self.redisctl("upgrade", "check", *target, "--dir", self.folder).out, r"backup +yes")
+            self.assertEqual(self.pruned("--retain", 1, target=target), [previous["path"]])
+            previous = self.only(self.document("backup list", "BackupList", "--dir", self.folder)["items"])
+
+    def test_latest_is_the_newest_under_any_address(self):
+        replica = self.enterContext(Server(replica_of=self.server)).wait_linked()
+        self.back_up()
+        newest = self.back_up(target=["--host", replica.address])
+        with Server() as other:
+            self.back_up(target=["--host", other.address])
+        for address in self.server.address, f"localhost:{self.server.port}":
+            plan = self.ask("restore", "rdb", "latest", "--dir", self.folder, "--host", address, "--merge", "--dry-run").out
+            self.assertIn(newest["id"], plan)
+            self.assertNotRegex(plan, r"warn +origin|origin +warn")
+
+    def test_a_detached_replica_deletes_no_backup_of_its_former_master(self):
+        replica = self.enterContext(Server(replica_of=self.server)).wait_linked()
+        self.assertEqual(self.back_up()["node"], replica.address)
+        replica.command("REPLICAOF", "NO", "ONE")
+        self.assertEqual(self.pruned("--retain", 1, target=["--host", replica.address]), [])
+
+    def test_equal_addresses_under_another_name_delete_nothing(self):
+        self.edit(self.back_up(), runId="another", replid="another")  # as through a tunnel that leads elsewhere now
+        self.assertEqual(self.pruned("--retain", 1, target=["--host", f"localhost:{self.server.port}"]), [])
+
     def test_a_restart_and_an_older_manifest_are_the_same_instance(self):
         paths = [self.edit(self.back_up(), runId="before", replid="before", identity=..., safety=..., datasetBytes=...),
                  self.edit(self.back_up(), runId="before")]
