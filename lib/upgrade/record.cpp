@@ -28,6 +28,7 @@ std::optional<UpgradeRecord> read_record(const std::string& path) {
         record.system = item.at("system");
         const Json& upgrade = json.at("upgrade");
         record.operation = upgrade.at("operation");
+        record.identity = upgrade.value("identity", std::vector<std::string>());
         for (const auto& [set, previous] : upgrade.at("statefulSets").items())
             record.sets.push_back(kube::previous_set(set, previous));
         Result<UpgradeState> state = read_upgrade_state(item);
@@ -37,6 +38,12 @@ std::optional<UpgradeRecord> read_record(const std::string& path) {
         return std::nullopt;
     }
     return record;
+}
+
+changes::SystemId upgraded_system(const UpgradeRecord& record) {
+    changes::SystemId id{record.context, record.ns, record.instance, {}};
+    id.identity = record.identity;
+    return id;
 }
 
 }  // namespace
@@ -53,6 +60,7 @@ Result<std::string> save_record(const Environment& environment, const UpgradeRec
     json["errors"] = Json::array();
     json["findings"] = Json::array();
     json["upgrade"] = {{"operation", record.operation}, {"statefulSets", std::move(sets)}};
+    json["upgrade"]["identity"] = record.identity;
     const std::string text = json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
     const std::string directory = changes::journal_directory(environment);
     const std::string name = fmt::format("{}{}.json", file_prefix, record.operation);
@@ -60,15 +68,14 @@ Result<std::string> save_record(const Environment& environment, const UpgradeRec
     return storage::join(directory, name);
 }
 
-std::optional<UpgradeRecord> find_record(const Environment& environment, const std::string& context,
-                                         const std::string& ns, const std::string& instance,
+std::optional<UpgradeRecord> find_record(const Environment& environment, const changes::SystemId& system,
                                          const std::string& operation) {
     std::optional<UpgradeRecord> newest;
     std::error_code none;
     for (const auto& entry : std::filesystem::directory_iterator(changes::journal_directory(environment), none)) {
         if (!entry.path().filename().string().starts_with(file_prefix)) continue;
         std::optional<UpgradeRecord> one = read_record(entry.path().string());
-        if (!one || one->context != context || one->ns != ns || one->instance != instance) continue;
+        if (!one || !changes::same_system(upgraded_system(*one), system)) continue;
         if (!operation.empty() && one->operation != operation) continue;
         if (!newest || newest->before.time < one->before.time) newest = std::move(one);
     }

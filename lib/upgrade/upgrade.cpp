@@ -136,8 +136,7 @@ class ImageChange {
         std::string of_operation;
         for (const UpgradedSet& set : job_.sets)
             if (set.begun) of_operation = set.previous.operation;
-        record_ = find_record(context_.environment(), context_.kube_context(), facts.picture.ns, facts.picture.name,
-                              of_operation);
+        record_ = find_record(context_.environment(), identify(context_, facts.instance, facts.picture), of_operation);
         for (UpgradedSet& set : job_.sets) {
             TRY_ASSIGN(set.image, image_for(set, facts.picture));
             if (set.begun && restarts())
@@ -217,8 +216,10 @@ class ImageChange {
         // A restart compares the keys at the end too, but saves no file: it has no rollback.
         if (job_.is_new || restarts())
             job_.record = UpgradeRecord{change_.id(), head.context, head.instance, head.ns, head.system, now, {}, {}};
-        if (job_.is_new)
+        if (job_.is_new) {
+            job_.record->identity = kubernetes_identity(context_, facts.instance);
             for (const UpgradedSet& set : job_.sets) job_.record->sets.push_back(set.previous);
+        }
         add_notes(facts, head.notes);
         return head;
     }

@@ -1,5 +1,6 @@
 """An upgrade that cannot be rolled back, an image that cannot be pulled, and a changed pod template."""
 import json
+from pathlib import Path
 
 import versions
 from cluster import NAME
@@ -52,6 +53,16 @@ class Safeguards(Switching):
         finding, = (one for one in findings if one["code"] == "UPGRADE_UNFINISHED")
         self.assertIn("upgrade rollback", finding["hint"])
         self.assertEqual(self.begin("upgrade rollback", *ANYWAY).finish().code, 0)
+
+    def test_the_record_belongs_to_the_cluster_whatever_its_context_is_called(self):
+        self.assertEqual(self.upgrade("redis:patched").finish().code, 0)
+        record, = Path(self.state).rglob("upgrade-*.json")
+        ours = json.loads(record.read_text())
+        record.write_text(json.dumps(ours | {"context": "renamed"}))
+        self.assertEqual(self.begin("upgrade rollback", *ANYWAY, "--dry-run").finish().code, 0)
+        record.write_text(json.dumps(ours | {"upgrade": ours["upgrade"] | {"identity": ["cluster:another"]}}))
+        answer = self.begin("upgrade rollback", *ANYWAY, "--dry-run").finish()
+        self.assertIn("no upgrade record", answer.out + answer.err)
 
     def test_a_changed_template_rolls_out_with_the_master_last(self):
         def change(workload):

@@ -79,7 +79,11 @@ TEST_CASE("The record of an upgrade by 97d5470 is found and read") {
     const Environment environment = [&](const char* name) {
         return std::string(name) == "XDG_STATE_HOME" ? std::optional(state.string()) : std::nullopt;
     };
-    const auto record = find_record(environment, "staging", "shop", "orders");
+    changes::SystemId system{"staging", "shop", "orders", {}};
+    system.identity = {"uid"};
+    const auto record = find_record(environment, system);
+    system.context = "production";
+    CHECK(!find_record(environment, system));
     std::filesystem::remove_all(state);
     REQUIRE(record);
     REQUIRE(record->sets.size() == 1);
