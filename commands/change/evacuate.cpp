@@ -144,15 +144,6 @@ class ParallelEvacuation final : public Console {
     int forwarded_ = 0;
 };
 
-Result<void> require_k8s_node(Context& context, const std::string& name) {
-    TRY_ASSIGN(const bool is_verified, failover::verify_k8s_node(context, name));
-    if (!is_verified)
-        context.output().note(
-            fmt::format("warning: no Redis pod runs on '{}', and you may not read Kubernetes nodes to verify that name",
-                        printable(name)));
-    return {};
-}
-
 // A cluster without any Redis has nothing to evacuate. A narrower target that matches nothing may be a mistake.
 Result<fleet::Found> find_instances_to_evacuate(Context& context) {
     const bool wants_all = selects_all(context.globals());
@@ -174,7 +165,7 @@ Result<ExitCode> run_evacuate(Context& context, const EvacuateFlags& flags) {
     AffectedInstances affected;
     for (const fleet::Instance& instance : instances)
         if (drain::has_pod_on(instance, options.k8s_node)) affected.push_back(&instance);
-    if (affected.empty()) TRY(require_k8s_node(context, options.k8s_node));
+    if (affected.empty()) TRY(drain::require_k8s_node(context, options));
 
     if (instances.size() > 1 || affected.empty()) {
         ParallelEvacuation all(context, options, flags.parallel);

@@ -98,9 +98,12 @@ void check_guard_runs(const Facts& facts, const std::string& k8s_node, const Res
 }  // namespace
 
 const std::vector<std::string_view>& drain_check_names() {
-    static const std::vector<std::string_view> names{check_names::master, check_names::replica_elsewhere,
-                                                     check_names::remaining_replicas, check_names::remaining_sentinels,
-                                                     check_names::guard};
+    static const std::vector<std::string_view> names{check_names::master,
+                                                     check_names::replica_elsewhere,
+                                                     check_names::remaining_replicas,
+                                                     check_names::remaining_sentinels,
+                                                     check_names::guard,
+                                                     check_names::node_name};
     return names;
 }
 

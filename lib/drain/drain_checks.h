@@ -17,6 +17,7 @@ inline constexpr const char* replica_elsewhere = "replica-elsewhere";
 inline constexpr const char* remaining_replicas = "remaining-replicas";
 inline constexpr const char* remaining_sentinels = "remaining-sentinels";
 inline constexpr const char* guard = "guard";
+inline constexpr const char* node_name = "node-name";
 }  // namespace check_names
 
 // All of them can be overridden.

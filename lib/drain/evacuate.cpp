@@ -1,5 +1,6 @@
 #include "drain/evacuate.h"
 
+#include "base/text.h"
 #include "drain/drain_checks.h"
 #include "failover/candidates.h"
 #include "failover/checks/pre_checks.h"
@@ -65,11 +66,17 @@ class Evacuation {
     }
 
     void check_schedulable_replica() {
+        drained_elsewhere_.clear();
         if (!can_move_master(facts(), k8s_node_)) return;
-        const auto can_take_over = [&](const fleet::Node& node) {
-            return node.k8s_node != k8s_node_ && !is_being_drained(node);
-        };
-        if (std::ranges::any_of(facts().instance.nodes, can_take_over)) return;
+        bool can_take_over = false;
+        for (const fleet::Node& node : facts().instance.nodes) {
+            if (node.k8s_node == k8s_node_) continue;
+            if (is_being_drained(node))
+                drained_elsewhere_.push_back(node.name);
+            else
+                can_take_over = true;
+        }
+        if (can_take_over) return;
         failover::Verdicts(checks_, "k8s-node", {}, "a replica on a Kubernetes node that is not being drained",
                            "uncordon one of them, or run: " + Hint::again("--override", "k8s-node"))
             .block("all replicas are on cordoned or tainted nodes");
@@ -98,8 +105,7 @@ class Evacuation {
         options.overrides = switch_overrides_;
         // The check "guard" covers the risk of a master outside its home pod.
         options.overrides.emplace_back("drift");
-        for (const fleet::Node& node : facts().instance.nodes)
-            if (is_being_drained(node)) options.avoid.push_back(node.name);
+        options.avoid.insert(options.avoid.end(), drained_elsewhere_.begin(), drained_elsewhere_.end());
 
         const std::string home = topology::home_pod(facts().instance, facts().picture.system);
         for (const changes::Score& score : failover::candidates(facts(), options, changes::Mode::planned))
@@ -169,6 +175,7 @@ class Evacuation {
     std::vector<std::string> own_overrides_, switch_overrides_;
     observe::Observation observed_;
     std::vector<changes::Check> checks_;
+    std::vector<std::string> drained_elsewhere_;  // replicas on other Kubernetes nodes that are being drained
     bool guard_runs_ = false;
 };
 
@@ -179,6 +186,17 @@ Result<void> validate_overrides(const std::vector<std::string>& overrides) {
     names.insert(names.end(), failover::overridable_checks().begin(), failover::overridable_checks().end());
     std::vector<changes::Check> none;
     return failover::apply_overrides(none, overrides, names);
+}
+
+Result<void> require_k8s_node(Context& context, const EvacuateOptions& options) {
+    TRY_ASSIGN(const bool is_verified, failover::verify_k8s_node(context, options.k8s_node));
+    if (is_verified || std::ranges::count(options.overrides, check_names::node_name) > 0) return {};
+    return fail(Error{ErrorCode::refused,
+                      fmt::format("cannot verify that the Kubernetes node '{}' exists", printable(options.k8s_node)),
+                      "no selected Redis pod runs on it, and you may not read nodes",
+                      "ask for the permission to get nodes; or, if the name is correct, run: " +
+                          Hint::again("--override", check_names::node_name),
+                      "CHECK_FAILED"});
 }
 
 Result<changes::Ended> evacuate(Context& context, const EvacuateOptions& options, changes::ChangeObserver& observer,

@@ -22,6 +22,10 @@ struct EvacuateOptions {
 // Errors: usage, for a name that --override does not accept.
 Result<void> validate_overrides(const std::vector<std::string>& overrides);
 
+// For a Kubernetes node without pods of the target, whose name may be mistyped.
+// Errors: not_found; refused, if the user may not read nodes and has not overridden the check; those of the API.
+Result<void> require_k8s_node(Context& context, const EvacuateOptions& options);
+
 // Calls switch_master(). A switch names its connections after its operation, so each call needs a new context, and an
 // observer that runs that context's loop at a prompt.
 using MoveMaster = std::function<Result<changes::Ended>(failover::SwitchOptions)>;

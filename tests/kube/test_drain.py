@@ -51,6 +51,24 @@ class Evacuate(Draining):
             self.assertEqual(self.begin(*words).finish().code, 3, words)
         self.check_state(FIRST)
 
+    def test_a_name_that_cannot_be_verified_is_refused(self):
+        self.cluster.on("GET", "/nodes/", refused(403, "Forbidden"), for_ever=True)
+        answer = self.begin("evacuate", "typo").finish()
+        self.assertEqual(answer.code, 6, answer)
+        self.assertIn("--override node-name", answer.out + answer.err)
+        self.evacuate("empty", "--override", "node-name", outcome="noop")
+        self.evacuate("machine-2", outcome="noop")  # its pod confirms the name
+
+    def test_the_pod_on_a_tainted_node_is_read_once(self):
+        def reads():
+            self.cluster.asked.clear()
+            self.assertEqual(self.begin("evacuate", "machine-0", "--override", "guard", *CALM, "--dry-run").finish().code, 0)
+            return sum(path.endswith(f"/pods/{SECOND}") for _, path, _ in self.cluster.asked)
+
+        untainted = reads()
+        set_node(self.cluster, "machine-1", taints=[{"key": "maintenance", "effect": "NoSchedule"}])
+        self.assertEqual(reads(), untainted + 1)
+
     def test_no_replica_elsewhere(self):
         for pod in SECOND, THIRD:
             self.cluster.change("pods", pod, lambda one: one["spec"].update(nodeName="machine-0"))
