@@ -1,6 +1,6 @@
 #include "base/text.h"
 #include "cli/flags.h"
-#include "topology/codes/finding_codes.h"
+#include "rules/codes/finding_codes.h"
 
 #include <fmt/format.h>
 
@@ -142,7 +142,7 @@ Result<void> check_together(const TypedFlags& typed) {
 
 Result<std::vector<std::string>> finding_codes_of(const std::vector<std::string>& words) {
     std::vector<std::string> codes;
-    for (const topology::FindingCode& code : topology::finding_codes()) codes.emplace_back(code.code);
+    for (const rules::FindingCode& code : rules::finding_codes()) codes.emplace_back(code.code);
     std::vector<std::string> out;
     for (const std::string& word : words) {
         const std::string code = upper(word);

@@ -1,6 +1,6 @@
 #include "cli/flags.h"
 
-#include "topology/system_traits.h"
+#include "model/system_traits.h"
 
 namespace redisctl::cli {
 
@@ -8,7 +8,7 @@ namespace {
 
 std::vector<std::string> names_of_systems() {
     std::vector<std::string> names;
-    for (const topology::SystemTraits& one : topology::known_systems()) names.emplace_back(one.name);
+    for (const model::SystemTraits& one : model::known_systems()) names.emplace_back(one.name);
     return names;
 }
 

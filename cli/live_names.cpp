@@ -5,10 +5,10 @@
 #include "fleet/finder.h"
 #include "kube/client.h"
 #include "kube/names.h"
+#include "observe/roles.h"
 #include "output/output.h"
 #include "report/answer.h"
 #include "session/context.h"
-#include "session/look.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -61,7 +61,7 @@ Result<FoundNames> ask_cluster(std::string_view kind, const Globals& globals, co
 Result<FoundNames> ask_hosts(std::string_view kind, const Globals& globals, const Environment& environment) {
     output::Output nowhere{output::Settings{}};
     Context context("complete", globals, nowhere, environment);
-    TRY_ASSIGN(const Look seen, look(context));
+    TRY_ASSIGN(const Observation seen, observe::roles(context));
     FoundNames asked;
     asked.all_answered = count_answers(seen).no == 0;
     for (const fleet::Instance& instance : seen.found.inventory.instances) add_names(asked.names, kind, instance);

@@ -4,7 +4,7 @@
 #include "cli/manual.h"
 #include "cli/named_systems.h"
 #include "cli/words.h"
-#include "topology/error_words.h"
+#include "rules/codes/error_words.h"
 
 #include <algorithm>
 #include <optional>
@@ -112,7 +112,7 @@ class Completer {
         } else if (placeholder == "KIND") {
             for (const auto& kind : document_kinds()) offer(kind.first);
         } else if (placeholder == "CODE") {
-            for (const topology::FindingCode& code : topology::explanations()) offer(code.code);
+            for (const rules::FindingCode& code : rules::explanations()) offer(code.code);
         } else if (placeholder == "PAGE") {
             for (const std::string& page : page_names(commands_)) offer(page);
         } else {

@@ -5,7 +5,7 @@
 #include "cli/flags.h"
 #include "cli/help.h"
 #include "cli/settings.h"
-#include "topology/error_words.h"
+#include "rules/codes/error_words.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -86,7 +86,7 @@ std::string findings_reference(const Commands&) {
         "`redisctl explain CODE` prints its row.\n\n"
         "Replace words in capitals. The hint below a finding already names the node and the instance.\n";
     std::string_view about;
-    for (const topology::FindingCode& one : topology::explanations()) {
+    for (const rules::FindingCode& one : rules::explanations()) {
         if (one.about != about)
             out += fmt::format("\n## {}\n\n{}", one.about,
                                table_head({"code", "severity", "meaning", "what to check", "what to run"}));

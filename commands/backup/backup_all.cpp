@@ -7,7 +7,7 @@
 #include "commands/backup/save_flags.h"
 #include "commands/command.h"
 #include "commands/flags.h"
-#include "session/look.h"
+#include "observe/roles.h"
 
 #include <memory>
 
@@ -33,25 +33,24 @@ class BackupParts {
             TRY(require_kubernetes(context_, "backup k8s", Hint("backup k8s", "-n", "NAMESPACE"),
                                    ErrorCode::not_found));
         TRY_ASSIGN(settings_, save_settings(context_, options_));
-        TRY_ASSIGN(const Look seen, look_at_one(context_));
+        TRY_ASSIGN(const Observation seen, observe::roles_of_one(context_));
         TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, {}, context_.globals().nodes));
-        const fleet::Instance& instance = seen.found.inventory.instances.front();
-        TRY_ASSIGN(backup::BackupWriter backup, begin_backup(context_, instance, settings_));
+        const InstanceState& state = seen.state();
+        TRY_ASSIGN(backup::BackupWriter backup, begin_backup(context_, state, settings_));
         TRY(add_parts(seen, wanted, backup));
         TRY_ASSIGN(Saved done, finish_backup(backup, settings_.retention));
         done.why = why_;
-        TRY(options_.dry_run ? print_backup_plans(context_, {done}) : print(done, instance));
+        TRY(options_.dry_run ? print_backup_plans(context_, {done}) : print(done, state));
         return done.manifest.missing.empty() && !done.not_deleted ? ExitCode::ok : ExitCode::partial;
     }
 
   private:
     // If the backup has an RDB, other parts that fail are only recorded as missing: the data matters most.
-    Result<void> add_parts(const Look& seen, const NodeNames& wanted, backup::BackupWriter& backup) {
+    Result<void> add_parts(const Observation& seen, const NodeNames& wanted, backup::BackupWriter& backup) {
         if (contents_.rdb) {
-            TRY_ASSIGN(const BackupSource source,
-                       choose_source(seen.found.inventory.instances.front(), seen.pictures.front(), wanted,
-                                     !context_.globals().nodes.empty(), backup_from(options_.from)));
-            TRY(add_rdb(context_, seen.found.inventory.instances.front(), source, settings_.waiting, backup));
+            TRY_ASSIGN(const BackupSource source, choose_source(seen.state(), wanted, !context_.globals().nodes.empty(),
+                                                                backup_from(options_.from)));
+            TRY(add_rdb(context_, seen.state(), source, settings_.waiting, backup));
             why_ = source.why;
         }
         if (contents_.settings) TRY(or_missing(add_settings(context_, seen, wanted, passwords_, backup)));
@@ -67,11 +66,11 @@ class BackupParts {
         return fatal ? added : Result<void>{};
     }
 
-    Result<void> print(const Saved& done, const fleet::Instance& instance) {
+    Result<void> print(const Saved& done, const InstanceState& state) {
         const Manifest& manifest = done.manifest;
         output::Document document("Backup", context_.kube_context());
         add_saved(document, done);
-        output::Table table{instance.full_name(), {{"PART"}, {"NAME"}, {"SIZE"}, {"ENCRYPTED"}, {"FILE"}}, {}};
+        output::Table table{state.full_name(), {{"PART"}, {"NAME"}, {"SIZE"}, {"ENCRYPTED"}, {"FILE"}}, {}};
         for (const backup::Part& part : manifest.files()) {
             const std::string path = storage::join(settings_.dir, part.file);
             table.rows.push_back({part.kind, part.kind == "rdb" ? manifest.node : part.name, human_bytes(part.bytes),

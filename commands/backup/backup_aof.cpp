@@ -8,7 +8,7 @@
 #include "commands/backup/save_flags.h"
 #include "commands/command.h"
 #include "commands/flags.h"
-#include "session/look.h"
+#include "observe/roles.h"
 
 #include <fmt/core.h>
 
@@ -83,14 +83,13 @@ Result<ExitCode> run(Context& context, const BackupAofOptions& options) {
         TRY_ASSIGN(const RecorderResult recorded, record_writes(context, settings, recorder));
         return print_aof_backups(context, settings, recorded.recordings, recorded.gap);
     }
-    TRY_ASSIGN(const Look seen, look_at_one(context));
+    TRY_ASSIGN(const Observation seen, observe::roles_of_one(context));
     TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, {}, context.globals().nodes));
-    const fleet::Instance& instance = seen.found.inventory.instances.front();
-    const topology::Picture& picture = seen.pictures.front();
-    TRY_ASSIGN(const BackupSource source, choose_source(instance, picture, wanted, !context.globals().nodes.empty(),
-                                                        backup_from(options.save.from)));
-    TRY_ASSIGN(backup::BackupWriter writer, begin_backup(context, instance, settings));
-    TRY_ASSIGN(const std::optional<Error> broke, add_aof(context, instance, picture, source, settings.waiting, writer));
+    const InstanceState& state = seen.state();
+    TRY_ASSIGN(const BackupSource source,
+               choose_source(state, wanted, !context.globals().nodes.empty(), backup_from(options.save.from)));
+    TRY_ASSIGN(backup::BackupWriter writer, begin_backup(context, state, settings));
+    TRY_ASSIGN(const std::optional<Error> broke, add_aof(context, state, source, settings.waiting, writer));
     // A backup that ended early must not replace an older one.
     TRY_ASSIGN(Saved done, finish_backup(writer, broke ? backup::Retention{} : settings.retention));
     done.why = source.why;

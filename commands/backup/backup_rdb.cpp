@@ -6,8 +6,8 @@
 #include "commands/backup/save_flags.h"
 #include "commands/command.h"
 #include "commands/flags.h"
+#include "observe/roles.h"
 #include "report/answer.h"
-#include "session/look.h"
 #include "storage/file.h"
 
 #include <fmt/core.h>
@@ -34,7 +34,7 @@ class BackupRdb {
     Result<ExitCode> run() {
         if (options_.to_stdout) return stream();
         TRY_ASSIGN(settings_, save_settings(context_, options_.save));
-        TRY_ASSIGN(const Look seen, look(context_));
+        TRY_ASSIGN(const Observation seen, observe::roles(context_));
         TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, {}, context_.globals().nodes));
         return settings_.dry_run ? show_plan(seen, wanted) : back_up_all(seen, wanted);
     }
@@ -52,10 +52,10 @@ class BackupRdb {
             return fail(ErrorCode::usage, "stdout is a terminal", "an RDB is binary",
                         "redirect stdout to a file or a pipe");
         TRY_ASSIGN(settings_, save_settings(context_, flags));
-        TRY_ASSIGN(const Look seen, look_at_one(context_));
+        TRY_ASSIGN(const Observation seen, observe::roles_of_one(context_));
         TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, {}, context_.globals().nodes));
         TRY_ASSIGN(const BackupSource source, source_of(seen, 0, wanted));
-        note_of_source(context_, seen.found.inventory.instances.front(), source);
+        note_of_source(context_, seen.state(), source);
         storage::FileWriter file(storage::standard_output(), settings_.encodings.data);
         fleet::Snapshot snapshot = context_.fleet().snapshot(*source.node, settings_.waiting);
         Manifest manifest;
@@ -68,52 +68,52 @@ class BackupRdb {
         return ExitCode::partial;
     }
 
-    bool asked(const fleet::Instance& instance, const NodeNames& wanted) const {
-        return std::any_of(instance.nodes.begin(), instance.nodes.end(),
+    bool asked(const InstanceState& state, const NodeNames& wanted) const {
+        return std::any_of(state.nodes.begin(), state.nodes.end(),
                            [&](const fleet::Node& node) { return wanted.has(node.name); });
     }
 
-    Result<BackupSource> source_of(const Look& seen, size_t i, const NodeNames& wanted) const {
-        return choose_source(seen.found.inventory.instances[i], seen.pictures[i], wanted,
-                             !context_.globals().nodes.empty(), backup_from(options_.save.from));
+    Result<BackupSource> source_of(const Observation& seen, size_t i, const NodeNames& wanted) const {
+        return choose_source(seen.instances[i], wanted, !context_.globals().nodes.empty(),
+                             backup_from(options_.save.from));
     }
 
-    Result<ExitCode> show_plan(const Look& seen, const NodeNames& wanted) {
+    Result<ExitCode> show_plan(const Observation& seen, const NodeNames& wanted) {
         std::vector<Saved> plans;
         std::vector<output::ErrorItem> errors;
         Answered answered;
-        for (size_t i = 0; i < seen.pictures.size(); i++) {
-            const fleet::Instance& instance = seen.found.inventory.instances[i];
-            if (!asked(instance, wanted)) continue;
+        for (size_t i = 0; i < seen.instances.size(); i++) {
+            const InstanceState& state = seen.instances[i];
+            if (!asked(state, wanted)) continue;
             const Result<BackupSource> source = source_of(seen, i, wanted);
             answered.count(source ? std::nullopt : std::optional(source.error()));
             if (!source) {
-                errors.push_back({instance.full_name(), "", source.error()});
+                errors.push_back({state.full_name(), "", source.error()});
                 continue;
             }
-            TRY_ASSIGN(plans.emplace_back(), save_rdb(context_, instance, *source, settings_));
+            TRY_ASSIGN(plans.emplace_back(), save_rdb(context_, state, *source, settings_));
         }
         TRY(print_backup_plans(context_, plans, errors));
         return plans.empty() && !errors.empty() ? exit_of(errors.front().error) : shown(answered);
     }
 
-    Result<ExitCode> back_up_all(const Look& seen, const NodeNames& wanted) {
+    Result<ExitCode> back_up_all(const Observation& seen, const NodeNames& wanted) {
         output::Document document("Backup", context_.kube_context());
         output::Table table{"", {{"INSTANCE"}, {"NODE"}, {"ROLE"}, {"KEYS"}, {"SIZE"}, {"TOOK"}, {"FILE"}}, {}};
         size_t done = 0;
         std::vector<std::string> deleted;
         std::optional<Error> first;
-        for (size_t i = 0; i < seen.pictures.size(); i++) {
-            const fleet::Instance& instance = seen.found.inventory.instances[i];
-            if (!asked(instance, wanted)) continue;
+        for (size_t i = 0; i < seen.instances.size(); i++) {
+            const InstanceState& state = seen.instances[i];
+            if (!asked(state, wanted)) continue;
             const Result<BackupSource> source = source_of(seen, i, wanted);
-            const Result<Saved> made = source ? save_rdb(context_, instance, *source, settings_) : fail(source.error());
+            const Result<Saved> made = source ? save_rdb(context_, state, *source, settings_) : fail(source.error());
             if (!made) {
                 const bool stopped = made.error().code == ErrorCode::interrupted;
                 // What was finished before it is told of all the same.
-                if (seen.pictures.size() == 1 || (stopped && done == 0)) return fail(made.error());
+                if (seen.instances.size() == 1 || (stopped && done == 0)) return fail(made.error());
                 if (!first) first = made.error();
-                document.add_error({instance.full_name(), source ? source->node->name : "", made.error()});
+                document.add_error({state.full_name(), source ? source->node->name : "", made.error()});
                 if (stopped) break;
                 continue;
             }

@@ -3,10 +3,10 @@
 #include "base/interrupt.h"
 #include "base/text.h"
 #include "commands/command.h"
+#include "observe/ask_each.h"
+#include "observe/info_fields.h"
 #include "report/console.h"
 #include "report/node_rows.h"
-#include "session/ask_each.h"
-#include "session/info_fields.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -50,14 +50,13 @@ class BackgroundSave {
 
     Result<ExitCode> run() {
         context_.begin_operation(lower(kind_.command.front()));
-        TRY_ASSIGN(Look seen, look(context_));
+        TRY_ASSIGN(Observation seen, observe::roles(context_));
         // Nothing is begun before it is known what can be: a rewrite of an AOF that is off would be of no use.
-        TRY_ASSIGN(asked_, ask_each(context_, std::move(seen.found), options_.nodes, info_requests({"persistence"}),
-                                    Sentinels::left_out));
+        TRY_ASSIGN(asked_, observe::ask_each(context_, std::move(seen.found), options_.nodes,
+                                             observe::info_requests({"persistence"}), observe::Sentinels::left_out));
         savings_.resize(asked_.nodes.size());
         for (size_t i = 0; i < savings_.size(); i++) look_before(i);
-        for (size_t i = 0; i < seen.pictures.size(); i++)
-            TRY(save(asked_.found.inventory.instances[i], seen.pictures[i]));
+        for (const InstanceState& state : seen.instances) TRY(save(state));
         if (has_shown_plan_) return ExitCode::ok;
         context_.output().progress({});
         TRY_ASSIGN(const ExitCode code, print());
@@ -65,17 +64,18 @@ class BackgroundSave {
     }
 
   private:
-    Result<void> save(const fleet::Instance& instance, const topology::Picture& picture) {
+    Result<void> save(const InstanceState& state) {
         std::vector<size_t> nodes;
         changes::Task start{.id = "start", .why = fmt::format("Start {}.", kind_.what)};
         for (size_t i = 0; i < savings_.size(); i++) {
-            if (asked_.nodes[i].instance != &instance || savings_[i].error) continue;
+            if (asked_.nodes[i].instance->full_name() != state.full_name() || savings_[i].error) continue;
             nodes.push_back(i);
             start.lines.push_back(fmt::format("{}> {}", asked_.nodes[i].node->name, fmt::join(kind_.command, " ")));
         }
         if (nodes.empty()) return {};
         start.run = [&](changes::TaskRun& run) {
             std::vector<fleet::Call> calls;
+            calls.reserve(nodes.size());
             for (const size_t i : nodes) calls.push_back({asked_.nodes[i].node, requests_to_begin(kind_)});
             const std::vector<fleet::Outcome> outcomes = context_.ask(calls);
             for (size_t i = 0; i < nodes.size(); i++) take_start(kind_, savings_[nodes[i]], outcomes[i].replies);
@@ -91,7 +91,7 @@ class BackgroundSave {
         DocumentConsole console(context_, {});
         console.shows_plan = has_shown_plan_ = console.is_dry_run();
         changes::Change change(context_, &kind_ == &snapshot_saving ? "bgsave" : "aof-rewrite", console);
-        change.examined(instance, picture);
+        change.examined(state);
         const changes::Proposal proposal{
             .consent = {.is_implied = true},
             .lock_is_optional = true,
@@ -101,17 +101,17 @@ class BackgroundSave {
         TRY_ASSIGN(const changes::Ended ended,
                    console.unless_refused(change.run(change.empty_plan(), proposal, tasks)));
         if (!ended) return {};
-        for (const Error& finding : ended->new_findings) new_findings_.emplace_back(picture.full_name(), finding);
+        for (const Error& finding : ended->new_findings) new_findings_.emplace_back(state.full_name(), finding);
         return {};
     }
 
     void look_before(size_t i) {
-        const Result<InfoFields> info = info_of(asked_.nodes[i].replies, {"persistence"});
+        const Result<InfoFields> info = observe::info_of(asked_.nodes[i].replies, {"persistence"});
         if (!info) {
             savings_[i].error = info.error();
             return;
         }
-        savings_[i].role = role_of(*info);
+        savings_[i].role = observe::role_of(*info);
         if (&kind_ == &rewrite_saving && redis::flag_of(*info, "aof_enabled") == false)
             savings_[i].error =
                 Error{ErrorCode::refused, fmt::format("AOF is disabled on {}", asked_.nodes[i].node->name),
@@ -122,7 +122,7 @@ class BackgroundSave {
     // After a signal the servers go on.
     Result<void> wait(changes::TaskRun& run) {
         const Millis timeout = context_.globals().timeout.value_or(longest_wait);
-        const Result<void> waited = run.wait_until(fmt::format("{} is still running", kind_.what), timeout, [&] {
+        Result<void> waited = run.wait_until(fmt::format("{} is still running", kind_.what), timeout, [&] {
             std::vector<fleet::Call> calls;
             std::vector<size_t> called;
             for (size_t i = 0; i < savings_.size(); i++) {
@@ -155,7 +155,7 @@ class BackgroundSave {
         const Saving& saving = savings_[i];
         if (!saving.under_way()) return {};
         std::string how(name_of(saving.state));
-        if (const Result<InfoFields> info = info_of(replies, {"persistence"})) {
+        if (const Result<InfoFields> info = observe::info_of(replies, {"persistence"})) {
             const auto keys = redis::count_of(*info, "current_save_keys_processed");
             const auto all = redis::count_of(*info, "current_save_keys_total");
             if (keys && all.value_or(0) > 0) how = fmt::format("{}%", 100 * *keys / *all);
@@ -165,7 +165,7 @@ class BackgroundSave {
 
     Result<ExitCode> print() {
         output::Document document(document_, context_.kube_context());
-        const Answered answered = fill_rows(document, asked_, [&](const AskedNode& node, Fields& row) {
+        const Answered answered = fill_rows(document, asked_, [&](const observe::AskedNode& node, Fields& row) {
             const Saving& saving = savings_[static_cast<size_t>(&node - asked_.nodes.data())];
             saving_fields(row, saving);
             return saving.error;
@@ -185,7 +185,7 @@ class BackgroundSave {
     const BackgroundSaveOptions& options_;
     const SavingKind& kind_;
     std::string_view document_;
-    Asked asked_;
+    observe::Asked asked_;
     std::vector<Saving> savings_;
     std::vector<std::pair<std::string, Error>> new_findings_;  // by instance
     bool has_shown_plan_ = false;

@@ -9,7 +9,7 @@
 #include "commands/backup/restore_flags.h"
 #include "commands/command.h"
 #include "commands/flags.h"
-#include "session/look.h"
+#include "observe/roles.h"
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>
@@ -65,11 +65,10 @@ class RestoreAll {
         TRY(Console(context_).agree(instance_,
                                     {"The settings and keys in the backup will be written to this instance. "}));
         // Each part plans again, and would take a changed instance for the one that was confirmed.
-        changes::LiveInstanceClient client(context_.loop(), context_.fleet(), seen_.found.inventory.instances.front(),
-                                           context_.client());
+        changes::LiveInstanceClient client(context_.loop(), context_.fleet(), seen_.state(), context_.client());
         changes::Plan plan;
         plan.command = "restore all";
-        TRY(changes::recheck_state(client, seen_.pictures.front(), plan, true));
+        TRY(changes::recheck_state(client, seen_.state(), plan, true));
         return do_both(false);
     }
 
@@ -79,7 +78,7 @@ class RestoreAll {
 
     // Where there is none its objects come first, and those are for the user to apply.
     Result<void> find_instance() {
-        Result<Look> seen = look_at_one(context_);
+        Result<Observation> seen = observe::roles_of_one(context_);
         if (!seen) {
             Error error = seen.error();
             const std::vector<std::string> lines = lines_to_apply(named_.front());
@@ -92,9 +91,9 @@ class RestoreAll {
             }
             return fail(std::move(error));
         }
-        instance_ = seen->pictures.front().name;
-        full_name_ = seen->pictures.front().full_name();
-        TRY_ASSIGN(chosen_, backup_of(context_, seen->found.inventory.instances.front(), named_));
+        instance_ = seen->state().name;
+        full_name_ = seen->state().full_name();
+        TRY_ASSIGN(chosen_, backup_of(context_, seen->state(), named_));
         seen_ = std::move(*seen);
         if (!chosen_.manifest_error.empty()) return fail(not_whole(chosen_.manifest_error));
         if (chosen_.manifest && chosen_.manifest->has_rdb()) return {};
@@ -205,7 +204,7 @@ class RestoreAll {
     RestoreOptions restore_;
     std::vector<Named> named_;
     Named chosen_;
-    Look seen_;
+    Observation seen_;
     std::string instance_, full_name_;
     bool no_settings_ = false;
 };

@@ -94,7 +94,7 @@ class RestoreAof {
 
     Result<backup::Named> fetch(const RestorePlace& place) {
         TRY(might_be_done(place));
-        TRY_ASSIGN(const backup::Named named, choose(place.instance));
+        TRY_ASSIGN(const backup::Named named, choose(place.state));
         restore_.words = words_again(named);
         TRY_ASSIGN(AofSet set, backup::aof_set(named));
         const bool of_valkey = set.manifest && set.manifest->server == "valkey";
@@ -117,8 +117,8 @@ class RestoreAof {
         return loaded;
     }
 
-    Result<backup::Named> choose(const fleet::Instance& instance) const {
-        TRY_ASSIGN(backup::Named chosen, backup_of(context_, instance, named_));
+    Result<backup::Named> choose(const InstanceState& state) const {
+        TRY_ASSIGN(backup::Named chosen, backup_of(context_, state, named_));
         if (!until_ || !chosen.manifest) return chosen;
         const auto latest = std::ranges::find_if(named_, [&](const backup::Named& one) {
             return one.older && backup::is_named_after(one, *chosen.manifest);
@@ -188,7 +188,7 @@ class RestoreAof {
     Result<void> might_be_done(const RestorePlace& place) {
         const ChangeFlags& flags = context_.globals().change;
         if (flags.dry_run) return {};
-        TRY(can_be_confirmed(place.picture.name, flags.confirm));
+        TRY(can_be_confirmed(place.state.name, flags.confirm));
         if (restore_.merge || restore_.replace_all) return {};
         Result<Holding> now = std::move(ask_holdings(context_, {&place.master}).front());
         TRY(now);

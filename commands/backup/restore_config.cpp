@@ -8,13 +8,13 @@
 #include "config/change.h"
 #include "config/owner.h"
 #include "config/parameters.h"
+#include "observe/roles.h"
 #include "redis/directives.h"
 #include "redis/sensitive.h"
 #include "report/console.h"
 #include "report/fields.h"
 #include "report/plan_view.h"
 #include "restore/restore.h"
-#include "session/look.h"
 
 #include <fmt/format.h>
 
@@ -75,7 +75,7 @@ void restored_setting_fields(Fields& out, const SettingChange& change) {
     out.add("after", after, "value reported by the node; null if the parameter was not set").column("NOW");
 }
 
-void config_restore_fields(Fields& out, const topology::Picture& instance, std::string_view backup,
+void config_restore_fields(Fields& out, const InstanceState& instance, std::string_view backup,
                            std::string_view outcome, const std::vector<std::string>& notes,
                            const std::set<std::string>& left_alone, const std::vector<SettingChange>& changes) {
     out.instance(instance.name, instance.ns);
@@ -97,7 +97,7 @@ class RestoreConfig {
         console.flags = options_.flags;
         console.shows_plan = !options_.shown;
         changes::Change change(context_, "restore config", console);
-        TRY_ASSIGN(seen_, look_at_one(context_));
+        TRY_ASSIGN(seen_, observe::roles_of_one(context_));
         TRY(read_backup());
         TRY(compare());
         if (of_sentinels_) notes_.push_back(sentinels_not_restored());
@@ -126,14 +126,14 @@ class RestoreConfig {
 
   private:
     bool json() const { return output::is_document(context_.output().settings().format); }
-    const topology::Picture& picture() const { return seen_.pictures.front(); }
+    const InstanceState& state() const { return seen_.state(); }
 
     Result<backup::Named> find_backup() {
         if (options_.chosen) return *options_.chosen;
         TRY_ASSIGN(const std::vector<backup::Named> named,
                    backup::find_backups(context_, options_.backup.front(),
                                         {options_.dir, options_.passphrase_file, "config"}));
-        return backup_of(context_, seen_.found.inventory.instances.front(), named);
+        return backup_of(context_, seen_.state(), named);
     }
 
     Result<void> read_backup() {
@@ -150,7 +150,7 @@ class RestoreConfig {
         if (!saved_.empty()) return {};
         return fail(ErrorCode::not_found,
                     fmt::format("the backup {} has no settings for {}", printable(options_.backup.front()),
-                                printable(picture().full_name())),
+                                printable(state().full_name())),
                     {}, Hint("backup list"));
     }
 
@@ -209,7 +209,7 @@ class RestoreConfig {
 
     std::string plan_text() const {
         std::string text = fmt::format("{}: restore settings from backup {} taken at {}\n",
-                                       place_text(picture().full_name(), context_.kube_context()),
+                                       place_text(state().full_name(), context_.kube_context()),
                                        printable(options_.backup.front()), printable(time_));
         for (const SettingChange& change : changes_)
             text +=
@@ -236,15 +236,15 @@ class RestoreConfig {
     Result<void> print(std::string_view outcome) {
         output::Document document("ConfigRestore", context_.kube_context());
         for (const SettingChange& change : changes_)
-            if (change.error) document.add_error({picture().full_name(), change.node->name, error_of(change)});
-        for (const auto& [node, error] : set_.not_rewritten) document.add_error({picture().full_name(), node, error});
-        for (const Error& error : set_.others) document.add_error({picture().full_name(), "", error});
+            if (change.error) document.add_error({state().full_name(), change.node->name, error_of(change)});
+        for (const auto& [node, error] : set_.not_rewritten) document.add_error({state().full_name(), node, error});
+        for (const Error& error : set_.others) document.add_error({state().full_name(), "", error});
         document.add_item(
-            fields_of(config_restore_fields, picture(), options_.backup.front(), outcome, notes_, left_alone_, changes_)
+            fields_of(config_restore_fields, state(), options_.backup.front(), outcome, notes_, left_alone_, changes_)
                 .json);
         if (outcome != "planned" && outcome != "noop")
-            document.add_table(tabulate(picture().full_name(), restored_setting_fields, changes_));
-        document.add_name(picture().full_name());
+            document.add_table(tabulate(state().full_name(), restored_setting_fields, changes_));
+        document.add_name(state().full_name());
         return context_.output().print(document);
     }
 
@@ -258,7 +258,7 @@ class RestoreConfig {
     Context& context_;
     const RestoreConfigOptions& options_;
     std::set<std::string> wanted_, seen_names_, left_alone_;
-    Look seen_;
+    Observation seen_;
     std::map<std::string, redis::Directives> saved_;  // by node
     std::string time_;
     bool of_sentinels_ = false;  // the backup has settings of Sentinels

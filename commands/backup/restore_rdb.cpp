@@ -18,7 +18,7 @@ Result<ExitCode> run(Context& context, const RestoreRdbOptions& options) {
                backup::find_backups(context, options.what.front(),
                                     {options.restore.dir, options.restore.passphrase_file, "rdb"}));
     return restore_and_show(context, options.restore,
-                            [&](const RestorePlace& place) { return backup_of(context, place.instance, named); });
+                            [&](const RestorePlace& place) { return backup_of(context, place.state, named); });
 }
 
 }  // namespace

@@ -27,7 +27,7 @@ struct SnapshotCreateOptions {
 std::string plan_text(const Context& context, const SnapshotPlan& plan) {
     std::string text = fmt::format("snapshot of {}, {} of {}: {}\n", printable(plan.source.node->name),
                                    redis::role_name(plan.disk.view.role),
-                                   place_text(plan.picture().full_name(), context.kube_context()), plan.source.why);
+                                   place_text(plan.state().full_name(), context.kube_context()), plan.source.why);
     text += fmt::format("  volume    {} at {}, {}; {}\n", plan.volume.claim, plan.volume.mount_path,
                         plan.claim.capacity.empty() ? "unknown size" : plan.claim.capacity,
                         plan.driver.empty() ? "unknown driver" : plan.driver);
@@ -93,13 +93,13 @@ void snapshot_fields(Fields& out, const SnapshotPlan& plan, const SnapshotMade& 
 Result<void> print(Context& context, const SnapshotPlan& plan, const SnapshotMade& made, std::string_view outcome) {
     output::Document document("Snapshot", context.kube_context());
     const bool planned = outcome == "planned";
-    const Fields row = fields_of(snapshot_fields, plan, made, note_for(plan, made.on_disk), outcome, plan.instance().ns,
+    const Fields row = fields_of(snapshot_fields, plan, made, note_for(plan, made.on_disk), outcome, plan.state().ns,
                                  plan.removal().text());
     document.add_item(row.json);
     document.add_name(plan.name());
-    if (made.error) document.add_error({plan.picture().full_name(), plan.source.node->name, *made.error});
+    if (made.error) document.add_error({plan.state().full_name(), plan.source.node->name, *made.error});
     if (!planned && !made.on_disk.synced)
-        document.add_finding({"SNAPSHOT_AS_AFTER_A_CRASH", Severity::warning, plan.picture().full_name(),
+        document.add_finding({"SNAPSHOT_AS_AFTER_A_CRASH", Severity::warning, plan.state().full_name(),
                               plan.source.node->name, "the snapshot contains " + made.on_disk.says,
                               Hint("config set", "appendfsync", "everysec") + ", or " + Hint("backup rdb")});
     if (!planned) document.add_table({"", row.columns, {row.cells}});
@@ -114,7 +114,7 @@ Result<ExitCode> run(Context& context, const SnapshotCreateOptions& options) {
     DocumentConsole console(context, [&] { return plan_text(context, plan); });
     changes::Change change(context, "snapshot create", console);
     TRY_ASSIGN(plan, plan_snapshot(context, options.node, options.snapshot_class));
-    change.examined(plan.instance(), plan.picture());
+    change.examined(plan.state());
     SnapshotMade made;
     const changes::Task task{.id = "snapshot",
                              .why = fmt::format("Save the data to disk, and create VolumeSnapshot {}.", plan.name()),

@@ -5,11 +5,11 @@
 #include "config/change.h"
 #include "config/owner.h"
 #include "config/parameters.h"
+#include "observe/roles.h"
 #include "redis/sensitive.h"
 #include "report/console.h"
 #include "report/node_rows.h"
 #include "report/plan_view.h"
-#include "session/look.h"
 
 #include <fmt/format.h>
 
@@ -34,7 +34,7 @@ class ConfigSet {
         DocumentConsole console(
             context_, [this] { return plan_text(); }, "Apply this setting?");
         changes::Change change(context_, "config set", console);
-        TRY_ASSIGN(seen_, look_at_one(context_));
+        TRY_ASSIGN(seen_, observe::roles_of_one(context_));
         TRY(find_nodes());
         TRY_ASSIGN(notes_, lasting_of(context_, seen_, {{parameter_, value_}}, options_.rewrite));
         if (parameter_ == "requirepass")
@@ -53,7 +53,7 @@ class ConfigSet {
 
   private:
     bool json() const { return output::is_document(context_.output().settings().format); }
-    const topology::Picture& picture() const { return seen_.pictures.front(); }
+    const InstanceState& state() const { return seen_.state(); }
     std::string shown(const std::string& value) const { return shown_value(parameter_, value); }
 
     Result<void> read_arguments() {
@@ -99,7 +99,7 @@ class ConfigSet {
     }
 
     std::string plan_text() const {
-        std::string text = fmt::format("{}: {} = {}\n", place_text(picture().full_name(), context_.kube_context()),
+        std::string text = fmt::format("{}: {} = {}\n", place_text(state().full_name(), context_.kube_context()),
                                        printable(parameter_), printable(shown(value_)));
         for (const SettingChange& node : nodes_)
             text += fmt::format("  {} ({})  {} -> {}\n", printable(node.node->name), redis::role_name(node.role),
@@ -111,13 +111,13 @@ class ConfigSet {
 
     Result<void> print(std::string_view outcome) {
         output::Document document("ConfigChange", context_.kube_context());
-        Json item{{"instance", picture().name}, {"namespace", text_or_null(picture().ns)}};
+        Json item{{"instance", state().name}, {"namespace", text_or_null(state().ns)}};
         item["parameter"] = parameter_;
         item["value"] = shown(value_);
         item["outcome"] = outcome;
         item["notes"] = notes_;
         item["nodes"] = Json::array();
-        output::Table table{picture().full_name(), {{"NODE"}, {"ROLE"}, {"BEFORE"}, {"NOW"}, {"REWRITTEN"}}, {}};
+        output::Table table{state().full_name(), {{"NODE"}, {"ROLE"}, {"BEFORE"}, {"NOW"}, {"REWRITTEN"}}, {}};
         for (const SettingChange& node : nodes_) {
             const auto not_rewritten = set_.not_rewritten.find(node.node->name);
             const bool in_file = not_rewritten == set_.not_rewritten.end();
@@ -130,7 +130,7 @@ class ConfigSet {
             json["rewritten"] = value_or_null(rewritten);
             json["error"] = error_or_null(error, node.node->name);
             item["nodes"].push_back(std::move(json));
-            if (error) document.add_error({picture().full_name(), node.node->name, *error});
+            if (error) document.add_error({state().full_name(), node.node->name, *error});
             const output::Tone tone = error ? output::Tone::bad : output::Tone::plain;
             table.rows.push_back({node.node->name, role_word(node.role), shown(node.before),
                                   node.after ? output::Cell(shown(*node.after), tone) : output::Cell(),
@@ -138,7 +138,7 @@ class ConfigSet {
             document.add_name(node.node->name);
         }
         document.add_item(std::move(item));
-        for (const Error& error : set_.others) document.add_error({picture().full_name(), "", error});
+        for (const Error& error : set_.others) document.add_error({state().full_name(), "", error});
         if (outcome != "planned") document.add_table(std::move(table));
         TRY(context_.output().print(document));
         if (outcome == "rolled-back" && !json())
@@ -149,7 +149,7 @@ class ConfigSet {
     Context& context_;
     const ConfigSetOptions& options_;
     std::string parameter_, value_;
-    Look seen_;
+    Observation seen_;
     std::vector<SettingChange> nodes_;
     SettingsSet set_;
     std::vector<std::string> notes_;  // how long it will last, and what else is to be known

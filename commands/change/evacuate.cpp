@@ -164,7 +164,7 @@ Result<ExitCode> run_evacuate(Context& context, const EvacuateFlags& flags) {
     const std::vector<fleet::Instance>& instances = found.inventory.instances;
     AffectedInstances affected;
     for (const fleet::Instance& instance : instances)
-        if (drain::has_pod_on(instance, options.k8s_node)) affected.push_back(&instance);
+        if (drain::has_pod_on(InstanceState(instance), options.k8s_node)) affected.push_back(&instance);
     if (affected.empty()) TRY(drain::require_k8s_node(context, options));
 
     if (instances.size() > 1 || affected.empty()) {

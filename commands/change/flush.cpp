@@ -43,11 +43,12 @@ std::string flushed_keys_text(const std::map<std::string, int64_t>& databases) {
 }
 
 std::string plan_text(const Context& context, const FlushPlan& plan) {
-    const topology::Picture& picture = plan.picture();
+    const InstanceState& state = plan.state();
     std::vector<std::string> replicas;
     for (size_t i = 1; i < plan.nodes.size(); i++) replicas.push_back(printable(plan.nodes[i].node->name));
-    std::string text = fmt::format("{} on {}, the master of {}\n", fmt::join(plan.command, " "),
-                                   printable(picture.master), place_text(picture.full_name(), context.kube_context()));
+    std::string text =
+        fmt::format("{} on {}, the master of {}\n", fmt::join(plan.command, " "), printable(state.masters.agreed),
+                    place_text(state.full_name(), context.kube_context()));
     text += fmt::format("  deletes   {}{}\n", flushed_keys_text(plan.hit()),
                         plan.database ? fmt::format(" (only db{})", *plan.database) : ", in all databases");
     text +=
@@ -81,21 +82,21 @@ Json node_json(const FlushedNode& node, bool is_master, const Flushed& flushed, 
 
 Result<ExitCode> print(Context& context, const FlushPlan& plan, const Flushed& flushed) {
     const auto& [done, unknown, new_findings] = flushed;
-    const topology::Picture& picture = plan.picture();
+    const InstanceState& state = plan.state();
     output::Document document("Flush", context.kube_context());
-    Json item{{"instance", picture.name}, {"namespace", text_or_null(picture.ns)}};
-    item["master"] = picture.master;
+    Json item{{"instance", state.name}, {"namespace", text_or_null(state.ns)}};
+    item["master"] = state.masters.agreed;
     item["command"] = fmt::format("{}", fmt::join(plan.command, " "));
     item["database"] = value_or_null(plan.database);
     item["done"] = unknown ? Json(nullptr) : Json(done);
     item["nodes"] = Json::array();
-    output::Table table{picture.full_name(), {{"NODE"}, {"ROLE"}, {"BEFORE"}, {"AFTER"}}, {}};
+    output::Table table{state.full_name(), {{"NODE"}, {"ROLE"}, {"BEFORE"}, {"AFTER"}}, {}};
     Answered answered;
     for (const FlushedNode& node : plan.nodes) {
         std::optional<Error> error;
         item["nodes"].push_back(node_json(node, &node == &plan.nodes.front(), flushed, error));
         answered.count(error);
-        if (error) document.add_error({picture.full_name(), node.node->name, *error});
+        if (error) document.add_error({state.full_name(), node.node->name, *error});
         table.rows.push_back(
             {node.node->name, role_word(node.role),
              node.before ? output::Cell(flushed_keys_text(node.before->keys)) : output::Cell(),
@@ -103,7 +104,7 @@ Result<ExitCode> print(Context& context, const FlushPlan& plan, const Flushed& f
         document.add_name(node.node->name);
     }
     document.add_item(std::move(item));
-    for (const Error& error : new_findings) document.add_error({picture.full_name(), "", error});
+    for (const Error& error : new_findings) document.add_error({state.full_name(), "", error});
     if (done) document.add_table(std::move(table));
     TRY(context.output().print(document));
     if (!done) return ExitCode::ok;
@@ -122,7 +123,7 @@ Result<ExitCode> run(Context& context, const FlushOptions& options) {
     DocumentConsole console(context, [&] { return plan_text(context, plan); });
     changes::Change change(context, "flush", console);
     TRY_ASSIGN(plan, plan_flush(context, options.database, options.async));
-    change.examined(plan.seen.found.inventory.instances.front(), plan.picture());
+    change.examined(plan.state());
     const changes::Proposal proposal{.consent = {"The keys will be DELETED. "},
                                      .lock_is_optional = true,
                                      .writes_lock_key = false,

@@ -5,10 +5,10 @@
 #include "commands/command.h"
 #include "commands/flags.h"
 #include "migrate/progress.h"
+#include "observe/roles.h"
 #include "report/answer.h"
 #include "report/console.h"
 #include "report/fields.h"
-#include "session/look.h"
 
 #include <nlohmann/json.hpp>
 
@@ -35,7 +35,7 @@ void side_fields(Fields& out, const migrate::SideState& side) {
                is::or_null(is::array(is::text("a connected application: its address, and its name if it has one"))));
 }
 
-void migration_fields(Fields& out, const topology::Picture& instance, const migrate::Progress& progress) {
+void migration_fields(Fields& out, const InstanceState& instance, const migrate::Progress& progress) {
     Json hints = Json::array();
     for (const migrate::NextLine& next : progress.next) hints.push_back(next.line);
     out.instance(instance.name, instance.ns);
@@ -78,7 +78,7 @@ Result<ExitCode> show_progress(Context& context, const MigrateFlags& flags) {
     TRY_ASSIGN(const migrate::ProgressLook seen, migrate::look_at_progress(context, flags.options.target));
     const migrate::Progress& progress = seen.progress;
     output::Document document("MigrationStatus", context.kube_context());
-    document.add_item(fields_of(migration_fields, seen.look.pictures.front(), progress).json);
+    document.add_item(fields_of(migration_fields, seen.look.state(), progress).json);
     document.add_name(progress.sides.stage == migrate::Stage::moved ? progress.sides.target : progress.sides.source);
     document.add_table(side_table(progress));
     output::Table next{"", {{"NEXT"}, {"WHY"}}, {}};

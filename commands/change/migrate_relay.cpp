@@ -25,20 +25,20 @@ class Relaying {
         context_.begin_operation("relay");
         TRY_ASSIGN(const migrate::ProgressLook first, migrate::look_at_progress(context_, target_));
         sides_ = first.progress.sides;
-        const failover::Facts facts = migrate::facts_of(first.look);
+        const InstanceState state = first.look.state();
         Console console(context_);
         const changes::Task task{"relay",
                                  fmt::format("Relay replication traffic between {} and {} until redisctl is stopped.",
                                              sides_.source, sides_.target)};
         if (console.is_dry_run()) {
             changes::Change change(context_, "migrate relay", console);
-            change.examined(facts.instance, facts.picture);
+            change.examined(state);
             return console.ended(change.run(change.empty_plan(), {}, {task}));
         }
         // The relay takes no lock, because the migration's steps run concurrently with it.
-        TRY(console.agree(facts.picture.name, {.is_implied = true}));
+        TRY(console.agree(state.name, {.is_implied = true}));
         TRY(console.may_continue(task.why));
-        TRY_ASSIGN(const auto doors, migrate::Doors::open(context_, facts, sides_));
+        TRY_ASSIGN(const auto doors, migrate::Doors::open(context_, state, sides_));
         std::vector<bool> told(doors->states().size());
         while (!context_.output().closed()) {
             for (const Error& error : doors->take_errors()) {

@@ -1,8 +1,8 @@
 #include "commands/command.h"
-#include "health/link_findings.h"
 #include "observe/observe.h"
 #include "report/answer.h"
 #include "report/fields.h"
+#include "rules/links/link_findings.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -14,38 +14,38 @@ namespace redisctl {
 
 namespace {
 
+using model::GroupMember;
+using model::ListedProcess;
+using model::Standing;
 using output::Cell;
 using output::Show;
 using output::Table;
 using output::Tone;
-using topology::Council;
-using topology::CouncilMember;
-using topology::Picture;
-using topology::Recalled;
-using topology::SentinelPicture;
-using topology::Standing;
 
-std::string council_heading(const Picture& picture, const Council& council) {
-    std::string text = fmt::format("{}  {}  {}\n", picture.full_name(), picture.system,
-                                   council.master.empty() ? "master unknown" : "master " + council.master);
-    if (!council.can_fail_over) return text + "cannot determine whether Sentinel can fail over: no Sentinel responded";
-    if (*council.can_fail_over) return text + "Sentinel can fail over";
-    return text + fmt::format("Sentinel cannot fail over right now: {}", fmt::join(council.obstacles, "; "));
+std::string group_heading(const InstanceState& state) {
+    std::string text =
+        fmt::format("{}  {}  {}\n", state.full_name(), state.system,
+                    state.masters.expected.empty() ? "master unknown" : "master " + state.masters.expected);
+    if (!state.sentinel_group.can_fail_over)
+        return text + "cannot determine whether Sentinel can fail over: no Sentinel responded";
+    if (*state.sentinel_group.can_fail_over) return text + "Sentinel can fail over";
+    return text +
+           fmt::format("Sentinel cannot fail over right now: {}", fmt::join(state.sentinel_group.obstacles, "; "));
 }
 
-Cell unanswered(const SentinelPicture& sentinel) {
-    return {sentinel.error ? std::string(sentinel.error->name()) : "monitors another master", Tone::bad};
+Cell unanswered(const SentinelState& sentinel) {
+    return {sentinel.error() ? std::string(sentinel.error()->name()) : "monitors another master", Tone::bad};
 }
 
-std::string known(const std::vector<Recalled>& list, int64_t itself, const char* what) {
-    const auto gone = std::count_if(list.begin(), list.end(), [](const Recalled& one) {
+std::string known(const std::vector<ListedProcess>& list, int64_t itself, const char* what) {
+    const auto gone = std::count_if(list.begin(), list.end(), [](const ListedProcess& one) {
         return one.standing == Standing::ghost || one.standing == Standing::crossed;
     });
     return fmt::format("{} {}{}", static_cast<int64_t>(list.size()) + itself, what,
                        gone == 0 ? "" : fmt::format(" ({} gone)", gone));
 }
 
-Cell state_cell(const SentinelPicture& sentinel) {
+Cell state_cell(const SentinelState& sentinel) {
     if (sentinel.view->tilt == true) return {"tilt", Tone::bad};
     const std::string& flags = sentinel.master->flags;
     for (const char* flag : {"failover_in_progress", "o_down", "s_down", "disconnected"})
@@ -58,14 +58,14 @@ Cell millis_cell(const std::optional<int64_t>& ms) {
     return *ms % 1000 == 0 ? fmt::format("{}s", *ms / 1000) : fmt::format("{}ms", *ms);
 }
 
-Cell votes_cell(const CouncilMember& member) {
+Cell votes_cell(const GroupMember& member) {
     if (member.voters == 0) return {};
     return {fmt::format("{} of {}, {} needed", member.votes, member.voters, member.needed),
             member.votes >= member.needed ? Tone::plain : Tone::bad};
 }
 
-Table masters_table(const Picture& picture, const Council& council) {
-    Table table{council_heading(picture, council),
+Table masters_table(const InstanceState& state) {
+    Table table{group_heading(state),
                 {{"SENTINEL"},
                  {"MASTER"},
                  output::numbers("EPOCH", output::Show::if_room),
@@ -81,9 +81,8 @@ Table masters_table(const Picture& picture, const Council& council) {
                  {"ADDRESS", Show::wide_only},
                  {"K8S-NODE", Show::wide_only}},
                 {}};
-    for (size_t i = 0; i < picture.sentinels.size(); i++) {
-        const SentinelPicture& sentinel = picture.sentinels[i];
-        const CouncilMember& member = council.members[i];
+    for (const SentinelState& sentinel : state.sentinels) {
+        const GroupMember& member = sentinel.group;
         if (!sentinel.master) {
             table.rows.push_back({sentinel.name, unanswered(sentinel)});
             table.rows.back().resize(table.columns.size());
@@ -104,14 +103,14 @@ Table masters_table(const Picture& picture, const Council& council) {
                               state_cell(sentinel),
                               master.name,
                               sentinel.view->version,
-                              sentinel.address,
+                              sentinel.address_text(),
                               sentinel.k8s_node});
     }
     return table;
 }
 
-Cell standing_cell(const Recalled& one) {
-    const auto silent = one.told.silent_ms ? " " + topology::rough_time(*one.told.silent_ms) : std::string();
+Cell standing_cell(const ListedProcess& one) {
+    const auto silent = one.told.silent_ms ? " " + model::rough_time(*one.told.silent_ms) : std::string();
     switch (one.standing) {
         case Standing::ghost:
             return {"gone" + silent, Tone::bad};
@@ -123,9 +122,8 @@ Cell standing_cell(const Recalled& one) {
 }
 
 // What all of them remember, a row each, and what each of them says of it, a column each.
-Table memory_table(const Picture& picture, const Council& council, const char* title,
-                   std::vector<Recalled> CouncilMember::*list) {
-    Table table{council_heading(picture, council), {{title}, {"ADDRESS"}}, {}};
+Table memory_table(const InstanceState& state, const char* title, std::vector<ListedProcess> GroupMember::*list) {
+    Table table{group_heading(state), {{title}, {"ADDRESS"}}, {}};
     struct Line {
         std::string name, address;
         std::vector<Cell> cells;
@@ -137,17 +135,17 @@ Table memory_table(const Picture& picture, const Council& council, const char* t
         };
         const auto found = std::find_if(lines.begin(), lines.end(), same);
         if (found != lines.end()) return *found;
-        return lines.emplace_back(Line{name, address, std::vector<Cell>(picture.sentinels.size())});
+        return lines.emplace_back(Line{name, address, std::vector<Cell>(state.sentinels.size())});
     };
-    const bool sentinels = list == &CouncilMember::sentinels;
-    for (size_t i = 0; i < picture.sentinels.size(); i++) {
-        table.columns.push_back({"BY " + picture.sentinels[i].name});
-        if (sentinels) line_of(picture.sentinels[i].name, picture.sentinels[i].address).cells[i] = "itself";
+    const bool sentinels = list == &GroupMember::sentinels;
+    for (size_t i = 0; i < state.sentinels.size(); i++) {
+        table.columns.push_back({"BY " + state.sentinels[i].name});
+        if (sentinels) line_of(state.sentinels[i].name, state.sentinels[i].address_text()).cells[i] = "itself";
     }
-    for (size_t i = 0; i < picture.sentinels.size(); i++) {
-        for (const Recalled& one : council.members[i].*list)
+    for (size_t i = 0; i < state.sentinels.size(); i++) {
+        for (const ListedProcess& one : state.sentinels[i].group.*list)
             line_of(one.node, one.address).cells[i] = standing_cell(one);
-        if (council.members[i].error)
+        if (state.sentinels[i].group.error)
             for (Line& line : lines) line.cells[i] = {"?", Tone::bad};
     }
     for (Line& line : lines) {
@@ -158,13 +156,11 @@ Table memory_table(const Picture& picture, const Council& council, const char* t
     return table;
 }
 
-Table check_table(const Picture& picture, const Council& council) {
-    Table table{council_heading(picture, council),
-                {{"SENTINEL"}, {"MASTER"}, {"VOTES"}, {"CANDIDATE"}, {"STATE"}, {"CKQUORUM"}},
-                {}};
-    for (size_t i = 0; i < picture.sentinels.size(); i++) {
-        const SentinelPicture& sentinel = picture.sentinels[i];
-        const CouncilMember& member = council.members[i];
+Table check_table(const InstanceState& state) {
+    Table table{
+        group_heading(state), {{"SENTINEL"}, {"MASTER"}, {"VOTES"}, {"CANDIDATE"}, {"STATE"}, {"CKQUORUM"}}, {}};
+    for (const SentinelState& sentinel : state.sentinels) {
+        const GroupMember& member = sentinel.group;
         if (!sentinel.master) {
             table.rows.push_back({sentinel.name, unanswered(sentinel), {}, {}, {}, {}});
             continue;
@@ -181,11 +177,11 @@ Table check_table(const Picture& picture, const Council& council) {
     return table;
 }
 
-void known_peer_fields(Fields& out, const Recalled& one) {
+void known_peer_fields(Fields& out, const ListedProcess& one) {
     out.add("address", one.address, "address as the Sentinel reports it");
     out.text_or_null("node", one.node,
                      "a node of this instance, or namespace/instance/node for a node of another instance");
-    out.one_of("standing", topology::standing_name(one.standing), {"here", "silent", "ghost", "elsewhere", "crossed"});
+    out.one_of("standing", model::standing_name(one.standing), {"here", "silent", "ghost", "elsewhere", "crossed"});
     out.add("heard", one.heard, "true if this Sentinel recently received a reply from the node");
     out.text_or_null("id", one.told.id, "run ID of a replica, or Sentinel ID of a Sentinel");
     out.add("flags", one.told.flags);
@@ -193,7 +189,7 @@ void known_peer_fields(Fields& out, const Recalled& one) {
             "time since the node's last valid reply to this Sentinel, or since the node was added");
 }
 
-void known_replica_fields(Fields& out, const Recalled& one) {
+void known_replica_fields(Fields& out, const ListedProcess& one) {
     known_peer_fields(out, one);
     out.link_status(one.told.link_up);
     out.add("offset", one.told.offset);
@@ -205,15 +201,15 @@ void quorum_check_fields(Fields& out, bool ok, const std::string& message) {
     out.add("message", message);
 }
 
-void sentinel_view_fields(Fields& out, const std::pair<SentinelPicture, CouncilMember>& state) {
-    const auto& [sentinel, member] = state;
+void sentinel_view_fields(Fields& out, const SentinelState& sentinel) {
+    const GroupMember& member = sentinel.group;
     const redis::SentinelView& view = or_empty(sentinel.view);
     const redis::SentinelMaster& master = or_empty(sentinel.master);
     const bool has_voters = member.voters != 0;
     out.add("name", sentinel.name);
     out.text_or_null("pod", sentinel.pod);
     out.text_or_null("k8sNode", sentinel.k8s_node);
-    out.text_or_null("address", sentinel.address);
+    out.text_or_null("address", sentinel.address_text());
     out.text_or_null("version", view.version);
     out.text_or_null("runId", view.run_id);
     out.text_or_null("id", member.my_id, "ID that the Sentinels use for each other; null before 6.2");
@@ -241,42 +237,35 @@ void sentinel_view_fields(Fields& out, const std::pair<SentinelPicture, CouncilM
             "number of Sentinels that can confirm that the master is down; a failover needs at least the quorum");
     out.list("replicas", known_replica_fields, member.replicas);
     out.list("sentinels", known_peer_fields, member.sentinels);
-    out.error(sentinel.master ? member.error : sentinel.error, sentinel.name);
+    out.error(sentinel.master ? member.error : error_of(sentinel.view), sentinel.name);
 }
 
-void sentinel_group_fields(Fields& out, const Picture& picture, const Council& council) {
-    std::vector<std::pair<SentinelPicture, CouncilMember>> sentinels;
-    sentinels.reserve(picture.sentinels.size());
-    for (size_t i = 0; i < picture.sentinels.size(); i++)
-        sentinels.emplace_back(picture.sentinels[i], council.members[i]);
-    out.instance(picture.name, picture.ns);
-    out.add("system", picture.system);
-    out.text_or_null("master", council.master, "null if it is unknown");
-    out.add("canFailOver", council.can_fail_over, "null if no Sentinel responded");
-    out.texts("obstacles", council.obstacles, "a reason why Sentinel cannot fail over");
-    out.list("sentinels", sentinel_view_fields, sentinels);
+void sentinel_group_fields(Fields& out, const InstanceState& state) {
+    out.instance(state.name, state.ns);
+    out.add("system", state.system);
+    out.text_or_null("master", state.masters.expected, "null if it is unknown");
+    out.add("canFailOver", state.sentinel_group.can_fail_over, "null if no Sentinel responded");
+    out.texts("obstacles", state.sentinel_group.obstacles, "a reason why Sentinel cannot fail over");
+    out.list("sentinels", sentinel_view_fields, state.sentinels);
 }
 
-Result<observe::Observation> observe_sentinels(Context& context) {
+Result<Observation> observe_sentinels(Context& context) {
     return observe::observe(context, {observe::Depth::details, observe::Scope::with_sentinels});
 }
 
 // The document; `answered` counts the Sentinels.
-output::Document document_of(const Context& context, const observe::Observation& seen, Answered& answered,
+output::Document document_of(const Context& context, const Observation& seen, Answered& answered,
                              std::string_view own_hint = {}) {
     output::Document document("SentinelView", context.kube_context());
-    for (const failover::Facts& facts : seen.instances) {
-        const Picture& picture = facts.picture;
-        const Council& council = facts.council;
-        document.add_item(fields_of(sentinel_group_fields, picture, council).json);
-        for (size_t n = 0; n < picture.sentinels.size(); n++) {
-            const SentinelPicture& sentinel = picture.sentinels[n];
-            const std::optional<Error>& error = sentinel.master ? council.members[n].error : sentinel.error;
+    for (const InstanceState& state : seen.instances) {
+        document.add_item(fields_of(sentinel_group_fields, state).json);
+        for (const SentinelState& sentinel : state.sentinels) {
+            const std::optional<Error> error = sentinel.master ? sentinel.group.error : error_of(sentinel.view);
             answered.count(error);
-            if (error) document.add_error({picture.full_name(), sentinel.name, *error});
+            if (error) document.add_error({state.full_name(), sentinel.name, *error});
             document.add_name(sentinel.name);
         }
-        for (Finding finding : facts.sentinel_findings) {
+        for (Finding finding : state.sentinel_group.findings) {
             if (!own_hint.empty() && finding.hint.starts_with(own_hint)) finding.hint.clear();
             document.add_finding(std::move(finding));
         }
@@ -285,30 +274,27 @@ output::Document document_of(const Context& context, const observe::Observation&
 }
 
 Result<ExitCode> run_view(Context& context, const std::vector<std::string>& arguments) {
-    TRY_ASSIGN(const observe::Observation seen, observe_sentinels(context));
+    TRY_ASSIGN(const Observation seen, observe_sentinels(context));
     Answered answered;
     output::Document document = document_of(context, seen, answered);
     const std::string what = arguments.empty() ? "masters" : arguments.front();
-    for (const failover::Facts& facts : seen.instances) {
-        const Picture& picture = facts.picture;
-        const Council& council = facts.council;
-        document.add_table(what == "replicas"    ? memory_table(picture, council, "REPLICA", &CouncilMember::replicas)
-                           : what == "sentinels" ? memory_table(picture, council, "SENTINEL", &CouncilMember::sentinels)
-                                                 : masters_table(picture, council));
+    for (const InstanceState& state : seen.instances) {
+        document.add_table(what == "replicas"    ? memory_table(state, "REPLICA", &GroupMember::replicas)
+                           : what == "sentinels" ? memory_table(state, "SENTINEL", &GroupMember::sentinels)
+                                                 : masters_table(state));
     }
     return print_shown(context, document, answered);
 }
 
 Result<ExitCode> run_check(Context& context) {
-    TRY_ASSIGN(observe::Observation seen, observe_sentinels(context));
-    for (failover::Facts& facts : seen.instances)
-        health::explain_link_findings(facts, health::faulty_links(facts), facts.sentinel_findings);
+    TRY_ASSIGN(Observation seen, observe_sentinels(context));
+    for (InstanceState& state : seen.instances)
+        rules::explain_link_findings(state, rules::faulty_links(state), state.sentinel_group.findings);
     Answered answered;
     // A finding must not recommend the running command, whatever flags follow its name.
     const std::string own = Hint("sentinel check");
     output::Document document = document_of(context, seen, answered, own.substr(0, own.find(" --")));
-    for (const failover::Facts& facts : seen.instances)
-        document.add_table(check_table(facts.picture, facts.council));
+    for (const InstanceState& state : seen.instances) document.add_table(check_table(state));
     TRY(context.output().print(document));
     return judged(answered, document.findings(), context.globals());
 }

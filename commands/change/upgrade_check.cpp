@@ -33,10 +33,10 @@ struct UpgradeOptions {
 };
 
 // Adds the instance; true when every gate is open.
-bool add(output::Document& document, const topology::Picture& picture, const UpgradeState& state,
+bool add(output::Document& document, const InstanceState& state, const UpgradeState& snapshot,
          const std::vector<changes::Check>& gates) {
     Json list = Json::array();
-    output::Table table{heading(picture), {{"CHECK"}, {"OK"}, {"VALUE"}, {"REQUIRED"}, {"HINT"}}, {}};
+    output::Table table{heading(state), {{"CHECK"}, {"OK"}, {"VALUE"}, {"REQUIRED"}, {"HINT"}}, {}};
     bool all = true;
     for (const changes::Check& gate : gates) {
         all = all && gate.is_ok();
@@ -51,31 +51,31 @@ bool add(output::Document& document, const topology::Picture& picture, const Upg
                               gate.limit,
                               gate.is_ok() ? "" : gate.hint});
     }
-    Json item{{"instance", picture.name}, {"namespace", text_or_null(picture.ns)}, {"system", picture.system}};
+    Json item{{"instance", state.name}, {"namespace", text_or_null(state.ns)}, {"system", state.system}};
     item["ready"] = all;
     item["gates"] = std::move(list);
-    item.update(to_json(state));
+    item.update(to_json(snapshot));
     document.add_item(std::move(item));
     document.add_table(std::move(table));
-    document.add_name(picture.full_name());
+    document.add_name(state.full_name());
     return all;
 }
 
 using Gates = std::vector<changes::Check>;
-using MoreGates = std::function<Gates(const failover::Facts&, const UpgradeState&, const Gates& common)>;
+using MoreGates = std::function<Gates(const InstanceState&, const UpgradeState&, const Gates& common)>;
 
 // Prints the gates that `check` and `verify` have in common, and then the command's own.
 Result<ExitCode> judge(Context& context, const UpgradeOptions& options, std::string_view kind, const MoreGates& more) {
-    TRY_ASSIGN(const observe::Observation examined, examine(context));
-    const Look& seen = examined.roles;
-    const std::vector<UpgradeState> states = upgrade_states(context, seen.found.inventory.instances, seen.pictures);
+    TRY_ASSIGN(const Observation examined, examine(context));
+    const Observation& seen = examined;
+    const std::vector<UpgradeState> snapshots = upgrade_states(context, seen.instances);
     output::Document document(std::string(kind), context.kube_context());
     bool all = true;
-    for (size_t i = 0; i < seen.pictures.size(); i++) {
-        const topology::Picture& picture = seen.pictures[i];
-        std::vector<changes::Check> gates = gates_of_any_time(picture, states[i], options.max_lag);
-        for (changes::Check& gate : more(examined.instances[i], states[i], gates)) gates.push_back(std::move(gate));
-        all = add(document, picture, states[i], gates) && all;
+    for (size_t i = 0; i < seen.instances.size(); i++) {
+        const InstanceState& state = seen.instances[i];
+        std::vector<changes::Check> gates = gates_of_any_time(state, snapshots[i], options.max_lag);
+        for (changes::Check& gate : more(examined.instances[i], snapshots[i], gates)) gates.push_back(std::move(gate));
+        all = add(document, state, snapshots[i], gates) && all;
     }
     TRY(context.output().print(document));
     if (count_answers(seen).yes > 0 && !all) return ExitCode::bad_answer;
@@ -83,8 +83,8 @@ Result<ExitCode> judge(Context& context, const UpgradeOptions& options, std::str
 }
 
 // `upgrade run` switches the master, so each check that would refuse the switch is a closed gate.
-std::vector<changes::Check> failover_gates(const failover::Facts& facts, const UpgradeOptions& options) {
-    std::vector<changes::Check> gates = doctor::failover_obstacles(facts, options.overrides);
+std::vector<changes::Check> failover_gates(const InstanceState& state, const UpgradeOptions& options) {
+    std::vector<changes::Check> gates = doctor::failover_obstacles(state, options.overrides);
     for (changes::Check& gate : gates) {
         if (gate.hint.empty()) gate.hint = Hint("failover", "--dry-run").text();
         if (gate.overridable) gate.hint += "; or add --override " + gate.name;
@@ -100,13 +100,13 @@ Result<ExitCode> check(Context& context, const UpgradeOptions& options) {
         TRY_ASSIGN(catalog, backup::read_catalog(context, options.dir));
     }
     if (options.dir.empty()) context.output().note("backups were not checked; to check them: --dir DIR");
-    const auto own_gates = [&](const failover::Facts& facts, const UpgradeState&, const Gates& common) {
+    const auto own_gates = [&](const InstanceState& state, const UpgradeState&, const Gates& common) {
         Gates gates;
         // Failover checks would repeat the cause of a closed gate.
-        if (std::ranges::all_of(common, &changes::Check::is_ok)) gates = failover_gates(facts, options);
+        if (std::ranges::all_of(common, &changes::Check::is_ok)) gates = failover_gates(state, options);
         if (options.dir.empty()) return gates;
-        const backup::Manifest instance = backup::manifest_for(context, facts.instance);
-        gates.push_back(backup_gate(facts.picture, options.dir, backup::newest_with_data(catalog, instance),
+        const backup::Manifest instance = backup::manifest_for(context, state);
+        gates.push_back(backup_gate(state, options.dir, backup::newest_with_data(catalog, instance),
                                     static_cast<int64_t>(std::time(nullptr)), options.max_age));
         return gates;
     };
@@ -115,14 +115,13 @@ Result<ExitCode> check(Context& context, const UpgradeOptions& options) {
 
 Result<ExitCode> verify(Context& context, const UpgradeOptions& options, const std::string& file) {
     TRY_ASSIGN(const auto before, read_upgrade_states(file));
-    const auto own_gates = [&](const failover::Facts& facts, const UpgradeState& now, const Gates&) {
-        const topology::Picture& picture = facts.picture;
-        auto found = before.find(picture.full_name());
+    const auto own_gates = [&](const InstanceState& state, const UpgradeState& now, const Gates&) {
+        auto found = before.find(state.full_name());
         // Plain hosts that were given no name go by their master's address, which may be another one by now.
-        if (found == before.end() && picture.ns.empty() && before.size() == 1) found = before.begin();
-        if (found != before.end()) return gates_since(picture, found->second, now, options.fewer_keys);
+        if (found == before.end() && state.ns.empty() && before.size() == 1) found = before.begin();
+        if (found != before.end()) return gates_since(state, found->second, now, options.fewer_keys);
         return std::vector<changes::Check>{{"before", changes::Verdict::block, "", "unknown",
-                                            fmt::format("{} in {}", picture.full_name(), file), save_state_hint()}};
+                                            fmt::format("{} in {}", state.full_name(), file), save_state_hint()}};
     };
     return judge(context, options, "UpgradeVerify", own_gates);
 }

@@ -3,9 +3,9 @@
 #include "commands/command.h"
 #include "commands/flags.h"
 #include "commands/inspect/key_scan.h"
+#include "observe/roles.h"
 #include "redis/reply_error.h"
 #include "report/node_rows.h"
-#include "session/look.h"
 
 #include <fmt/core.h>
 
@@ -95,11 +95,11 @@ Result<ExitCode> run(Context& context, const BigkeysOptions& options) {
     scan.pattern = options.pattern.empty() ? std::string() : options.pattern.front();
     scan.page = std::min<int64_t>(1000, options.rate);
     scan.most_per_second = static_cast<double>(options.rate);
-    TRY_ASSIGN(const Look seen, look(context));
+    TRY_ASSIGN(const Observation seen, observe::roles(context));
     TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, {}, context.globals().nodes));
     output::Document document("BigKeys", context.kube_context());
     Answered answered;
-    for (size_t i = 0; i < seen.pictures.size(); i++) {
+    for (size_t i = 0; i < seen.instances.size(); i++) {
         FoundKeys found;
         const auto take = [&](const Scanned& so_far, const std::vector<std::string>& keys) -> Result<bool> {
             TRY(weigh(context, *so_far.node, scan.database, keys, options.top, found));
@@ -110,7 +110,7 @@ Result<ExitCode> run(Context& context, const BigkeysOptions& options) {
         add_item(document, answered, scanned, scan.database, {{"keys", found.looked}, {"types", types_json(found)}});
         for (const auto& [type, pile] : found.by_type)
             for (const BigKey& key : pile.biggest) document.add_name(key.name);
-        const std::string name = scanned.picture.full_name();
+        const std::string name = scanned.state.full_name();
         document.add_table(table_of(fmt::format("{}  {}  {} keys", name, scanned.node_name(), found.looked), found));
     }
     if (!scan.pattern.empty()) document.set_if_empty(fmt::format("no key matches '{}'", printable(scan.pattern)));

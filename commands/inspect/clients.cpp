@@ -1,9 +1,9 @@
 #include "base/text.h"
 #include "commands/command.h"
 #include "commands/flags.h"
+#include "observe/info_fields.h"
 #include "redis/client_list.h"
 #include "report/node_rows.h"
-#include "session/info_fields.h"
 
 #include <fmt/core.h>
 
@@ -104,17 +104,18 @@ void clients_fields(Fields& out, redis::Role role, std::optional<size_t> connect
 }
 
 Result<ExitCode> run(Context& context, const ClientsOptions& options) {
-    TRY_ASSIGN(const Asked asked,
-               ask_each(context, options.nodes, {{"INFO", "replication"}, {"CLIENT", "LIST"}, {"CLIENT", "ID"}},
-                        Sentinels::left_out));
+    TRY_ASSIGN(
+        const observe::Asked asked,
+        observe::ask_each(context, options.nodes, {{"INFO", "replication"}, {"CLIENT", "LIST"}, {"CLIENT", "ID"}},
+                          observe::Sentinels::left_out));
     output::Document document("Clients", context.kube_context());
     std::vector<output::Column> columns = fields_of(client_group_fields, Crowd(), options.by).columns;
     columns.insert(columns.begin(), {output::Column{"NODE"}, {"ROLE"}});
     std::map<const fleet::Instance*, std::vector<std::vector<output::Cell>>> rows_of;
-    const auto fill = [&](const AskedNode& node, Fields& row) -> std::optional<Error> {
-        const Result<redis::InfoFields> info = info_of(node.replies, {});
+    const auto fill = [&](const observe::AskedNode& node, Fields& row) -> std::optional<Error> {
+        const Result<redis::InfoFields> info = observe::info_of(node.replies, {});
         const auto clients = info ? others(*node.replies) : Result<std::vector<ConnectedClient>>(fail(info.error()));
-        const redis::Role role = info ? role_of(*info) : redis::Role::unknown;
+        const redis::Role role = info ? observe::role_of(*info) : redis::Role::unknown;
         std::vector<Crowd> groups = crowds_of(or_empty(clients), options.by);
         const bool more = options.top > 0 && std::ssize(groups) > options.top;
         if (more) groups.resize(options.top);

@@ -4,8 +4,8 @@
 #include "commands/inspect/side_by_side.h"
 #include "commands/inspect/unknown_names.h"
 #include "config/parameters.h"
+#include "observe/ask_each.h"
 #include "report/node_rows.h"
-#include "session/ask_each.h"
 
 #include <array>
 #include <map>
@@ -37,7 +37,7 @@ constexpr std::array<std::string_view, 14> kOwn{"replicaof",
                                                 "bind",
                                                 "port"};
 
-using ByNode = std::vector<std::pair<const AskedNode*, Result<Parameters>>>;
+using ByNode = std::vector<std::pair<const observe::AskedNode*, Result<Parameters>>>;
 
 // Those that not all of the answering nodes of the instance have with the same value.
 std::set<std::string> differing(const ByNode& nodes, const fleet::Instance* instance, bool own_too) {
@@ -61,16 +61,17 @@ std::set<std::string> differing(const ByNode& nodes, const fleet::Instance* inst
 }
 
 Result<ExitCode> show(Context& context, const ConfigOptions& options, bool only_differences) {
-    TRY_ASSIGN(const Asked asked, ask_each(context, {}, parameter_requests(options.patterns), Sentinels::left_out));
+    TRY_ASSIGN(const observe::Asked asked,
+               observe::ask_each(context, {}, parameter_requests(options.patterns), observe::Sentinels::left_out));
     ByNode nodes;
-    for (const AskedNode& node : asked.nodes) nodes.emplace_back(&node, parameters_of(node));
+    for (const observe::AskedNode& node : asked.nodes) nodes.emplace_back(&node, parameters_of(node));
     output::Document document(only_differences ? "ConfigDiff" : "Config", context.kube_context());
     std::map<const fleet::Instance*, SideBySide> tables;
     std::map<const fleet::Instance*, std::set<std::string>> wanted;
     bool differs = false;
     for (const fleet::Instance& instance : asked.found.inventory.instances)
         if (only_differences) wanted[&instance] = differing(nodes, &instance, options.own_too);
-    const auto fill = [&](const AskedNode& node, Fields& row) -> std::optional<Error> {
+    const auto fill = [&](const observe::AskedNode& node, Fields& row) -> std::optional<Error> {
         const auto& [asked_node, parameters] = nodes[static_cast<size_t>(&node - asked.nodes.data())];
         row.json["parameters"] = parameters ? Json(Json::object()) : Json(nullptr);
         if (!parameters) return parameters.error();

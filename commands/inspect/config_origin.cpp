@@ -5,8 +5,8 @@
 #include "commands/inspect/unknown_names.h"
 #include "config/parameters.h"
 #include "config/sources.h"
+#include "observe/ask_each.h"
 #include "report/node_rows.h"
-#include "session/ask_each.h"
 
 #include <fmt/core.h>
 
@@ -62,14 +62,15 @@ class Origins {
 
     Result<ExitCode> run() {
         TRY(require_kubernetes(context_, "config origin", Hint("config get"), ErrorCode::not_found));
-        TRY_ASSIGN(const Asked asked, ask_each(context_, {}, parameter_requests(patterns_), Sentinels::left_out));
+        TRY_ASSIGN(const observe::Asked asked,
+                   observe::ask_each(context_, {}, parameter_requests(patterns_), observe::Sentinels::left_out));
         for (const fleet::Instance& instance : asked.found.inventory.instances) {
-            TRY_ASSIGN(ConfigSources sources, read_config_sources(context_, instance));
+            TRY_ASSIGN(ConfigSources sources, read_config_sources(context_, InstanceState(instance)));
             sources_.emplace(&instance, std::move(sources));
         }
         output::Document document("ConfigOrigin", context_.kube_context());
         const Answered answered =
-            fill_rows(document, asked, [&](const AskedNode& node, Fields& row) { return fill(node, row); });
+            fill_rows(document, asked, [&](const observe::AskedNode& node, Fields& row) { return fill(node, row); });
         bool all_read = true;
         for (const fleet::Instance& instance : asked.found.inventory.instances) {
             if (tables_.contains(&instance)) document.add_table(std::move(tables_.at(&instance)));
@@ -85,7 +86,7 @@ class Origins {
     }
 
   private:
-    std::optional<Error> fill(const AskedNode& node, Fields& row) {
+    std::optional<Error> fill(const observe::AskedNode& node, Fields& row) {
         const Result<Parameters> parameters = parameters_of(node);
         row.json["parameters"] = parameters ? Json(Json::array()) : Json(nullptr);
         if (!parameters) return parameters.error();

@@ -4,10 +4,10 @@
 #include "commands/flags.h"
 #include "data_diff/diff.h"
 #include "migrate/progress.h"
+#include "observe/roles.h"
 #include "redis/rdb_version.h"
 #include "report/answer.h"
 #include "report/fields.h"
-#include "session/look.h"
 #include "session/node_names.h"
 
 #include <fmt/core.h>
@@ -29,17 +29,16 @@ struct Flags {
 
 // Which nodes are compared.
 struct Scope {
-    Look look;
+    Observation look;
     std::string source;
     std::vector<std::string> targets;
     std::optional<migrate::Progress> migration;
 };
 
-Result<std::string> find_master(const topology::Picture& state) {
-    std::vector<std::string> masters;
-    for (const topology::NodePicture& node : state.nodes) {
-        if (node.error && (node.name == state.master || state.nodes.size() == 1)) return fail(*node.error);
-        if (node.view && node.view->role == redis::Role::master) masters.push_back(node.name);
+Result<std::string> find_master(const InstanceState& state) {
+    const std::vector<std::string>& masters = state.masters.claimed;
+    for (const NodeState& node : state.nodes) {
+        if (node.error() && (node.name == state.masters.agreed || state.nodes.size() == 1)) return fail(*node.error());
     }
     if (masters.size() == 1) return masters.front();
     return fail(masters.empty() ? ErrorCode::unreachable : ErrorCode::refused,
@@ -49,11 +48,11 @@ Result<std::string> find_master(const topology::Picture& state) {
 
 Result<Scope> replica_scope(Context& context) {
     Scope scope;
-    TRY_ASSIGN(scope.look, look_at_one(context));
-    const topology::Picture& state = scope.look.pictures.front();
+    TRY_ASSIGN(scope.look, observe::roles_of_one(context));
+    const InstanceState& state = scope.look.state();
     TRY_ASSIGN(const NodeNames wanted, NodeNames::among(scope.look.found, {}, context.globals().nodes));
     TRY_ASSIGN(scope.source, find_master(state));
-    for (const topology::NodePicture& node : state.nodes)
+    for (const NodeState& node : state.nodes)
         if (node.name != scope.source && wanted.has(node.name)) scope.targets.push_back(node.name);
     if (!scope.targets.empty()) return scope;
     if (!context.globals().nodes.empty())
@@ -75,11 +74,11 @@ Result<Scope> migration_scope(Context& context, const fleet::OtherSystem& other)
                  std::move(seen.progress)};
 }
 
-Side side_named(const Look& look, const std::string& name) {
-    const std::vector<fleet::Node>& nodes = look.found.inventory.instances.front().nodes;
-    const auto& state = *std::ranges::find(look.pictures.front().nodes, name, &topology::NodePicture::name);
+Side side_named(const Observation& look, const std::string& name) {
+    const std::vector<NodeState>& nodes = look.state().nodes;
+    const auto& state = *std::ranges::find(look.state().nodes, name, &NodeState::name);
     return {&*std::ranges::find(nodes, name, &fleet::Node::name),
-            state.view ? features_of(state.view->server, state.view->version) : Features{}, state.error};
+            state.view ? features_of(state.view->server, state.view->version) : Features{}, error_of(state.view)};
 }
 
 migrate::NextLine migration_repair(const migrate::Progress& progress) {
@@ -135,7 +134,7 @@ void listed_key_fields(Fields& out, const ListedKey& key) {
         .column("TARGET");
 }
 
-void comparison_fields(Fields& out, const topology::Picture& state, const std::string& source, const Comparison& one,
+void comparison_fields(Fields& out, const InstanceState& state, const std::string& source, const Comparison& one,
                        const std::string& hint) {
     out.instance(state.name, state.ns);
     out.add("source", source, "the master or, in a migration, the node that the other instance replicates from");
@@ -162,7 +161,7 @@ output::Table keys_table(const char* title, const std::string& node, const std::
 }
 
 output::Document make_document(const Context& context, const Scope& scope, const std::vector<Comparison>& comparisons) {
-    const topology::Picture& state = scope.look.pictures.front();
+    const InstanceState& state = scope.look.state();
     output::Document document("DataDiff", context.kube_context());
     output::Table overview = empty_table("", comparison_fields);
     output::Table next_commands{"", {{"NEXT"}, {"WHY"}}, {}};

@@ -1,8 +1,8 @@
 #include "base/json_values.h"
 #include "commands/command.h"
 #include "commands/flags.h"
+#include "observe/info_fields.h"
 #include "report/node_rows.h"
-#include "session/info_fields.h"
 
 #include <fmt/format.h>
 
@@ -14,10 +14,11 @@ namespace redisctl {
 namespace {
 
 // The keys of each instance's only master; nothing where there is none, or more than one.
-std::map<const fleet::Instance*, std::optional<int64_t>> keys_of_masters(const Asked& asked) {
+std::map<const fleet::Instance*, std::optional<int64_t>> keys_of_masters(const observe::Asked& asked) {
     std::map<const fleet::Instance*, std::vector<int64_t>> masters;
-    for (const AskedNode& node : asked.nodes)
-        if (const auto info = info_of(node.replies, {"keyspace"}); info && role_of(*info) == redis::Role::master)
+    for (const observe::AskedNode& node : asked.nodes)
+        if (const auto info = observe::info_of(node.replies, {"keyspace"});
+            info && observe::role_of(*info) == redis::Role::master)
             masters[node.instance].push_back(redis::count_keys(*info));
     std::map<const fleet::Instance*, std::optional<int64_t>> keys;
     for (const auto& [instance, counts] : masters)
@@ -29,7 +30,7 @@ void dbsize_fields(Fields& out, const Result<redis::InfoFields>& reply, std::opt
     const redis::InfoFields& info = or_empty(reply);
     const int64_t keys = redis::count_keys(info);
     std::optional<int64_t> missing;
-    if (master_keys && role_of(info) == redis::Role::replica) missing = *master_keys - keys;
+    if (master_keys && observe::role_of(info) == redis::Role::replica) missing = *master_keys - keys;
     const output::Tone tone = missing.value_or(0) != 0 ? output::Tone::warn : output::Tone::plain;
     Json databases = Json::object();
     std::vector<std::string> words;
@@ -38,7 +39,7 @@ void dbsize_fields(Fields& out, const Result<redis::InfoFields>& reply, std::opt
         words.push_back(fmt::format("{}={}", database, count));
     }
 
-    out.role(role_of(info));
+    out.role(observe::role_of(info));
     out.add("keys", known_if(reply.has_value(), keys)).column("KEYS");
     out.custom("databases", databases,
                is::map_of(is::integer(), "key counts per database (such as db0); empty databases are omitted"))
@@ -49,10 +50,11 @@ void dbsize_fields(Fields& out, const Result<redis::InfoFields>& reply, std::opt
 }
 
 Result<ExitCode> run_dbsize(Context& context, const std::vector<std::string>& nodes) {
-    TRY_ASSIGN(const Asked asked, ask_each(context, nodes, info_requests({"keyspace"}), Sentinels::left_out));
+    TRY_ASSIGN(const observe::Asked asked,
+               observe::ask_each(context, nodes, observe::info_requests({"keyspace"}), observe::Sentinels::left_out));
     auto master_keys = keys_of_masters(asked);
-    return show_rows(context, "DatabaseSizes", asked, [&](const AskedNode& node, Fields& row) {
-        const auto info = info_of(node.replies, {"keyspace"});
+    return show_rows(context, "DatabaseSizes", asked, [&](const observe::AskedNode& node, Fields& row) {
+        const auto info = observe::info_of(node.replies, {"keyspace"});
         dbsize_fields(row, info, master_keys[node.instance]);
         return error_if_failed(info);
     });

@@ -6,12 +6,12 @@
 #include "commands/flags.h"
 #include "commands/inspect/prompt.h"
 #include "commands/inspect/reply_text.h"
+#include "observe/roles.h"
 #include "redis/command_facts.h"
 #include "redis/reply_error.h"
 #include "redis/sensitive.h"
 #include "report/consent.h"
 #include "report/node_rows.h"
-#include "session/look.h"
 #include "session/node_names.h"
 
 #include <fmt/format.h>
@@ -39,10 +39,10 @@ struct ExecOptions {
 struct Target {
     size_t instance;
     const fleet::Node* node;
-    const topology::NodePicture* picture;  // nullptr: a Sentinel
+    const NodeState* state;  // nullptr: a Sentinel
 
-    bool is_sentinel() const { return picture == nullptr; }
-    redis::Role role() const { return picture && picture->view ? picture->view->role : redis::Role::unknown; }
+    bool is_sentinel() const { return state == nullptr; }
+    redis::Role role() const { return state && state->view ? state->view->role : redis::Role::unknown; }
     std::string_view role_word() const { return is_sentinel() ? "sentinel" : redis::role_name(role()); }
 };
 
@@ -76,27 +76,26 @@ Result<void> check_words(const ExecOptions& options) {
 }
 
 // Selects nodes by --node or by role. The default is the master, even if it is the only node.
-Result<std::vector<Target>> targets_of(const Look& seen, const ExecOptions& options, const Globals& globals) {
+Result<std::vector<Target>> targets_of(const Observation& seen, const ExecOptions& options, const Globals& globals) {
     TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, {}, globals.nodes));
     std::vector<Target> targets;
-    for (size_t i = 0; i < seen.pictures.size(); i++) {
+    for (size_t i = 0; i < seen.instances.size(); i++) {
         // Sentinels are selected only by name: --all means all Redis nodes.
         if (!globals.nodes.empty())
-            for (const fleet::Node& sentinel : seen.found.inventory.instances[i].sentinels)
+            for (const fleet::Node& sentinel : seen.instances[i].sentinels)
                 if (wanted.has(sentinel.name)) targets.push_back({i, &sentinel, nullptr});
-        const topology::Picture& picture = seen.pictures[i];
-        const fleet::Instance& instance = seen.found.inventory.instances[i];
+        const InstanceState& state = seen.instances[i];
         const bool by_role = globals.nodes.empty() && !options.all;
-        if (by_role && !options.replicas && picture.master.empty())
-            return fail(unknown_master(picture, Hint::again("--node", "NODE")));
-        for (const topology::NodePicture& node : picture.nodes) {
-            const auto found = std::ranges::find(instance.nodes, node.name, &fleet::Node::name);
-            if (found == instance.nodes.end()) continue;
+        if (by_role && !options.replicas && state.masters.agreed.empty())
+            return fail(observe::unknown_master(state, Hint::again("--node", "NODE")));
+        for (const NodeState& node : state.nodes) {
+            const auto found = std::ranges::find(state.nodes, node.name, &fleet::Node::name);
+            if (found == state.nodes.end()) continue;
             const Target target{i, &*found, &node};
             if (!wanted.has(node.name)) continue;
             if (options.replicas && target.role() != redis::Role::replica) continue;
             const bool only_master = options.master || (by_role && !options.replicas);
-            if (only_master && node.name != picture.master) continue;
+            if (only_master && node.name != state.masters.agreed) continue;
             targets.push_back(target);
         }
     }
@@ -191,10 +190,10 @@ Result<void> refuse_writes(Context& context, const std::vector<Target>& targets,
     return {};
 }
 
-Result<void> consent_to(const Look& seen, const std::vector<Target>& targets, const ExecOptions& options) {
+Result<void> consent_to(const Observation& seen, const std::vector<Target>& targets, const ExecOptions& options) {
     const Danger danger = danger_to(options.command);
     if (danger == Danger::none) return {};
-    const topology::Picture& picture = seen.pictures[targets.front().instance];
+    const InstanceState& state = seen.instances[targets.front().instance];
     std::string names;
     for (const Target& target : targets) {
         if (target.instance != targets.front().instance)
@@ -208,7 +207,7 @@ Result<void> consent_to(const Look& seen, const std::vector<Target>& targets, co
     }
     const std::string name = printable(options.command.front());
     return ask_for_name(
-        picture.name, options.confirm,
+        state.name, options.confirm,
         danger == Danger::blocks
             ? fmt::format("{} blocks all clients. It will run on {}.\n", name, names)
             : fmt::format("{} can destroy data or stop the service. It will run on {}.\n", name, names));
@@ -239,7 +238,7 @@ Result<ExitCode> run(Context& context, ExecOptions options) {
         options.command.push_back(without_line_end(std::move(value)));
         TRY(check_words(options));
     }
-    TRY_ASSIGN(const Look seen, look(context));
+    TRY_ASSIGN(const Observation seen, observe::roles(context));
     TRY_ASSIGN(const std::vector<Target> targets, targets_of(seen, options, context.globals()));
     TRY(refuse_writes(context, targets, options.command));
     TRY(consent_to(seen, targets, options));
@@ -255,17 +254,17 @@ Result<ExitCode> run(Context& context, ExecOptions options) {
     output::Document document("Exec", context.kube_context());
     Answered answered;
     std::string text;
-    std::vector<Json> items(seen.pictures.size());
+    std::vector<Json> items(seen.instances.size());
     for (size_t i = 0; i < targets.size(); i++) {
         const Target& target = targets[i];
-        const topology::Picture& picture = seen.pictures[target.instance];
+        const InstanceState& state = seen.instances[target.instance];
         const Result<redis::Value> reply = reply_of(outcomes[i], options.command);
         const std::optional<Error> error = reply ? std::nullopt : std::optional(reply.error());
         answered.count(error);
-        if (error) document.add_error({picture.full_name(), target.node->name, *error});
+        if (error) document.add_error({state.full_name(), target.node->name, *error});
         Json& item = items[target.instance];
         if (item.is_null())
-            item = {{"instance", picture.name}, {"namespace", text_or_null(picture.ns)}, {"nodes", Json::array()}};
+            item = {{"instance", state.name}, {"namespace", text_or_null(state.ns)}, {"nodes", Json::array()}};
         item["nodes"].push_back({{"name", target.node->name},
                                  {"kind", target.is_sentinel() ? "sentinel" : "redis"},
                                  {"role", redis::role_name(target.role())},

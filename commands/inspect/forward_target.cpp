@@ -1,6 +1,6 @@
 #include "commands/inspect/forward_target.h"
 
-#include "session/look.h"
+#include "observe/roles.h"
 #include "session/node_names.h"
 
 #include <fmt/core.h>
@@ -11,14 +11,12 @@ namespace redisctl {
 
 namespace {
 
-ForwardTarget forward_target_in(const Look& seen, const std::vector<std::string>& named) {
-    const std::string name = named.empty() ? seen.pictures.front().master : named.front();
-    const fleet::Instance& instance = seen.found.inventory.instances.front();
+ForwardTarget forward_target_in(const Observation& seen, const std::vector<std::string>& named) {
+    const std::string name = named.empty() ? seen.state().masters.agreed : named.front();
+    const InstanceState& state = seen.state();
     ForwardTarget target;
-    for (const std::vector<fleet::Node>* nodes : {&instance.nodes, &instance.sentinels})
-        if (const auto node = std::ranges::find(*nodes, name, &fleet::Node::name); node != nodes->end())
-            target.node = *node;
-    for (const topology::NodePicture& node : seen.pictures.front().nodes)
+    if (const ProcessState* process = state.process(name)) target.node = *process;
+    for (const NodeState& node : seen.state().nodes)
         if (node.name == name && node.view) target.role = node.view->role;
     return target;
 }
@@ -29,17 +27,17 @@ Result<ForwardTarget> first_forward_target(Context& context) {
     const std::vector<std::string>& named = context.globals().nodes;
     if (named.size() > 1)
         return fail(ErrorCode::usage, "more than one --node given", "the connection can go to only one node");
-    TRY_ASSIGN(const Look seen, look_at_one(context));
+    TRY_ASSIGN(const Observation seen, observe::roles_of_one(context));
     TRY(NodeNames::among(seen.found, {}, named));
     ForwardTarget target = forward_target_in(seen, named);
     if (target.node) return target;
-    return fail(unknown_master(seen.pictures.front(), Hint::again("--node", "NODE")));
+    return fail(observe::unknown_master(seen.state(), Hint::again("--node", "NODE")));
 }
 
 std::optional<ForwardTarget> poll_forward_target(Context& context, Millis interval) {
     context.look_until(Deadline::after(std::max(interval, Millis(2'000))));
-    const Result<Look> seen = look(context);
-    if (!seen || seen->pictures.size() != 1) return std::nullopt;
+    const Result<Observation> seen = observe::roles(context);
+    if (!seen || seen->instances.size() != 1) return std::nullopt;
     return forward_target_in(*seen, context.globals().nodes);
 }
 

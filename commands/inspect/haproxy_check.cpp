@@ -5,9 +5,9 @@
 #include "client_config/upstream_from_instance.h"
 #include "commands/command.h"
 #include "kube/login/local_file.h"
+#include "observe/roles.h"
 #include "report/answer.h"
 #include "report/fields.h"
-#include "session/look.h"
 
 #include <fmt/core.h>
 
@@ -86,18 +86,18 @@ Result<ExitCode> run(Context& context, const HaproxyCheckOptions& options) {
     }
     const std::vector<clients::HaproxyBackend> backends = clients::haproxy_backends(*sections);
 
-    Look seen;
+    Observation seen;
     std::optional<clients::Upstream> upstream;
     if (!options.offline) {
-        TRY_ASSIGN(seen, look_at_one(context));
+        TRY_ASSIGN(seen, observe::roles_of_one(context));
         upstream = upstream_of(context, seen, 0);
-        add_server_rules(context, seen.found.inventory.instances.front(), backends, *upstream);
+        add_server_rules(context, seen.state(), backends, *upstream);
     }
     const clients::HaproxyVerdict verdict = clients::check_haproxy(backends, upstream);
 
     output::Document document("HaproxyCheck", context.kube_context());
     const std::string instance = upstream ? upstream->full_name() : std::string();
-    for (const topology::Picture& picture : seen.pictures) add_node_errors(document, picture);
+    for (const InstanceState& state : seen.instances) add_node_errors(document, state);
     document.add_item(fields_of(haproxy_check_fields, file, or_empty(upstream), verdict).json);
     document.add_table(tabulate(file, backend_fields, verdict.backends));
     for (const clients::HaproxyJudged& judged : verdict.backends) document.add_name(judged.backend->name);

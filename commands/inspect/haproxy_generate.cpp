@@ -4,9 +4,9 @@
 #include "client_config/upstream_from_instance.h"
 #include "commands/command.h"
 #include "commands/flags.h"
+#include "observe/roles.h"
 #include "report/answer.h"
 #include "report/fields.h"
-#include "session/look.h"
 
 #include <fmt/core.h>
 
@@ -102,22 +102,21 @@ void haproxy_config_fields(Fields& out, const clients::Upstream& upstream, const
 Result<ExitCode> run(Context& context, const HaproxyGenerateOptions& options) {
     TRY_ASSIGN(const clients::HaproxyWish wish, wish_of(options));
     TRY_ASSIGN(clients::HaproxyDeployment deployment, deployment_of(context, options));
-    TRY_ASSIGN(const Look seen, look_at_one(context));
-    const topology::Picture& picture = seen.pictures.front();
+    TRY_ASSIGN(const Observation seen, observe::roles_of_one(context));
+    const InstanceState& state = seen.state();
     clients::Upstream upstream = upstream_of(context, seen, 0);
     if (upstream.nodes.empty())
-        return fail(ErrorCode::not_found, fmt::format("{} has no Redis node", picture.full_name()),
+        return fail(ErrorCode::not_found, fmt::format("{} has no Redis node", state.full_name()),
                     "only Sentinels were found", Hint("pods"));
 
     output::Document document("HaproxyConfig", context.kube_context());
-    add_node_errors(document, picture);
-    const fleet::Instance& instance = seen.found.inventory.instances.front();
-    const std::string pod_services = options.manifests ? clients::name_pods_by_services(instance, upstream) : "";
+    add_node_errors(document, state);
+    const std::string pod_services = options.manifests ? clients::name_pods_by_services(state, upstream) : "";
     clients::HaproxyFile file = clients::generate_haproxy(upstream, wish);
     if (options.manifests) {
-        for (const fleet::Node& node : instance.nodes)
+        for (const NodeState& node : state.nodes)
             if (deployment.password == nullptr) deployment.password = context.password_secret(node);
-        file.text = clients::haproxy_manifests(instance, upstream, wish, file.text, deployment) + pod_services;
+        file.text = clients::haproxy_manifests(state, upstream, wish, file.text, deployment) + pod_services;
     }
     document.add_item(fields_of(haproxy_config_fields, upstream, wish, file.text).json);
     for (Finding& finding : file.findings) document.add_finding(std::move(finding));

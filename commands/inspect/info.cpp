@@ -3,9 +3,9 @@
 #include "commands/command.h"
 #include "commands/inspect/side_by_side.h"
 #include "commands/inspect/unknown_names.h"
+#include "observe/ask_each.h"
 #include "redis/reply_error.h"
 #include "report/node_rows.h"
-#include "session/ask_each.h"
 
 #include <map>
 #include <memory>
@@ -30,7 +30,7 @@ void add_sections(std::string_view text, Json& sections) {
     }
 }
 
-Result<Json> sections_of(const AskedNode& node) {
+Result<Json> sections_of(const observe::AskedNode& node) {
     TRY(node.replies);
     Json sections = Json::object();
     for (const redis::Value& reply : *node.replies) {
@@ -46,11 +46,11 @@ Result<ExitCode> run_info(Context& context, const std::vector<std::string>& sect
     // Several sections in one INFO exist only from 7.0 on.
     for (const std::string& section : section_names) requests.push_back({"INFO", section});
     if (requests.empty()) requests.push_back({"INFO"});
-    TRY_ASSIGN(const Asked asked, ask_each(context, {}, requests, Sentinels::asked));
+    TRY_ASSIGN(const observe::Asked asked, observe::ask_each(context, {}, requests, observe::Sentinels::asked));
 
     output::Document document("Info", context.kube_context());
     std::map<const fleet::Instance*, SideBySide> tables;
-    const auto fill = [&](const AskedNode& node, Fields& row) -> std::optional<Error> {
+    const auto fill = [&](const observe::AskedNode& node, Fields& row) -> std::optional<Error> {
         Result<Json> sections = sections_of(node);
         row.json["sections"] = sections ? *sections : Json(nullptr);
         if (!sections) return sections.error();

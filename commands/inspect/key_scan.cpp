@@ -26,24 +26,22 @@ Result<std::vector<redis::Value>> ask_in_database(Context& context, const fleet:
 namespace {
 
 // Sets the node and the role of `scanned`.
-Result<void> choose(const Look& seen, size_t instance, const NodeNames& wanted, Scanned& scanned) {
-    const topology::Picture& picture = seen.pictures[instance];
-    const std::vector<fleet::Node>& nodes = seen.found.inventory.instances[instance].nodes;
-    const topology::NodePicture* best = nullptr;
-    const auto rank = [](const topology::NodePicture& node) {
-        const bool replica = node.view->role == redis::Role::replica;
-        return replica && node.view->link_up.value_or(false) && !node.view->sync_in_progress.value_or(false) ? 2
-               : replica                                                                                     ? 0
-                                                                                                             : 1;
+Result<void> choose(const Observation& seen, size_t instance, const NodeNames& wanted, Scanned& scanned) {
+    const InstanceState& state = seen.instances[instance];
+    const std::vector<NodeState>& nodes = state.nodes;
+    const NodeState* best = nullptr;
+    const auto rank = [](const NodeState& node) {
+        if (node.is_connected_replica()) return 2;
+        return node.is_replica() ? 0 : 1;
     };
-    for (const topology::NodePicture& node : picture.nodes) {
+    for (const NodeState& node : state.nodes) {
         if (!wanted.has(node.name) || !node.view) continue;
         if (best == nullptr || rank(node) > rank(*best)) best = &node;
     }
-    for (const topology::NodePicture& node : picture.nodes)
-        if (best == nullptr && wanted.has(node.name) && node.error) return fail(*node.error);
+    for (const NodeState& node : state.nodes)
+        if (best == nullptr && wanted.has(node.name) && node.error()) return fail(*node.error());
     if (best == nullptr)
-        return fail(ErrorCode::unreachable, fmt::format("no node of {} responded", picture.full_name()), {},
+        return fail(ErrorCode::unreachable, fmt::format("no node of {} responded", state.full_name()), {},
                     Hint("status"));
     const auto found = std::ranges::find(nodes, best->name, &fleet::Node::name);
     if (found == nodes.end()) return fail(ErrorCode::internal, fmt::format("{} is not in the inventory", best->name));
@@ -84,9 +82,9 @@ Result<bool> scan_node(Context& context, const Scanned& scanned, const KeyScan& 
 
 }  // namespace
 
-Scanned scan_instance(Context& context, const Look& seen, size_t instance, const NodeNames& wanted, const KeyScan& scan,
-                      const TakeKeys& take) {
-    Scanned scanned{seen.pictures[instance], nullptr, redis::Role::unknown, false, {}};
+Scanned scan_instance(Context& context, const Observation& seen, size_t instance, const NodeNames& wanted,
+                      const KeyScan& scan, const TakeKeys& take) {
+    Scanned scanned{seen.instances[instance], nullptr, redis::Role::unknown, false, {}};
     const Result<bool> ended =
         choose(seen, instance, wanted, scanned).and_then([&] { return scan_node(context, scanned, scan, take); });
     scanned.all = ended && *ended;
@@ -96,8 +94,8 @@ Scanned scan_instance(Context& context, const Look& seen, size_t instance, const
 
 Json scan_item(const Scanned& scanned, int64_t database, const Json& found) {
     const std::string node = scanned.node_name();
-    Json item{{"instance", scanned.picture.name},
-              {"namespace", text_or_null(scanned.picture.ns)},
+    Json item{{"instance", scanned.state.name},
+              {"namespace", text_or_null(scanned.state.ns)},
               {"node", text_or_null(node)},
               {"role", scanned.node == nullptr ? Json(nullptr) : Json(redis::role_name(scanned.role))},
               {"database", database}};
@@ -110,7 +108,7 @@ Json scan_item(const Scanned& scanned, int64_t database, const Json& found) {
 void add_item(output::Document& document, Answered& answered, const Scanned& scanned, int64_t database,
               const Json& found) {
     answered.count(scanned.error);
-    if (scanned.error) document.add_error({scanned.picture.full_name(), scanned.node_name(), *scanned.error});
+    if (scanned.error) document.add_error({scanned.state.full_name(), scanned.node_name(), *scanned.error});
     document.add_item(scan_item(scanned, database, found));
 }
 

@@ -2,12 +2,12 @@
 #pragma once
 
 #include "base/result.h"
+#include "observe/roles.h"
 #include "output/document.h"
 #include "redis/codec.h"
 #include "redis/value.h"
 #include "report/answer.h"
 #include "session/context.h"
-#include "session/look.h"
 #include "session/node_names.h"
 
 #include <nlohmann/json_fwd.hpp>
@@ -29,7 +29,7 @@ struct KeyScan {
 
 // What became of one instance's scan.
 struct Scanned {
-    const topology::Picture& picture;
+    const InstanceState& state;
     const fleet::Node* node = nullptr;  // nullptr: there was none to scan
     redis::Role role = redis::Role::unknown;
     bool all = false;  // it came to the end
@@ -42,8 +42,8 @@ using TakeKeys = std::function<Result<bool>(const Scanned& so_far, std::vector<s
 
 // Goes through one of the wanted nodes of an instance: a linked replica rather than the master. Errors, in the result:
 // unreachable, the node's own, those of `take`, interrupted. A step may take what --timeout leaves, and 2 s at least.
-Scanned scan_instance(Context& context, const Look& seen, size_t instance, const NodeNames& wanted, const KeyScan& scan,
-                      const TakeKeys& take);
+Scanned scan_instance(Context& context, const Observation& seen, size_t instance, const NodeNames& wanted,
+                      const KeyScan& scan, const TakeKeys& take);
 
 // {"instance", "namespace", "node", "role", "database", …what was found…, "all", "error"}
 nlohmann::ordered_json scan_item(const Scanned& scanned, int64_t database, const nlohmann::ordered_json& found);

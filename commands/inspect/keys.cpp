@@ -3,9 +3,9 @@
 #include "commands/command.h"
 #include "commands/flags.h"
 #include "commands/inspect/key_scan.h"
+#include "observe/roles.h"
 #include "output/json_text.h"
 #include "report/answer.h"
-#include "session/look.h"
 
 #include <fmt/format.h>
 
@@ -81,7 +81,7 @@ class KeyPrinter {
     std::string start_of(const Scanned& scanned) {
         if (!output::is_whole_document(format_)) {
             if (format_ == output::Format::name || output_.settings().headers == output::Headers::hidden) return {};
-            const output::Table titles{names_instances_ ? scanned.picture.full_name() : "", {{"KEY"}}, {}};
+            const output::Table titles{names_instances_ ? scanned.state.full_name() : "", {{"KEY"}}, {}};
             return (output_.printed() ? "\n" : "") +
                    render_table(titles, output::Detail::wide, output::Headers::shown, output_.settings().out);
         }
@@ -111,10 +111,10 @@ Result<ExitCode> run(Context& context, const KeysOptions& options) {
     scan.database = options.database.value_or(0);
     scan.pattern = options.pattern.empty() ? std::string() : options.pattern.front();
     scan.type = options.type;
-    TRY_ASSIGN(const Look seen, look(context));
+    TRY_ASSIGN(const Observation seen, observe::roles(context));
     TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, {}, context.globals().nodes));
-    KeyPrinter printer(context, scan.database, seen.pictures.size() > 1);
-    for (size_t i = 0; i < seen.pictures.size(); i++) {
+    KeyPrinter printer(context, scan.database, seen.instances.size() > 1);
+    for (size_t i = 0; i < seen.instances.size(); i++) {
         // SCAN repeats keys while the server resizes its table. Deduplicate only with a limit, which bounds the memory.
         std::unordered_set<std::string> listed;
         Result<void> printed;

@@ -4,10 +4,10 @@
 #include "base/time.h"
 #include "commands/command.h"
 #include "commands/flags.h"
+#include "observe/ask_each.h"
+#include "observe/info_fields.h"
 #include "redis/reply_error.h"
 #include "report/node_rows.h"
-#include "session/ask_each.h"
-#include "session/info_fields.h"
 
 #include <fmt/format.h>
 
@@ -81,7 +81,7 @@ struct Said {
 };
 
 std::vector<redis::Request> latency_questions() {
-    std::vector<redis::Request> all = info_requests({});
+    std::vector<redis::Request> all = observe::info_requests({});
     all.push_back({"LATENCY", "LATEST"});
     all.push_back({"LATENCY", "DOCTOR"});
     all.push_back({"CONFIG", "GET", "latency-monitor-threshold"});
@@ -90,9 +90,9 @@ std::vector<redis::Request> latency_questions() {
 
 // LATENCY and CONFIG may be denied or renamed: then what they say is unknown.
 Result<Said> said_by(const Result<std::vector<redis::Value>>& replies) {
-    TRY_ASSIGN(const redis::InfoFields info, info_of(replies, {}));
+    TRY_ASSIGN(const redis::InfoFields info, observe::info_of(replies, {}));
     Said said;
-    said.role = role_of(info);
+    said.role = observe::role_of(info);
     const size_t first = replies->size() - 3;
     if (Result<std::vector<Spike>> spikes = read_spikes(replies->at(first))) said.spikes = std::move(*spikes);
     if (const redis::Value& doctor = replies->at(first + 1); !doctor.is_error()) said.doctor = doctor.text;
@@ -172,7 +172,8 @@ std::optional<Error> fill_latency(const Result<Said>& said, const RoundTrips& tr
 Result<ExitCode> run(Context& context, const LatencyOptions& options) {
     // Connections stay open: what is measured is asking, not connecting.
     context.begin_operation("latency");
-    TRY_ASSIGN(Asked asked, ask_each(context, options.nodes, latency_questions(), Sentinels::left_out));
+    TRY_ASSIGN(observe::Asked asked,
+               observe::ask_each(context, options.nodes, latency_questions(), observe::Sentinels::left_out));
     std::vector<Result<Said>> said;
     std::vector<RoundTrips> trips(asked.nodes.size());
     std::vector<fleet::Call> pings;
@@ -191,7 +192,7 @@ Result<ExitCode> run(Context& context, const LatencyOptions& options) {
     constexpr std::string_view through = "times include the network latency from this machine";
     output::Document document("Latency", context.kube_context());
     document.set("overSeconds", seconds);
-    const Answered answered = fill_rows(document, asked, [&](const AskedNode& node, Fields& row) {
+    const Answered answered = fill_rows(document, asked, [&](const observe::AskedNode& node, Fields& row) {
         const auto i = static_cast<size_t>(&node - asked.nodes.data());
         return fill_latency(said[i], trips[i], row);
     });

@@ -1,8 +1,8 @@
 #include "base/text.h"
 #include "commands/command.h"
 #include "commands/flags.h"
+#include "observe/info_fields.h"
 #include "report/node_rows.h"
-#include "session/info_fields.h"
 
 #include <fmt/core.h>
 
@@ -39,7 +39,7 @@ void memory_fields(Fields& out, const redis::InfoFields& info) {
     std::optional<double> full;
     if (used && limit.value_or(0) > 0) full = 100.0 * static_cast<double>(*used) / static_cast<double>(*limit);
 
-    out.role(role_of(info));
+    out.role(observe::role_of(info));
     out.add("usedBytes", used).column("USED", bytes_cell);
     out.add("peakBytes", count("used_memory_peak")).column("PEAK", bytes_cell).if_room();
     out.add("residentBytes", count("used_memory_rss"), "resident memory, as reported by the kernel")
@@ -62,9 +62,11 @@ void memory_fields(Fields& out, const redis::InfoFields& info) {
 }
 
 Result<ExitCode> run_memory(Context& context, const std::vector<std::string>& nodes) {
-    TRY_ASSIGN(const Asked asked, ask_each(context, nodes, info_requests({"memory", "stats"}), Sentinels::left_out));
-    return show_rows(context, "Memory", asked, [](const AskedNode& node, Fields& row) {
-        const auto info = info_of(node.replies, {"memory", "stats"});
+    TRY_ASSIGN(
+        const observe::Asked asked,
+        observe::ask_each(context, nodes, observe::info_requests({"memory", "stats"}), observe::Sentinels::left_out));
+    return show_rows(context, "Memory", asked, [](const observe::AskedNode& node, Fields& row) {
+        const auto info = observe::info_of(node.replies, {"memory", "stats"});
         memory_fields(row, or_empty(info));
         return error_if_failed(info);
     });

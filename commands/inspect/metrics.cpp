@@ -8,10 +8,10 @@
 #include "commands/command.h"
 #include "commands/flags.h"
 #include "net/http_server.h"
+#include "observe/ask_each.h"
+#include "observe/info_fields.h"
+#include "observe/roles.h"
 #include "report/node_rows.h"
-#include "session/ask_each.h"
-#include "session/info_fields.h"
-#include "session/look.h"
 #include "session/node_names.h"
 
 #include <fmt/format.h>
@@ -35,7 +35,7 @@ struct MetricsOptions {
 };
 
 struct SentinelMetrics {
-    const topology::SentinelPicture* sentinel;
+    const SentinelState* sentinel;
     redis::Metrics metrics;
 };
 
@@ -49,9 +49,9 @@ struct Collected {
     redis::Metrics all;
     std::vector<redis::Metrics> by_node;
     std::vector<redis::Role> roles;
-    std::vector<topology::Picture> pictures;
-    std::vector<InstanceMetrics> instances;  // of each picture
-    Asked asked;
+    std::vector<InstanceState> states;
+    std::vector<InstanceMetrics> instances;  // of each state
+    observe::Asked asked;
 };
 
 redis::MetricLabels labels_of(const std::string& ns, const std::string& instance, const std::string& node) {
@@ -60,9 +60,9 @@ redis::MetricLabels labels_of(const std::string& ns, const std::string& instance
 
 void add_nodes(Collected& collected) {
     const auto& sections = redis::metric_sections();
-    for (AskedNode& node : collected.asked.nodes) {
-        const Result<redis::InfoFields> info = info_of(node.replies, sections);
-        const redis::Role role = info ? role_of(*info) : redis::Role::unknown;
+    for (observe::AskedNode& node : collected.asked.nodes) {
+        const Result<redis::InfoFields> info = observe::info_of(node.replies, sections);
+        const redis::Role role = info ? observe::role_of(*info) : redis::Role::unknown;
         redis::MetricLabels labels = labels_of(node.instance->ns, node.instance->name, node.node->name);
         labels.emplace_back("role", redis::role_name(role));
         redis::Metrics own;
@@ -83,13 +83,13 @@ Result<void> add_instances(Context& context, const MetricsOptions& options, Coll
         TRY_ASSIGN(const backup::Catalog catalog, backup::read_catalog(context, options.backups));
         for (const fleet::Instance& one : collected.asked.found.inventory.instances)
             backups[one.full_name()] =
-                backup::time_of_last_good(catalog, backup::manifest_for(context, one)).value_or(0);
+                backup::time_of_last_good(catalog, backup::manifest_for(context, InstanceState(one))).value_or(0);
     }
-    for (const topology::Picture& picture : collected.pictures) {
+    for (const InstanceState& state : collected.states) {
         InstanceMetrics& instance = collected.instances.emplace_back();
-        for (const topology::SentinelPicture& sentinel : picture.sentinels) {
+        for (const SentinelState& sentinel : state.sentinels) {
             if (!wanted.has(sentinel.name)) continue;
-            redis::MetricLabels labels = labels_of(picture.ns, picture.name, sentinel.name);
+            redis::MetricLabels labels = labels_of(state.ns, state.name, sentinel.name);
             labels.emplace_back("role", "sentinel");
             redis::Metrics own;
             for (redis::Metrics* metrics : {&own, &collected.all})
@@ -97,13 +97,13 @@ Result<void> add_instances(Context& context, const MetricsOptions& options, Coll
             instance.sentinels.push_back({&sentinel, std::move(own)});
         }
         for (redis::Metrics* metrics : {&instance.own, &collected.all}) {
-            metrics->add_instance(labels_of(picture.ns, picture.name, ""));
-            for (const Finding& finding : picture.findings)
+            metrics->add_instance(labels_of(state.ns, state.name, ""));
+            for (const Finding& finding : state.findings)
                 if (finding.node.empty() ? everything : wanted.has(finding.node))
-                    metrics->add_finding(finding, labels_of(picture.ns, picture.name, finding.node));
+                    metrics->add_finding(finding, labels_of(state.ns, state.name, finding.node));
             if (!options.backups.empty() && everything)
-                metrics->add_last_backup(backups[picture.full_name()],
-                                         {{"namespace", picture.ns}, {"instance", picture.name}});
+                metrics->add_last_backup(backups[state.full_name()],
+                                         {{"namespace", state.ns}, {"instance", state.name}});
         }
     }
     return {};
@@ -111,10 +111,11 @@ Result<void> add_instances(Context& context, const MetricsOptions& options, Coll
 
 Result<Collected> collect(Context& context, const MetricsOptions& options) {
     Collected collected;
-    TRY_ASSIGN(Look seen, look(context));
-    collected.pictures = std::move(seen.pictures);
-    TRY_ASSIGN(collected.asked, ask_each(context, std::move(seen.found), options.nodes,
-                                         info_requests(redis::metric_sections()), Sentinels::left_out));
+    TRY_ASSIGN(Observation seen, observe::roles(context));
+    collected.states = std::move(seen.instances);
+    TRY_ASSIGN(collected.asked,
+               observe::ask_each(context, std::move(seen.found), options.nodes,
+                                 observe::info_requests(redis::metric_sections()), observe::Sentinels::left_out));
     add_nodes(collected);
     TRY(add_instances(context, options, collected));
     return collected;
@@ -133,7 +134,7 @@ Json samples_json(const redis::Metrics& metrics) {
 void add_to_item(const InstanceMetrics& instance, Json& item) {
     item["sentinels"] = Json::array();
     for (const SentinelMetrics& one : instance.sentinels) {
-        const auto& error = one.sentinel->error;
+        const auto error = error_of(one.sentinel->view);
         item["sentinels"].push_back({{"name", one.sentinel->name},
                                      {"metrics", samples_json(one.metrics)},
                                      {"error", error_or_null(error, one.sentinel->name)}});
@@ -148,7 +149,7 @@ Result<ExitCode> print(Context& context, const MetricsOptions& options) {
     const std::vector<fleet::Instance>& instances = collected.asked.found.inventory.instances;
     Answered answered = fill_rows(
         document, collected.asked,
-        [&](const AskedNode& node, Fields& row) -> std::optional<Error> {
+        [&](const observe::AskedNode& node, Fields& row) -> std::optional<Error> {
             const auto i = static_cast<size_t>(&node - collected.asked.nodes.data());
             row.json["role"] = redis::role_name(collected.roles[i]);
             row.json["metrics"] = samples_json(collected.by_node[i]);
@@ -159,9 +160,9 @@ Result<ExitCode> print(Context& context, const MetricsOptions& options) {
         });
     for (size_t i = 0; i < collected.instances.size(); i++)
         for (const SentinelMetrics& one : collected.instances[i].sentinels) {
-            answered.count(one.sentinel->error);
-            if (one.sentinel->error)
-                document.add_error({collected.pictures[i].full_name(), one.sentinel->name, *one.sentinel->error});
+            answered.count(error_of(one.sentinel->view));
+            if (one.sentinel->error())
+                document.add_error({collected.states[i].full_name(), one.sentinel->name, *one.sentinel->error()});
         }
     document.set_text(collected.all.text());
     return print_shown(context, document, answered);

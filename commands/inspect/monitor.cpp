@@ -4,12 +4,12 @@
 #include "commands/command.h"
 #include "commands/status/log_merge.h"
 #include "fleet/subscription.h"
+#include "observe/roles.h"
 #include "output/write.h"
 #include "redis/command_keys.h"
 #include "redis/monitor_line.h"
 #include "report/answer.h"
 #include "session/freshest_replica.h"
-#include "session/look.h"
 #include "session/node_names.h"
 
 #include <fmt/format.h>
@@ -54,35 +54,35 @@ std::string time_of(const MonitorLine& line) {
     return time.insert(time.size() - 1, fmt::format(".{:06}", line.micros % a_second));
 }
 
-Result<const topology::NodePicture*> freshest_of(const topology::Picture& picture) {
-    std::vector<const topology::NodePicture*> fit;
+Result<const NodeState*> freshest_of(const InstanceState& state) {
+    std::vector<const NodeState*> fit;
     std::string unfit;
-    for (const topology::NodePicture& node : picture.nodes) {
-        if (node.view && node.view->role == redis::Role::master) continue;
+    for (const NodeState& node : state.nodes) {
+        if (node.is_master()) continue;
         const std::string why = why_unfit(node);
         if (why.empty()) fit.push_back(&node);
         if (!why.empty()) unfit += fmt::format("{}{}: {}", unfit.empty() ? "" : "; ", node.name, why);
     }
-    if (const topology::NodePicture* best = freshest(fit)) return best;
+    if (const NodeState* best = freshest(fit)) return best;
     return fail(
-        Error{ErrorCode::refused, fmt::format("{} has no replica that can be monitored", picture.full_name()),
+        Error{ErrorCode::refused, fmt::format("{} has no replica that can be monitored", state.full_name()),
               unfit.empty() ? "MONITOR slows a server down, so the master is monitored only with --master" : unfit,
               Hint("monitor", "--master"), "NO_REPLICA"});
 }
 
 // The named nodes, the master, or by default the freshest replica, because MONITOR slows a server down.
-Result<std::vector<const fleet::Node*>> monitor_targets(const Look& seen, const NodeNames& wanted, bool named,
+Result<std::vector<const fleet::Node*>> monitor_targets(const Observation& seen, const NodeNames& wanted, bool named,
                                                         bool master) {
-    const topology::Picture& picture = seen.pictures.front();
-    if (master && picture.master.empty()) return fail(unknown_master(picture, Hint("monitor", "NODE")));
-    std::string chosen = picture.master;
+    const InstanceState& state = seen.state();
+    if (master && state.masters.agreed.empty()) return fail(observe::unknown_master(state, Hint("monitor", "NODE")));
+    std::string chosen = state.masters.agreed;
     if (!named && !master) {
-        TRY_ASSIGN(const topology::NodePicture* replica, freshest_of(picture));
+        TRY_ASSIGN(const NodeState* replica, freshest_of(state));
         chosen = replica->name;
     }
-    const std::vector<fleet::Node>& nodes = seen.found.inventory.instances.front().nodes;
+    const std::vector<NodeState>& nodes = seen.state().nodes;
     std::vector<const fleet::Node*> targets;
-    for (const topology::NodePicture& node : picture.nodes) {
+    for (const NodeState& node : state.nodes) {
         const auto found = std::ranges::find(nodes, node.name, &fleet::Node::name);
         if (found != nodes.end() && (named ? wanted.has(node.name) : node.name == chosen)) targets.push_back(&*found);
     }
@@ -102,10 +102,10 @@ class Monitor {
         if (options_.master && named) return fail(ErrorCode::usage, "--master and node names cannot be used together");
         left_ = options_.limit;
         context_.begin_operation("monitor");
-        TRY_ASSIGN(const Look seen, look_at_one(context_));
+        TRY_ASSIGN(const Observation seen, observe::roles_of_one(context_));
         TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, options_.nodes, context_.globals().nodes));
         TRY_ASSIGN(const auto targets, monitor_targets(seen, wanted, named, options_.master));
-        instance_ = seen.pictures.front().full_name();
+        instance_ = seen.state().full_name();
         subscribe(targets);
         TRY(follow());
         return interrupted_ ? ExitCode::ok : shown(answered_);

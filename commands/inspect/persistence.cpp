@@ -1,8 +1,8 @@
 #include "base/text.h"
 #include "commands/command.h"
 #include "commands/flags.h"
+#include "observe/info_fields.h"
 #include "report/node_rows.h"
-#include "session/info_fields.h"
 
 #include <memory>
 
@@ -32,9 +32,9 @@ struct PersistenceState {
     std::optional<int64_t> save_age;
 };
 
-Result<PersistenceState> read_persistence(const AskedNode& node) {
+Result<PersistenceState> read_persistence(const observe::AskedNode& node) {
     PersistenceState state;
-    TRY_ASSIGN(state.info, info_of(node.replies, {"persistence"}));
+    TRY_ASSIGN(state.info, observe::info_of(node.replies, {"persistence"}));
     // The server's own clock: ours may differ.
     const redis::Value& time = node.replies->at(2);
     const auto saved = count_of(state.info, "rdb_last_save_time");
@@ -75,7 +75,7 @@ void aof_fields(Fields& out, const redis::InfoFields& info) {
 }
 
 void persistence_fields(Fields& out, const PersistenceState& state) {
-    out.role(role_of(state.info));
+    out.role(observe::role_of(state.info));
     out.add("loading", flag_of(state.info, "loading"));
     out.object("rdb", rdb_fields, state);
     out.object("aof", aof_fields, state.info);
@@ -83,11 +83,11 @@ void persistence_fields(Fields& out, const PersistenceState& state) {
 }
 
 Result<ExitCode> run_persistence(Context& context, const std::vector<std::string>& nodes) {
-    std::vector<redis::Request> requests = info_requests({"persistence"});
+    std::vector<redis::Request> requests = observe::info_requests({"persistence"});
     requests.push_back({"TIME"});
     requests.push_back({"CONFIG", "GET", "save"});
-    TRY_ASSIGN(const Asked asked, ask_each(context, nodes, requests, Sentinels::left_out));
-    return show_rows(context, "Persistence", asked, [](const AskedNode& node, Fields& row) {
+    TRY_ASSIGN(const observe::Asked asked, observe::ask_each(context, nodes, requests, observe::Sentinels::left_out));
+    return show_rows(context, "Persistence", asked, [](const observe::AskedNode& node, Fields& row) {
         const auto state = read_persistence(node);
         persistence_fields(row, or_empty(state));
         return error_if_failed(state);

@@ -1,8 +1,8 @@
 #include "base/reasons.h"
 #include "commands/command.h"
 #include "commands/inspect/shell_session.h"
+#include "observe/roles.h"
 #include "report/console.h"
-#include "session/look.h"
 #include "session/node_container.h"
 #include "session/node_names.h"
 
@@ -95,11 +95,11 @@ class Shell {
             TRY(NodeNames::among(found_, named));
             return take(named.front());
         }
-        TRY_ASSIGN(Look seen, look_at_one(context_));
-        const topology::Picture& picture = seen.pictures.front();
-        if (picture.master.empty()) return fail(unknown_master(picture, Hint("shell", "NODE")));
+        TRY_ASSIGN(Observation seen, observe::roles_of_one(context_));
+        const InstanceState& state = seen.state();
+        if (state.masters.agreed.empty()) return fail(observe::unknown_master(state, Hint("shell", "NODE")));
         found_ = std::move(seen.found);
-        return take(picture.master);
+        return take(state.masters.agreed);
     }
 
     Result<void> take(const std::string& name) {

@@ -2,9 +2,9 @@
 #include "base/text.h"
 #include "commands/command.h"
 #include "commands/flags.h"
+#include "observe/ask_each.h"
 #include "redis/statistics.h"
 #include "report/node_rows.h"
-#include "session/ask_each.h"
 
 #include <fmt/format.h>
 
@@ -90,11 +90,12 @@ output::Table by_command(const std::vector<Slow>& entries) {
 
 Result<ExitCode> run(Context& context, const SlowlogOptions& options) {
     const int64_t limit = options.limit > 0 ? options.limit : INT32_MAX;  // fits the C long of any server
-    TRY_ASSIGN(const Asked asked,
-               ask_each(context, options.nodes, {{"SLOWLOG", "GET", std::to_string(limit)}}, Sentinels::left_out));
+    TRY_ASSIGN(const observe::Asked asked,
+               observe::ask_each(context, options.nodes, {{"SLOWLOG", "GET", std::to_string(limit)}},
+                                 observe::Sentinels::left_out));
     output::Document document("SlowLog", context.kube_context());
     std::map<const fleet::Instance*, std::vector<Slow>> slow;
-    const auto fill = [&](const AskedNode& node, Fields& row) -> std::optional<Error> {
+    const auto fill = [&](const observe::AskedNode& node, Fields& row) -> std::optional<Error> {
         auto entries = node.replies ? read(node.replies->front(), node.node->name)
                                     : Result<std::vector<Slow>>(fail(node.replies.error()));
         slow_log_fields(row, entries);

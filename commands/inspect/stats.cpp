@@ -3,10 +3,10 @@
 #include "base/time.h"
 #include "commands/command.h"
 #include "commands/flags.h"
+#include "observe/info_fields.h"
 #include "output/live.h"
 #include "output/spark.h"
 #include "report/node_rows.h"
-#include "session/info_fields.h"
 
 #include <fmt/core.h>
 
@@ -33,7 +33,7 @@ constexpr size_t kShownLooks = 30;
 const std::vector<std::string_view> kSections{"server", "clients", "memory", "cpu", "stats"};
 
 std::vector<redis::Request> requests() {
-    std::vector<redis::Request> all = info_requests(kSections);
+    std::vector<redis::Request> all = observe::info_requests(kSections);
     all.push_back({"TIME"});
     return all;
 }
@@ -44,7 +44,7 @@ struct Sample {
 };
 
 Result<Sample> sample_of(const Result<std::vector<redis::Value>>& replies) {
-    TRY_ASSIGN(InfoFields info, info_of(replies, kSections));
+    TRY_ASSIGN(InfoFields info, observe::info_of(replies, kSections));
     const redis::Value& time = replies->back();
     TRY_ASSIGN(const auto* parts, time.as_array());
     if (parts->size() != 2) return fail(ErrorCode::protocol, "the reply to TIME is not a valid timestamp");
@@ -147,7 +147,7 @@ void total_fields(Fields& out, const InfoFields& info) {
 void stats_fields(Fields& out, const Samples& samples) {
     const Rates rates(or_empty(samples.before), or_empty(samples.after));
     const InfoFields& info = or_empty(samples.after).info;
-    out.role(role_of(info));
+    out.role(observe::role_of(info));
     out.add("overSeconds", known_if(samples.before && samples.after, rates.seconds()),
             "length of the interval, according to the server's clock");
     out.object("perSecond", rate_fields, rates);
@@ -177,8 +177,8 @@ class Stats {
         TRY(read_options());
         // Connections stay open from one look to the next.
         if (options_.watch) context_.begin_operation("stats");
-        TRY_ASSIGN(asked_, ask_each(context_, options_.nodes, requests(), Sentinels::left_out));
-        for (const AskedNode& node : asked_.nodes) {
+        TRY_ASSIGN(asked_, observe::ask_each(context_, options_.nodes, requests(), observe::Sentinels::left_out));
+        for (const observe::AskedNode& node : asked_.nodes) {
             samples_.push_back({fail(ErrorCode::unreachable, ""), sample_of(node.replies)});
             calls_.push_back({node.node, requests()});
         }
@@ -223,7 +223,7 @@ class Stats {
 
     Result<Answered> show() {
         output::Document document("Stats", context_.kube_context());
-        const Answered answered = fill_rows(document, asked_, [&](const AskedNode& node, Fields& row) {
+        const Answered answered = fill_rows(document, asked_, [&](const observe::AskedNode& node, Fields& row) {
             const Samples& of = samples_[static_cast<size_t>(&node - asked_.nodes.data())];
             stats_fields(row, of);
             if (live_) row.extra_column({"COMMANDS"}, output::spark_line({of.commands.begin(), of.commands.end()}));
@@ -243,7 +243,7 @@ class Stats {
     const StatsOptions& options_;
     const bool json_, live_;
     Deadline end_ = Deadline::never();
-    Asked asked_;
+    observe::Asked asked_;
     std::vector<fleet::Call> calls_;
     std::vector<Samples> samples_;  // as asked_.nodes
 };

@@ -11,22 +11,22 @@ namespace redisctl {
 
 namespace {
 
-bool is_empty(const AskedNode& node, size_t request) {
+bool is_empty(const observe::AskedNode& node, size_t request) {
     const redis::Value& reply = node.replies->at(request);
     return !reply.is_error() && reply.elements.empty() && trim(reply.text).empty();
 }
 
 }  // namespace
 
-Result<ExitCode> print_known(Context& context, output::Document document, const Asked& asked, const NamesAsked& wanted,
-                             ExitCode code) {
+Result<ExitCode> print_known(Context& context, output::Document document, const observe::Asked& asked,
+                             const NamesAsked& wanted, ExitCode code) {
     const bool answered =
-        std::ranges::any_of(asked.nodes, [](const AskedNode& node) { return node.replies.has_value(); });
+        std::ranges::any_of(asked.nodes, [](const observe::AskedNode& node) { return node.replies.has_value(); });
     std::string unknown;
     size_t count = 0;
     for (size_t i = 0; answered && i < wanted.names.size(); i++) {
-        const bool is_unknown =
-            std::ranges::all_of(asked.nodes, [&](const AskedNode& node) { return !node.replies || is_empty(node, i); });
+        const bool is_unknown = std::ranges::all_of(
+            asked.nodes, [&](const observe::AskedNode& node) { return !node.replies || is_empty(node, i); });
         if (!is_unknown) continue;
         unknown += fmt::format("{}'{}'", count == 0 ? "" : ", ", printable(wanted.names[i]));
         count++;

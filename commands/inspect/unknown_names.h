@@ -2,8 +2,8 @@
 #pragma once
 
 #include "base/exit_code.h"
+#include "observe/ask_each.h"
 #include "output/document.h"
-#include "session/ask_each.h"
 
 #include <string>
 #include <string_view>
@@ -19,7 +19,7 @@ struct NamesAsked {
 
 // Prints the document, and reports the names for which every reply was empty. If all requested names are unknown, the
 // document gets an error and the exit code is not_found; otherwise a note is printed.
-Result<ExitCode> print_known(Context& context, output::Document document, const Asked& asked, const NamesAsked& wanted,
-                             ExitCode code);
+Result<ExitCode> print_known(Context& context, output::Document document, const observe::Asked& asked,
+                             const NamesAsked& wanted, ExitCode code);
 
 }  // namespace redisctl

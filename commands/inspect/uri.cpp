@@ -5,9 +5,9 @@
 #include "client_config/upstream_from_instance.h"
 #include "commands/command.h"
 #include "commands/flags.h"
+#include "observe/roles.h"
 #include "report/answer.h"
 #include "report/fields.h"
-#include "session/look.h"
 
 #include <fmt/core.h>
 
@@ -97,21 +97,22 @@ Result<ExitCode> run(Context& context, const UriOptions& options) {
                     Hint("uri", "--reads", "--library", "redis-py"));
     if (options.database) wish.database = static_cast<int>(*options.database);
     TRY(read_haproxy_flags(options, wish));
-    TRY_ASSIGN(const Look seen, wish.haproxy ? look_at_one(context) : look(context, LookFor::routes));
+    TRY_ASSIGN(const Observation seen,
+               wish.haproxy ? observe::roles_of_one(context) : observe::roles(context, observe::Extras::routes));
     output::Document document("ClientSettings", context.kube_context());
     std::string all;
-    const bool several = seen.pictures.size() > 1;
-    for (size_t i = 0; i < seen.pictures.size(); i++) {
-        const topology::Picture& picture = seen.pictures[i];
-        add_node_errors(document, picture);
-        for (const topology::SentinelPicture& sentinel : picture.sentinels)
-            if (sentinel.error) document.add_error({picture.full_name(), sentinel.name, *sentinel.error});
+    const bool several = seen.instances.size() > 1;
+    for (size_t i = 0; i < seen.instances.size(); i++) {
+        const InstanceState& state = seen.instances[i];
+        add_node_errors(document, state);
+        for (const SentinelState& sentinel : state.sentinels)
+            if (sentinel.error()) document.add_error({state.full_name(), sentinel.name, *sentinel.error()});
         const clients::Upstream upstream =
             upstream_of(context, seen, i, options.outside ? From::outside : From::inside);
         clients::Settings settings = clients::client_settings(upstream, wish);
         if (options.manifests) {
             const std::string type = options.service_type.empty() ? "LoadBalancer" : options.service_type;
-            TRY_ASSIGN(settings.text, clients::per_pod_services(seen.found.inventory.instances[i], type));
+            TRY_ASSIGN(settings.text, clients::per_pod_services(seen.instances[i], type));
             settings.findings.clear();
         }
         document.add_item(fields_of(client_settings_fields, upstream, wish.library, settings).json);
@@ -119,7 +120,7 @@ Result<ExitCode> run(Context& context, const UriOptions& options) {
         for (const std::string& uri : settings.uris) document.add_name(uri);
         // Bare URIs stay bare, so that they can be put into a variable.
         if (several && wish.library != "uri")
-            all += fmt::format("{}-- {} --\n", all.empty() ? "" : "\n", picture.full_name());
+            all += fmt::format("{}-- {} --\n", all.empty() ? "" : "\n", state.full_name());
         all += settings.text;
     }
     document.set_text(std::move(all));
@@ -148,9 +149,12 @@ void bind_uri(Spec& spec) {
         {"--haproxy-tls", "", "Use TLS to HAProxy (for a haproxy.cfg generated with --bind-tls)",
          &options->haproxy_tls},
         {"--with-secrets", "", "Show passwords instead of the variables that hold them", &options->with_secrets}};
-    spec.examples = {"redisctl uri", "redisctl uri --library redis-py",
-                     "redisctl uri --library ioredis --haproxy haproxy.shop.svc", "redisctl uri --reads --outside",
-                     "redisctl uri --instance cache --library env --with-secrets", "redisctl uri --outside --manifests"};
+    spec.examples = {"redisctl uri",
+                     "redisctl uri --library redis-py",
+                     "redisctl uri --library ioredis --haproxy haproxy.shop.svc",
+                     "redisctl uri --reads --outside",
+                     "redisctl uri --instance cache --library env --with-secrets",
+                     "redisctl uri --outside --manifests"};
     spec.documents = {{"ClientSettings", {schema_of<client_settings_fields>}}};
     spec.run = [options](Context& context) { return run(context, *options); };
 }

@@ -4,10 +4,10 @@
 #include "base/reasons.h"
 #include "commands/command.h"
 #include "generated/libraries.h"
+#include "observe/ask_each.h"
 #include "redis/node_view.h"
 #include "redis/reply_error.h"
 #include "report/node_rows.h"
-#include "session/ask_each.h"
 
 #include <fmt/format.h>
 
@@ -37,7 +37,7 @@ struct ServerVersion {
     std::string server, number;
 };
 
-Result<ServerVersion> read_server_version(const AskedNode& node) {
+Result<ServerVersion> read_server_version(const observe::AskedNode& node) {
     TRY(node.replies);
     const redis::Value& reply = node.replies->front();
     if (reply.is_error()) return fail(redis::reply_error(reply, "INFO"));
@@ -62,9 +62,10 @@ is::Members version_extra() {
 }
 
 Result<ExitCode> run_version(Context& context, bool client_only) {
-    Asked asked;
+    observe::Asked asked;
     if (!client_only) {
-        Result<Asked> servers = ask_each(context, {}, {{"INFO", "server"}}, Sentinels::asked);
+        Result<observe::Asked> servers =
+            observe::ask_each(context, {}, {{"INFO", "server"}}, observe::Sentinels::asked);
         // It is what people type first, on a machine that has no kubeconfig yet.
         client_only = !servers && servers.error().reason == reasons::no_kubeconfig;
         if (!servers && !client_only) return fail(servers.error());
@@ -78,7 +79,7 @@ Result<ExitCode> run_version(Context& context, bool client_only) {
     document.set("client", fields_of(client_version_fields).json);
     document.add_table(client_table());
     std::map<const fleet::Instance*, std::set<std::string>> versions;
-    const auto fill = [&](const AskedNode& node, Fields& row) {
+    const auto fill = [&](const observe::AskedNode& node, Fields& row) {
         const auto version = read_server_version(node);
         version_fields(row, or_empty(version));
         if (version && node.node->kind != fleet::NodeKind::sentinel) versions[node.instance].insert(version->number);

@@ -3,11 +3,11 @@
 #include "base/text.h"
 #include "commands/command.h"
 #include "commands/flags.h"
-#include "health/deletion.h"
+#include "observe/deletion.h"
+#include "observe/roles.h"
 #include "report/answer.h"
 #include "report/fields.h"
-#include "session/look.h"
-#include "topology/findings.h"
+#include "rules/findings.h"
 #include "upgrade/gates.h"
 
 #include <fmt/format.h>
@@ -29,20 +29,20 @@ struct DeleteOptions {
 };
 
 // The CRD's other instances were not probed, and are known only by name.
-backup::Manifest identity_of_system(const Context& context, const Look& seen, const topology::Picture& named) {
-    fleet::Instance instance;
-    instance.ns = named.ns;
-    instance.name = named.name;
-    const auto& known = seen.found.inventory.instances;
-    const auto found = std::ranges::find(known, instance.full_name(), &fleet::Instance::full_name);
-    return backup::manifest_for(context, found == known.end() ? instance : *found);
+backup::Manifest identity_of_system(const Context& context, const Observation& seen, const InstanceState& named) {
+    InstanceState state;
+    state.ns = named.ns;
+    state.name = named.name;
+    const auto& known = seen.instances;
+    const auto found = std::ranges::find(known, state.full_name(), &InstanceState::full_name);
+    return backup::manifest_for(context, found == known.end() ? state : *found);
 }
 
-void add_findings(output::Document& document, const Deletion& deletion, const std::vector<changes::Check>& backups,
-                  int64_t clients, const std::string& what) {
+void add_findings(output::Document& document, const observe::Deletion& deletion,
+                  const std::vector<changes::Check>& backups, int64_t clients, const std::string& what) {
     const std::string& first = deletion.systems.front();
     std::vector<std::string> lost;
-    for (const DoomedVolume& one : deletion.volumes)
+    for (const observe::DoomedVolume& one : deletion.volumes)
         if (one.data() == "lost") lost.push_back(one.claim.empty() ? one.pod : one.claim);
     if (what != "instance" && deletion.systems.size() > 1)
         document.add_finding({"DELETE_TAKES_OTHERS", Severity::critical, "", "",
@@ -57,10 +57,11 @@ void add_findings(output::Document& document, const Deletion& deletion, const st
                                   backups[i].hint});
     if (!lost.empty()) {
         constexpr const char* retain = R"({"spec":{"persistentVolumeReclaimPolicy":"Retain"}})";
-        const auto volume = std::ranges::find_if(
-            deletion.volumes, [](const DoomedVolume& one) { return one.data() == "lost" && !one.name.empty(); });
+        const auto volume = std::ranges::find_if(deletion.volumes, [](const observe::DoomedVolume& one) {
+            return one.data() == "lost" && !one.name.empty();
+        });
         document.add_finding({"DELETE_LOSES_DATA", Severity::warning, first, "",
-                              fmt::format("data would be lost: {}", topology::some_of(lost)),
+                              fmt::format("data would be lost: {}", some_of(lost)),
                               volume == deletion.volumes.end()
                                   ? ""
                                   : "to keep a volume: " + Hint::kubectl("patch pv", volume->name, "-p", retain)});
@@ -81,7 +82,7 @@ void instance_backup_fields(Fields& out, const InstanceBackup& backup) {
     out.add("value", check.value);
 }
 
-void volume_fields(Fields& out, const DoomedVolume& one) {
+void volume_fields(Fields& out, const observe::DoomedVolume& one) {
     output::Cell data(one.data(), output::Tone::warn);
     if (data.text == "lost") data.tone = output::Tone::bad;
     if (data.text == "kept") data.tone = output::Tone::good;
@@ -95,7 +96,7 @@ void volume_fields(Fields& out, const DoomedVolume& one) {
     out.add("why", one.why).column("WHY");
 }
 
-void deletion_fields(Fields& out, const std::string& what, const Deletion& deletion, int64_t clients,
+void deletion_fields(Fields& out, const std::string& what, const observe::Deletion& deletion, int64_t clients,
                      const std::vector<changes::Check>& checks) {
     std::vector<InstanceBackup> backups(checks.size());
     for (size_t i = 0; i < checks.size(); i++) backups[i] = {deletion.systems[i], checks[i]};
@@ -113,17 +114,18 @@ Result<ExitCode> run(Context& context, const DeleteOptions& options) {
     const std::string dir = options.dir.empty() ? "." : options.dir;
     TRY_ASSIGN(const backup::Catalog catalog, backup::read_catalog(context, dir));
     context.begin_operation("delete-check");
-    TRY_ASSIGN(const Look seen, what == "instance" ? look_at_one(context) : look(context));
-    const std::vector<fleet::Instance>& instances = seen.found.inventory.instances;
+    TRY_ASSIGN(const Observation seen, what == "instance" ? observe::roles_of_one(context) : observe::roles(context));
+    const std::vector<InstanceState>& instances = seen.instances;
     if (instances.empty()) return fail(ErrorCode::not_found, "no Redis instance was found", {}, Hint("status", "-A"));
     const std::string& ns = instances.front().ns;
     if (what == "namespace" && std::ranges::any_of(instances, [&](const auto& one) { return one.ns != ns; }))
         return fail(ErrorCode::usage, "delete-check namespace works on one namespace at a time",
                     "instances were found in several namespaces", Hint("delete-check", "namespace", "-n", ns));
-    TRY_ASSIGN(const Deletion deletion, foresee_deletion(context, seen,
-                                                         what == "crd"         ? Deleted::crd
-                                                         : what == "namespace" ? Deleted::name_space
-                                                                               : Deleted::instance));
+    TRY_ASSIGN(const observe::Deletion deletion,
+               observe::foresee_deletion(context, seen,
+                                         what == "crd"         ? observe::Deleted::crd
+                                         : what == "namespace" ? observe::Deleted::name_space
+                                                               : observe::Deleted::instance));
     output::Document document("DeleteCheck", context.kube_context());
     if (deletion.systems.empty()) {
         document.set_if_empty("no RedisFailover exists, so deleting the CRD deletes no instance");
@@ -132,7 +134,7 @@ Result<ExitCode> run(Context& context, const DeleteOptions& options) {
     }
     std::vector<changes::Check> backups;
     for (const std::string& system : deletion.systems) {
-        topology::Picture named;
+        InstanceState named;
         named.ns = system.substr(0, system.find('/'));
         named.name = system.substr(system.find('/') + 1);
         const backup::CatalogEntry* newest =
@@ -140,8 +142,8 @@ Result<ExitCode> run(Context& context, const DeleteOptions& options) {
         backups.push_back(
             backup_gate(named, dir, newest, static_cast<int64_t>(std::time(nullptr)), newest_backup_within));
     }
-    const int64_t clients = count_applications(context, seen);
-    for (const DoomedVolume& one : deletion.volumes)
+    const int64_t clients = observe::count_applications(context, seen);
+    for (const observe::DoomedVolume& one : deletion.volumes)
         if (one.goes) document.add_name(one.claim.empty() ? "pod/" + one.pod : "pvc/" + one.claim);
     document.add_item(fields_of(deletion_fields, what, deletion, clients, backups).json);
     add_findings(document, deletion, backups, clients, what);

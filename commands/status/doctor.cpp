@@ -2,13 +2,13 @@
 #include "commands/status/status_tables.h"
 #include "doctor/examine.h"
 #include "migrate/explanation.h"
+#include "observe/roles.h"
 #include "observe/trends.h"
 #include "report/answer.h"
 #include "report/fields.h"
 #include "report/node_columns.h"
-#include "session/look.h"
-#include "topology/codes/finding_codes.h"
-#include "topology/findings.h"
+#include "rules/codes/finding_codes.h"
+#include "rules/findings.h"
 
 #include <algorithm>
 
@@ -29,26 +29,26 @@ struct Area {
     }
 };
 
-std::vector<Area> areas_of(const topology::Picture& picture, bool services_known) {
-    const bool all_answer = std::all_of(picture.nodes.begin(), picture.nodes.end(),
-                                        [](const topology::NodePicture& node) { return node.view.has_value(); });
+std::vector<Area> areas_of(const InstanceState& state, bool services_known) {
+    const bool all_answer = std::all_of(state.nodes.begin(), state.nodes.end(),
+                                        [](const NodeState& node) { return node.view.has_value(); });
     const bool sentinels_answer =
-        std::ranges::all_of(picture.sentinels, [](const auto& sentinel) { return sentinel.view.has_value(); });
+        std::ranges::all_of(state.sentinels, [](const auto& sentinel) { return sentinel.view.has_value(); });
     std::vector<Area> areas;
-    for (const topology::FindingCode& code : topology::finding_codes()) {
+    for (const rules::FindingCode& code : rules::finding_codes()) {
         const bool services = code.about == "Services", sentinels = code.about == "Sentinels";
-        if (code.about == "The Spotahome operator" && !picture.traits().has_operator()) continue;
+        if (code.about == "The Spotahome operator" && !state.traits().has_operator()) continue;
         // A heading that names a command is about what only that one finds.
         const bool of_command = code.about.find(": `") != std::string_view::npos;
-        if (of_command || (sentinels && picture.sentinels.empty()) ||
-            (services && services_known && picture.services.empty()))
+        if (of_command || (sentinels && state.sentinels.empty()) ||
+            (services && services_known && state.routes.empty()))
             continue;
         if (areas.empty() || areas.back().name != code.about)
             areas.push_back(
                 {code.about, {}, all_answer && (services_known || !services) && (sentinels_answer || !sentinels)});
     }
-    for (const Finding& finding : picture.findings) {
-        const topology::FindingCode* code = topology::find_code(finding.code);
+    for (const Finding& finding : state.findings) {
+        const rules::FindingCode* code = rules::find_code(finding.code);
         for (Area& area : areas) {
             if (code == nullptr || area.name != code->about) continue;
             area.worst = std::max(area.worst.value_or(Severity::info), finding.severity);
@@ -72,30 +72,30 @@ void area_fields(Fields& out, const Area& area) {
     out.add("findings", area.count).extra_column({"FINDINGS"}, area.count);
 }
 
-void doctor_fields(Fields& out, const topology::Picture& picture, const std::vector<Area>& areas) {
-    out.instance(picture.name, picture.ns);
-    out.add("system", picture.system);
-    out.one_of("health", topology::health_name(picture.health), {"healthy", "degraded", "critical", "unknown"});
+void doctor_fields(Fields& out, const InstanceState& state, const std::vector<Area>& areas) {
+    out.instance(state.name, state.ns);
+    out.add("system", state.system);
+    out.one_of("health", model::health_name(state.health), {"healthy", "degraded", "critical", "unknown"});
     out.list("areas", area_fields, areas);
 }
 
-void add_item(output::Document& document, const topology::Picture& picture, bool services_known) {
-    const std::vector<Area> areas = areas_of(picture, services_known);
-    document.add_verdict(verdict_line(picture));
-    document.add_item(fields_of(doctor_fields, picture, areas).json);
-    document.add_table(tabulate(heading(picture), area_fields, areas));
-    document.add_name(picture.full_name());
+void add_item(output::Document& document, const InstanceState& state, bool services_known) {
+    const std::vector<Area> areas = areas_of(state, services_known);
+    document.add_verdict(verdict_line(state));
+    document.add_item(fields_of(doctor_fields, state, areas).json);
+    document.add_table(tabulate(heading(state), area_fields, areas));
+    document.add_name(state.full_name());
 }
 
 Result<ExitCode> run_doctor(Context& context) {
     context.reads_stalls = true;
-    TRY_ASSIGN(observe::Observation examined, examine(context));
-    Look& seen = examined.roles;
+    TRY_ASSIGN(Observation examined, examine(context));
+    Observation& seen = examined;
     TRY(observe::add_trends(context, seen));
     migrate::explain_migrations(context, seen);
-    const std::vector<fleet::Instance>& instances = seen.found.inventory.instances;
+    const std::vector<InstanceState>& instances = seen.instances;
     output::Document document = begin_document("Doctor", context, seen);
-    for (size_t i = 0; i < instances.size(); i++) add_item(document, seen.pictures[i], instances[i].services_known);
+    for (size_t i = 0; i < instances.size(); i++) add_item(document, seen.instances[i], instances[i].services_known);
     return print_judged(context, document, seen);
 }
 

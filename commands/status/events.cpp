@@ -7,8 +7,8 @@
 #include "kube/recorded_event.h"
 #include "kube/request.h"
 #include "kube/resource.h"
+#include "observe/roles.h"
 #include "report/fields.h"
-#include "session/look.h"
 #include "session/node_names.h"
 
 #include <fmt/format.h>

@@ -2,8 +2,8 @@
 #include "commands/command.h"
 #include "output/document.h"
 #include "report/fields.h"
+#include "rules/codes/error_words.h"
 #include "session/context.h"
-#include "topology/error_words.h"
 
 #include <fmt/core.h>
 
@@ -14,7 +14,7 @@ namespace redisctl {
 
 namespace {
 
-using topology::FindingCode;
+using rules::FindingCode;
 
 std::string severity_text(const FindingCode& code) {
     return fmt::format("{}{}{}", severity_name(code.severity), code.except.empty() ? "" : "; ", code.except);
@@ -45,9 +45,9 @@ std::string in_words(const FindingCode& code) {
 Result<const FindingCode*> named(const std::string& word) {
     std::string code = upper(word);
     std::replace(code.begin(), code.end(), '-', '_');
-    if (const FindingCode* found = topology::find_explanation(code)) return found;
+    if (const FindingCode* found = rules::find_explanation(code)) return found;
     std::vector<std::string> known;
-    for (const FindingCode& one : topology::explanations()) known.emplace_back(one.code);
+    for (const FindingCode& one : rules::explanations()) known.emplace_back(one.code);
     const auto meant = nearest(code, known);
     return fail(ErrorCode::usage,
                 fmt::format("unknown code '{}'{}", printable(word),
@@ -62,7 +62,7 @@ void add_list(output::Document& document) {
     const auto close = [&] {
         if (!table.rows.empty()) document.add_table(std::move(table));
     };
-    for (const FindingCode& code : topology::explanations()) {
+    for (const FindingCode& code : rules::explanations()) {
         if (code.about != heading) {
             close();
             heading = code.about;
@@ -80,7 +80,7 @@ Result<ExitCode> run_explain(Context& context, const std::vector<std::string>& c
         document.add_name(std::string(code.code));
     };
     if (codes.empty()) {
-        for (const FindingCode& code : topology::explanations()) add(code);
+        for (const FindingCode& code : rules::explanations()) add(code);
         add_list(document);
     } else {
         TRY_ASSIGN(const FindingCode* code, named(codes.front()));

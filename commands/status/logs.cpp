@@ -3,12 +3,12 @@
 #include "commands/command.h"
 #include "commands/flags.h"
 #include "commands/status/log_sources.h"
+#include "observe/operators.h"
+#include "observe/roles.h"
 #include "redis/log_text.h"
 #include "report/answer.h"
 #include "report/fields.h"
-#include "session/look.h"
 #include "session/node_names.h"
-#include "session/operators.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -66,7 +66,7 @@ class Logs {
         LogSources sources(*context_.client(), wish);
         std::vector<kube::Pod> operators;
         if (options_.operators) {
-            TRY_ASSIGN(operators, operator_pods(context_));
+            TRY_ASSIGN(operators, observe::operator_pods(context_));
         }
         TRY(sources.follow(found, wanted, operators));
         Deadline look_at = wish.follow ? Deadline::after(logs_looks_again) : Deadline::never();
@@ -82,7 +82,7 @@ class Logs {
             }
             if (!look_at.passed()) continue;
             // What a look cannot see now the next one may.
-            if (auto now = options_.operators ? operator_pods(context_) : Result<std::vector<kube::Pod>>())
+            if (auto now = options_.operators ? observe::operator_pods(context_) : Result<std::vector<kube::Pod>>())
                 operators = std::move(*now);
             if (const auto again = context_.find())
                 if (const auto still = wanted_among(*again)) (void)sources.follow(*again, *still, operators);

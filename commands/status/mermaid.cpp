@@ -30,26 +30,26 @@ class Drawing {
 
     std::string text() const { return out_; }
 
-    void add(const topology::Picture& picture) {
+    void add(const InstanceState& state) {
         const size_t box = boxes_++;
-        out_ += fmt::format("  subgraph i{} [{}]\n", box, in_quotes(picture.full_name()));
+        out_ += fmt::format("  subgraph i{} [{}]\n", box, in_quotes(state.full_name()));
         std::map<std::string, std::string> ids;
-        for (const topology::NodePicture& node : picture.nodes) {
+        for (const NodeState& node : state.nodes) {
             const std::string id = fmt::format("i{}n{}", box, ids.size());
             ids.emplace(node.name, id);
-            out_ += fmt::format("    {}[{}]{}\n", id, label_of(picture, node), style_of(node));
+            out_ += fmt::format("    {}[{}]{}\n", id, label_of(state, node), style_of(node));
         }
-        for (const topology::NodePicture& node : picture.nodes) add_link(node, ids);
-        add_sentinels(picture, box, ids);
-        add_services(picture, box, ids);
+        for (const NodeState& node : state.nodes) add_link(node, ids);
+        add_sentinels(state, box, ids);
+        add_services(state, box, ids);
         out_ += "  end\n";
     }
 
   private:
-    std::string label_of(const topology::Picture& picture, const topology::NodePicture& node) const {
+    std::string label_of(const InstanceState& state, const NodeState& node) const {
         std::vector<std::string> lines{node.name};
         lines.emplace_back(node.view ? redis::role_name(node.view->role) : "no answer");
-        if (const auto place = places_.find({picture.full_name(), node.name}); place != places_.end()) {
+        if (const auto place = places_.find({state.full_name(), node.name}); place != places_.end()) {
             if (!place->second.zone.empty()) lines.push_back("zone " + place->second.zone);
             for (const std::string& volume : place->second.volumes) lines.push_back("volume " + volume);
         }
@@ -61,12 +61,12 @@ class Drawing {
         return '"' + label + '"';
     }
 
-    static std::string_view style_of(const topology::NodePicture& node) {
+    static std::string_view style_of(const NodeState& node) {
         if (!node.view) return ":::silent";
         return node.view->role == redis::Role::master ? ":::master" : "";
     }
 
-    void add_link(const topology::NodePicture& node, const std::map<std::string, std::string>& ids) {
+    void add_link(const NodeState& node, const std::map<std::string, std::string>& ids) {
         const auto master = ids.find(node.master_node);
         if (master == ids.end() || !node.view) return;
         const bool up = node.view->link_up.value_or(false);
@@ -77,10 +77,9 @@ class Drawing {
                             says.empty() ? "" : fmt::format("|{}|", in_quotes(says)), ids.at(node.name));
     }
 
-    void add_sentinels(const topology::Picture& picture, size_t box, const std::map<std::string, std::string>& ids) {
+    void add_sentinels(const InstanceState& state, size_t box, const std::map<std::string, std::string>& ids) {
         std::map<std::string, std::vector<std::string>> by_master;
-        for (const topology::SentinelPicture& sentinel : picture.sentinels)
-            by_master[sentinel.master_node].push_back(sentinel.name);
+        for (const SentinelState& sentinel : state.sentinels) by_master[sentinel.master_node].push_back(sentinel.name);
         size_t number = 0;
         for (const auto& [master, names] : by_master) {
             const std::string id = fmt::format("i{}s{}", box, number++);
@@ -92,9 +91,9 @@ class Drawing {
         }
     }
 
-    void add_services(const topology::Picture& picture, size_t box, const std::map<std::string, std::string>& ids) {
+    void add_services(const InstanceState& state, size_t box, const std::map<std::string, std::string>& ids) {
         size_t number = 0;
-        for (const topology::ServicePicture& service : picture.services) {
+        for (const ServiceState& service : state.routes) {
             if (service.type != "master" && service.type != "replicas") continue;
             const std::string id = fmt::format("i{}v{}", box, number++);
             out_ += fmt::format("    {}([{}])\n", id, in_quotes("Service " + service.name));
@@ -138,9 +137,9 @@ Result<Places> places_of(Context& context, const fleet::Found& found) {
     return places;
 }
 
-std::string mermaid(const std::vector<topology::Picture>& pictures, const Places& places) {
+std::string mermaid(const std::vector<InstanceState>& states, const Places& places) {
     Drawing drawing(places);
-    for (const topology::Picture& picture : pictures) drawing.add(picture);
+    for (const InstanceState& state : states) drawing.add(state);
     return drawing.text();
 }
 

@@ -2,7 +2,7 @@
 // https://mermaid.js.org/syntax/flowchart.html
 #pragma once
 
-#include "session/look.h"
+#include "observe/roles.h"
 
 #include <map>
 #include <string>
@@ -23,6 +23,6 @@ Result<Places> places_of(Context& context, const fleet::Found& found);
 
 // Draws each instance as a box. Arrows lead from a master to its replicas (labeled with the lag), from a Service to its
 // endpoints, and (dotted) from the Sentinels to the master that they report.
-std::string mermaid(const std::vector<topology::Picture>& pictures, const Places& places);
+std::string mermaid(const std::vector<InstanceState>& states, const Places& places);
 
 }  // namespace redisctl

@@ -1,7 +1,7 @@
 #include "commands/command.h"
+#include "observe/ask_each.h"
 #include "redis/reply_error.h"
 #include "report/node_rows.h"
-#include "session/ask_each.h"
 
 #include <fmt/core.h>
 
@@ -11,7 +11,7 @@ namespace redisctl {
 
 namespace {
 
-std::optional<Error> ping_error(const AskedNode& node) {
+std::optional<Error> ping_error(const observe::AskedNode& node) {
     if (!node.replies) return node.replies.error();
     const redis::Value& reply = node.replies->front();
     if (reply.is_error()) return redis::reply_error(reply, "PING");
@@ -19,7 +19,7 @@ std::optional<Error> ping_error(const AskedNode& node) {
     return Error{ErrorCode::protocol, "the node did not answer PING with PONG", reply.text, {}, {}};
 }
 
-void ping_fields(Fields& out, const AskedNode& asked, const std::optional<Error>& error) {
+void ping_fields(Fields& out, const observe::AskedNode& asked, const std::optional<Error>& error) {
     const fleet::Node& node = or_empty(asked.node);
     std::optional<std::string> reply;
     if (!or_empty(asked.replies).empty()) reply = asked.replies->front().text;
@@ -36,9 +36,9 @@ void ping_fields(Fields& out, const AskedNode& asked, const std::optional<Error>
 }
 
 Result<ExitCode> run_ping(Context& context, const std::vector<std::string>& nodes) {
-    TRY_ASSIGN(const Asked asked, ask_each(context, nodes, {{"PING"}}, Sentinels::asked));
+    TRY_ASSIGN(const observe::Asked asked, observe::ask_each(context, nodes, {{"PING"}}, observe::Sentinels::asked));
     output::Document document("Ping", context.kube_context());
-    const Answered answered = fill_rows(document, asked, [](const AskedNode& node, Fields& row) {
+    const Answered answered = fill_rows(document, asked, [](const observe::AskedNode& node, Fields& row) {
         auto error = ping_error(node);
         ping_fields(row, node, error);
         return error;

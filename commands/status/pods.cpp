@@ -1,8 +1,8 @@
 #include "base/json_values.h"
 #include "commands/command.h"
+#include "observe/roles.h"
 #include "report/answer.h"
 #include "report/fields.h"
-#include "session/look.h"
 #include "session/node_container.h"
 
 #include <fmt/core.h>
@@ -22,7 +22,7 @@ int64_t restarts(const kube::Pod& pod) {
 
 // `pods` logs in nowhere, so it cannot know which of several Secrets has the password.
 std::string password_sources(const Context& context, const fleet::Node& node) {
-    const std::string first = context.password_source(node);
+    std::string first = context.password_source(node);
     std::set<std::string> others;
     for (const fleet::SecretRef& ref : node.other_secrets)
         others.insert(ref.key.empty() ? ref.name : ref.name + ":" + ref.key);
@@ -71,7 +71,7 @@ Json pod_list_item() {
 
 Result<ExitCode> run_pods(Context& context) {
     TRY_ASSIGN(fleet::Found found, context.find());
-    (void)add_members(context, found);  // what was named is shown all the same
+    (void)observe::add_members(context, found);  // what was named is shown all the same
     output::Document document("PodList", context.kube_context());
     // There can be 10,000 of them: what nobody prints is not kept.
     const bool as_document = output::is_document(context.output().settings().format);

@@ -6,9 +6,9 @@
 #include "commands/command.h"
 #include "commands/flags.h"
 #include "commands/status/reach_job.h"
+#include "observe/roles.h"
 #include "report/answer.h"
 #include "report/fields.h"
-#include "session/look.h"
 #include "session/node_container.h"
 
 #include <fmt/format.h>
@@ -26,9 +26,9 @@ struct ReachOptions {
 };
 
 // Returns the image of a running Redis: the cluster has already pulled it, and it contains redis-cli.
-std::string image_of(const fleet::Instance& instance) {
-    for (const fleet::Node& node : instance.nodes)
-        if (const kube::Pod* pod = pod_of(instance, node)) {
+std::string image_of(const InstanceState& state) {
+    for (const NodeState& node : state.nodes)
+        if (const kube::Pod* pod = pod_of(state, node)) {
             const std::string name = container_of(*pod, node);
             for (const kube::Container& container : pod->containers)
                 if (container.name == name) return container.image;
@@ -48,16 +48,16 @@ Result<std::string> text_for_client(const std::string& file, std::string_view fl
     return text;
 }
 
-Result<ReachWish> wish_of(Context& context, const Look& seen, const ReachOptions& options) {
-    const fleet::Instance& instance = seen.found.inventory.instances.front();
+Result<ReachWish> wish_of(Context& context, const Observation& seen, const ReachOptions& options) {
+    const InstanceState& state = seen.state();
     const clients::Upstream upstream = upstream_of(context, seen, 0);
     const clients::Access access = clients::client_settings(upstream, {}).access;
     ReachWish wish;
-    wish.ns = options.from.empty() ? instance.ns : options.from;
-    wish.image = options.image.empty() ? image_of(instance) : options.image;
-    wish.in_other_namespace = wish.ns != instance.ns;
-    if (const kube::Pod* pod = instance.nodes.empty() ? nullptr : pod_of(instance, instance.nodes.front()))
-        wish.model = kube::read_model_pod(*context.client(), *pod, container_of(*pod, instance.nodes.front()));
+    wish.ns = options.from.empty() ? state.ns : options.from;
+    wish.image = options.image.empty() ? image_of(state) : options.image;
+    wish.in_other_namespace = wish.ns != state.ns;
+    if (const kube::Pod* pod = state.nodes.empty() ? nullptr : pod_of(state, state.nodes.front()))
+        wish.model = kube::read_model_pod(*context.client(), *pod, container_of(*pod, state.nodes.front()));
     wish.labels = options.labels;
     wish.targets = clients::reach_targets(access);
     wish.master_name = access.master_name;
@@ -67,7 +67,7 @@ Result<ReachWish> wish_of(Context& context, const Look& seen, const ReachOptions
     if (upstream.redis.login && upstream.redis.read) wish.password = upstream.redis.login->password;
     if (upstream.sentinel.login && upstream.sentinel.read) wish.sentinel_password = upstream.sentinel.login->password;
     if (wish.targets.empty())
-        return fail(ErrorCode::not_found, fmt::format("{} has no address that clients could use", instance.full_name()),
+        return fail(ErrorCode::not_found, fmt::format("{} has no address that clients could use", state.full_name()),
                     "no Service or node address routes to the master", Hint("uri"));
     if (access.client_certificate) {
         TRY_ASSIGN(wish.certificate, text_for_client(context.globals().cert, "--cert"));
@@ -92,7 +92,7 @@ void reach_attempt_fields(Fields& out, const ReachAttempt& attempt) {
     out.add("says", reached.says).column("DETAILS");
 }
 
-void reach_fields(Fields& out, const topology::Picture& instance, const std::string& from,
+void reach_fields(Fields& out, const InstanceState& instance, const std::string& from,
                   const std::vector<ReachAttempt>& attempts) {
     out.add("instance", instance.name);
     out.add("namespace", instance.ns);
@@ -109,8 +109,8 @@ Result<ExitCode> run(Context& context, const ReachOptions& options) {
             return fail(ErrorCode::usage, fmt::format("--label: invalid label '{}'", printable(label)), {},
                         Hint::again("--label", "app=shop"));
     context.begin_operation("reach");
-    TRY_ASSIGN(const Look seen, look_at_one(context));
-    const topology::Picture& picture = seen.pictures.front();
+    TRY_ASSIGN(const Observation seen, observe::roles_of_one(context));
+    const InstanceState& state = seen.state();
     TRY_ASSIGN(const ReachWish wish, wish_of(context, seen, options));
     TRY_ASSIGN(const std::vector<std::string> said, ask_from(context, wish, Deadline::after(options.wait)));
 
@@ -124,13 +124,13 @@ Result<ExitCode> run(Context& context, const ReachOptions& options) {
         document.add_name(address);
         if (!reached.failed.empty())
             document.add_finding(
-                {"CLIENTS_CANNOT_REACH", Severity::critical, picture.full_name(), "",
+                {"CLIENTS_CANNOT_REACH", Severity::critical, state.full_name(), "",
                  fmt::format("clients in namespace {} cannot reach {}: {}", wish.ns, address, reached.says),
                  reached.hint});
     }
-    document.add_item(fields_of(reach_fields, picture, wish.ns, attempts).json);
+    document.add_item(fields_of(reach_fields, state, wish.ns, attempts).json);
     document.add_table(
-        tabulate(fmt::format("{} from namespace {}", picture.full_name(), wish.ns), reach_attempt_fields, attempts));
+        tabulate(fmt::format("{} from namespace {}", state.full_name(), wish.ns), reach_attempt_fields, attempts));
     return print_judged(context, document, seen);
 }
 

@@ -1,9 +1,9 @@
 #include "base/text.h"
 #include "commands/command.h"
+#include "observe/roles.h"
 #include "report/answer.h"
 #include "report/fields.h"
 #include "report/node_columns.h"
-#include "session/look.h"
 
 #include <fmt/core.h>
 
@@ -21,12 +21,12 @@ struct Limits {
     bool any() const { return bytes || seconds; }
 };
 
-bool is_replica(const topology::NodePicture& node) {
+bool is_replica(const NodeState& node) {
     return !node.view || node.view->role != redis::Role::master;
 }
 
 // nullopt without limits. What is unknown under a limit is not within it.
-std::optional<bool> within(const topology::NodePicture& node, const Limits& limits) {
+std::optional<bool> within(const NodeState& node, const Limits& limits) {
     if (!limits.any()) return std::nullopt;
     const auto holds = [](const std::optional<int64_t>& limit, const std::optional<int64_t>& lag) {
         return !limit || (lag && *lag <= *limit);
@@ -34,7 +34,7 @@ std::optional<bool> within(const topology::NodePicture& node, const Limits& limi
     return holds(limits.bytes, node.lag_bytes) && holds(limits.seconds, node.lag_seconds);
 }
 
-void replica_lag_fields(Fields& out, const topology::NodePicture& node, const Limits& limits) {
+void replica_lag_fields(Fields& out, const NodeState& node, const Limits& limits) {
     const redis::NodeView& view = or_empty(node.view);
     out.add("name", node.name);
     out.role(view.role);
@@ -44,26 +44,25 @@ void replica_lag_fields(Fields& out, const topology::NodePicture& node, const Li
     out.add("lagSeconds", node.lag_seconds, "seconds since the replica's last acknowledgement to the master");
     out.add("lastIoSeconds", view.last_io_seconds, "master_last_io_seconds_ago from INFO; this is not the lag");
     out.add("withinLimits", within(node, limits), "null if no limit was given");
-    out.error(node.error, node.name);
+    out.error(error_of(node.view), node.name);
 }
 
-const topology::NodePicture* master_node(const topology::Picture& picture) {
-    const auto found = std::find_if(picture.nodes.begin(), picture.nodes.end(), [](const auto& node) {
-        return node.view && node.view->role == redis::Role::master;
-    });
-    return found == picture.nodes.end() ? nullptr : &*found;
+const NodeState* master_node(const InstanceState& state) {
+    const auto found =
+        std::find_if(state.nodes.begin(), state.nodes.end(), [](const auto& node) { return node.is_master(); });
+    return found == state.nodes.end() ? nullptr : &*found;
 }
 
-void instance_lag_fields(Fields& out, const topology::Picture& picture, const Limits& limits) {
-    auto replicas = picture.nodes;
+void instance_lag_fields(Fields& out, const InstanceState& state, const Limits& limits) {
+    auto replicas = state.nodes;
     std::erase_if(replicas, std::not_fn(is_replica));
-    out.instance(picture.name, picture.ns);
-    out.text_or_null("master", picture.master);
-    out.add("masterOffset", picture.master.empty() ? std::nullopt : or_empty(master_node(picture)).offset);
+    out.instance(state.name, state.ns);
+    out.text_or_null("master", state.masters.agreed);
+    out.add("masterOffset", state.masters.agreed.empty() ? std::nullopt : or_empty(master_node(state)).offset);
     out.list("replicas", replica_lag_fields, replicas, limits);
 }
 
-Finding over_limit(const topology::Picture& picture, const topology::NodePicture& node, const Limits& limits) {
+Finding over_limit(const InstanceState& state, const NodeState& node, const Limits& limits) {
     const auto told = [](const std::optional<int64_t>& lag, const char* unit) {
         return lag ? fmt::format("{} {}", *lag, unit) : fmt::format("unknown {}", unit);
     };
@@ -73,19 +72,19 @@ Finding over_limit(const topology::Picture& picture, const topology::NodePicture
     const bool known = (!limits.bytes || node.lag_bytes) && (!limits.seconds || node.lag_seconds);
     return {known ? "LAG_OVER_LIMIT" : "LAG_UNKNOWN",
             Severity::critical,
-            picture.full_name(),
+            state.full_name(),
             node.name,
             fmt::format("{} is lagging (offset lag: {}, time lag: {}); the limit is {}", node.name,
                         told(node.lag_bytes, "bytes"), told(node.lag_seconds, "s"), asked),
             Hint("info", "replication", "--node", node.name)};
 }
 
-output::Table lag_table(const topology::Picture& picture, const Limits& limits) {
+output::Table lag_table(const InstanceState& state, const Limits& limits) {
     static const std::vector<NodeColumn> columns =
         node_columns({"NODE", "LINK", "OFFSET", "LAG", "+LAG-BYTES", "ACKED", "+LAST-IO"});
-    output::Table table = table_of(heading(picture), columns);
+    output::Table table = table_of(heading(state), columns);
     if (limits.any()) table.columns.push_back({"WITHIN"});
-    for (const topology::NodePicture& node : picture.nodes) {
+    for (const NodeState& node : state.nodes) {
         if (!is_replica(node)) continue;
         std::vector<output::Cell> row = row_of(columns, node);
         if (const std::optional<bool> good = within(node, limits))
@@ -96,25 +95,25 @@ output::Table lag_table(const topology::Picture& picture, const Limits& limits) 
 }
 
 Result<ExitCode> run(Context& context, const Limits& limits) {
-    TRY_ASSIGN(const Look seen, look(context));
+    TRY_ASSIGN(const Observation seen, observe::roles(context));
     output::Document document = begin_document("ReplicaLag", context, seen);
     bool good = true;
-    for (const topology::Picture& picture : seen.pictures) {
-        for (const topology::NodePicture& node : picture.nodes) {
+    for (const InstanceState& state : seen.instances) {
+        for (const NodeState& node : state.nodes) {
             if (!is_replica(node)) continue;
             document.add_name(node.name);
             if (within(node, limits).value_or(true)) continue;
             good = false;
-            document.add_finding(over_limit(picture, node, limits));
+            document.add_finding(over_limit(state, node, limits));
         }
-        if (limits.any() && picture.missing_pods > 0) {
+        if (limits.any() && state.missing_pods > 0) {
             good = false;
-            document.add_finding({"LAG_UNKNOWN", Severity::critical, picture.full_name(), "",
-                                  fmt::format("the lag of {} is unknown", counted(picture.missing_pods, "missing pod")),
+            document.add_finding({"LAG_UNKNOWN", Severity::critical, state.full_name(), "",
+                                  fmt::format("the lag of {} is unknown", counted(state.missing_pods, "missing pod")),
                                   Hint("status")});
         }
-        document.add_item(fields_of(instance_lag_fields, picture, limits).json);
-        document.add_table(lag_table(picture, limits));
+        document.add_item(fields_of(instance_lag_fields, state, limits).json);
+        document.add_table(lag_table(state, limits));
     }
     TRY(context.output().print(document));
     const Answered answered = count_answers(seen);

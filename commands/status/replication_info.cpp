@@ -1,8 +1,8 @@
 #include "commands/command.h"
+#include "observe/roles.h"
 #include "report/answer.h"
 #include "report/instance_fields.h"
 #include "report/node_columns.h"
-#include "session/look.h"
 
 #include <nlohmann/json.hpp>
 
@@ -12,22 +12,22 @@ namespace redisctl {
 
 namespace {
 
-output::Table nodes_table(const topology::Picture& picture) {
+output::Table nodes_table(const InstanceState& state) {
     static const std::vector<NodeColumn> columns =
         node_columns({"NODE", "ROLE", "MASTER", "LINK", "OFFSET", "LAG", "ACKED", "REPLICAS", "+VERSION", "+PRIORITY",
                       "+REPLID", "+ADDRESS", "+K8S-NODE"});
-    output::Table table = table_of(heading(picture), columns);
-    for (const topology::NodePicture& node : picture.nodes) table.rows.push_back(row_of(columns, node));
+    output::Table table = table_of(heading(state), columns);
+    for (const NodeState& node : state.nodes) table.rows.push_back(row_of(columns, node));
     return table;
 }
 
 Result<ExitCode> run_replication_info(Context& context) {
-    TRY_ASSIGN(const Look seen, look(context));
+    TRY_ASSIGN(const Observation seen, observe::roles(context));
     output::Document document = begin_document("ReplicationInfo", context, seen);
-    for (const topology::Picture& picture : seen.pictures) {
-        document.add_item(to_json(picture));
-        document.add_table(nodes_table(picture));
-        for (const topology::NodePicture& node : picture.nodes) document.add_name(node.name);
+    for (const InstanceState& state : seen.instances) {
+        document.add_item(to_json(state));
+        document.add_table(nodes_table(state));
+        for (const NodeState& node : state.nodes) document.add_name(node.name);
     }
     return print_shown(context, document, count_answers(seen));
 }

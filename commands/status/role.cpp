@@ -1,10 +1,10 @@
 #include "base/json_values.h"
 #include "commands/command.h"
 #include "commands/flags.h"
+#include "observe/roles.h"
 #include "report/answer.h"
 #include "report/fields.h"
 #include "report/node_columns.h"
-#include "session/look.h"
 #include "session/node_names.h"
 
 #include <memory>
@@ -13,7 +13,7 @@ namespace redisctl {
 
 namespace {
 
-void role_fields(Fields& out, const topology::NodePicture& node) {
+void role_fields(Fields& out, const NodeState& node) {
     const redis::NodeView& view = or_empty(node.view);
     out.add("name", node.name);
     out.role(view.role);
@@ -24,7 +24,7 @@ void role_fields(Fields& out, const topology::NodePicture& node) {
     out.link_status(view.link_up);
     out.add("offset", node.offset, "master: bytes written; replica: bytes applied");
     out.add("replicas", view.connected_replicas, "attached");
-    out.error(node.error, node.name);
+    out.error(error_of(node.view), node.name);
 }
 
 Json role_item() {
@@ -32,18 +32,18 @@ Json role_item() {
 }
 
 Result<ExitCode> run_role(Context& context, const std::vector<std::string>& nodes) {
-    TRY_ASSIGN(const Look seen, look(context));
+    TRY_ASSIGN(const Observation seen, observe::roles(context));
     TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, nodes, context.globals().nodes));
     output::Document document("Role", context.kube_context());
     const std::vector<NodeColumn> columns = node_columns({"NODE", "ROLE", "MASTER", "LINK", "OFFSET", "REPLICAS"});
     Answered answered;
-    for (const topology::Picture& picture : seen.pictures) {
-        Json item{{"instance", picture.name}, {"namespace", text_or_null(picture.ns)}, {"nodes", Json::array()}};
-        output::Table table = table_of(heading(picture), columns);
-        for (const topology::NodePicture& node : picture.nodes) {
+    for (const InstanceState& state : seen.instances) {
+        Json item{{"instance", state.name}, {"namespace", text_or_null(state.ns)}, {"nodes", Json::array()}};
+        output::Table table = table_of(heading(state), columns);
+        for (const NodeState& node : state.nodes) {
             if (!wanted.has(node.name)) continue;
-            answered.count(node.error);
-            if (node.error) document.add_error({picture.full_name(), node.name, *node.error});
+            answered.count(error_of(node.view));
+            if (!node.view) document.add_error({state.full_name(), node.name, node.view.error()});
             item["nodes"].push_back(fields_of(role_fields, node).json);
             document.add_name(node.name);
             table.rows.push_back(row_of(columns, node));

@@ -1,11 +1,11 @@
 #include "base/json_values.h"
 #include "commands/command.h"
 #include "commands/flags.h"
+#include "observe/roles.h"
 #include "report/answer.h"
 #include "report/fields.h"
 #include "report/node_columns.h"
-#include "session/look.h"
-#include "topology/service_verdict.h"
+#include "rules/service_verdict.h"
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>
@@ -16,14 +16,13 @@ namespace redisctl {
 
 namespace {
 
-using topology::ServicePicture;
-using topology::ServiceVerdict;
+using rules::ServiceVerdict;
 
 // Its kind is "other" for a pod that is gone, or an address that is no pod's.
 struct ServiceEndpoint {
     std::string name;
     bool ready = false;
-    const topology::NodePicture* node = nullptr;
+    const NodeState* node = nullptr;
     std::string kind;  // redis | sentinel | proxy | other
 };
 
@@ -33,16 +32,16 @@ auto named(const List& list, const std::string& name) {
     return found == list.end() ? nullptr : &*found;
 }
 
-std::vector<ServiceEndpoint> endpoints_of(const ServicePicture& service, const topology::Picture& picture) {
+std::vector<ServiceEndpoint> endpoints_of(const ServiceState& service, const InstanceState& state) {
     std::vector<ServiceEndpoint> endpoints;
     for (const bool ready : {true, false})
         for (const std::string& name : ready ? service.ready : service.not_ready) {
             if (service.type == "proxy")
                 endpoints.push_back({name, ready, nullptr, "proxy"});
-            else if (const topology::NodePicture* node = named(picture.nodes, name))
+            else if (const NodeState* node = named(state.nodes, name))
                 endpoints.push_back({name, ready, node, "redis"});
             else
-                endpoints.push_back({name, ready, nullptr, named(picture.sentinels, name) ? "sentinel" : "other"});
+                endpoints.push_back({name, ready, nullptr, named(state.sentinels, name) ? "sentinel" : "other"});
         }
     return endpoints;
 }
@@ -56,8 +55,8 @@ void endpoint_fields(Fields& out, const ServiceEndpoint& endpoint) {
     out.link_status(view.link_up);
 }
 
-void checked_service_fields(Fields& out, const ServicePicture& service, const topology::Picture& picture) {
-    const ServiceVerdict verdict = topology::verdict_of(service, picture);
+void checked_service_fields(Fields& out, const ServiceState& service, const InstanceState& state) {
+    const ServiceVerdict verdict = rules::verdict_of(service, state);
     out.add("name", service.name);
     out.custom("type", service.type, is::service_type());
     out.texts("selector", service.selector, "key=value");
@@ -67,13 +66,13 @@ void checked_service_fields(Fields& out, const ServicePicture& service, const to
         {{"enum", {"ok", "warning", "critical", "unknown", nullptr}},
          {"description", "null if the Service is not checked (headless, of type other, or part of a Redis Cluster)"}});
     out.text_or_null("code", verdict.code, "code of the finding that caused the verdict");
-    out.list("endpoints", endpoint_fields, endpoints_of(service, picture));
+    out.list("endpoints", endpoint_fields, endpoints_of(service, state));
 }
 
-void services_fields(Fields& out, const topology::Picture& picture) {
-    out.instance(picture.name, picture.ns);
-    out.text_or_null("master", picture.master, "null if nodes, Sentinels and Services disagree");
-    out.list("services", checked_service_fields, picture.services, picture);
+void services_fields(Fields& out, const InstanceState& state) {
+    out.instance(state.name, state.ns);
+    out.text_or_null("master", state.masters.agreed, "null if nodes, Sentinels and Services disagree");
+    out.list("services", checked_service_fields, state.routes, state);
 }
 
 output::Cell verdict_cell(const ServiceVerdict& verdict) {
@@ -87,9 +86,9 @@ output::Cell endpoint_role(const ServiceEndpoint& endpoint) {
     return endpoint.node ? node_column("ROLE").cell(*endpoint.node) : output::Cell("?", output::Tone::warn);
 }
 
-output::Table services_table(const topology::Picture& picture) {
+output::Table services_table(const InstanceState& state) {
     using output::Show;
-    return {heading(picture) + (picture.services.empty() ? "\nno Service selects this instance's pods" : ""),
+    return {heading(state) + (state.routes.empty() ? "\nno Service selects this instance's pods" : ""),
             {{"SERVICE"},
              {"TYPE"},
              {"ENDPOINT"},
@@ -103,7 +102,7 @@ output::Table services_table(const topology::Picture& picture) {
 }
 
 // One row an endpoint; a Service without any has one row all the same.
-void add_rows(output::Table& table, const ServicePicture& service, const ServiceVerdict& verdict,
+void add_rows(output::Table& table, const ServiceState& service, const ServiceVerdict& verdict,
               const std::vector<ServiceEndpoint>& endpoints) {
     const std::string selector = fmt::format("{}", fmt::join(service.selector, ","));
     if (endpoints.empty())
@@ -119,16 +118,16 @@ void add_rows(output::Table& table, const ServicePicture& service, const Service
 
 Result<ExitCode> run_services(Context& context) {
     TRY(require_kubernetes(context, "services", "for plain hosts: " + Hint("status"), ErrorCode::not_found));
-    TRY_ASSIGN(const Look seen, look(context, LookFor::routes));
+    TRY_ASSIGN(const Observation seen, observe::roles(context, observe::Extras::routes));
     if (seen.found.services_error) return fail(*seen.found.services_error);
     output::Document document = begin_document("Services", context, seen);
-    for (const topology::Picture& picture : seen.pictures) {
-        output::Table table = services_table(picture);
-        for (const ServicePicture& service : picture.services) {
-            add_rows(table, service, topology::verdict_of(service, picture), endpoints_of(service, picture));
+    for (const InstanceState& state : seen.instances) {
+        output::Table table = services_table(state);
+        for (const ServiceState& service : state.routes) {
+            add_rows(table, service, rules::verdict_of(service, state), endpoints_of(service, state));
             document.add_name(service.name);
         }
-        document.add_item(fields_of(services_fields, picture).json);
+        document.add_item(fields_of(services_fields, state).json);
         document.add_table(std::move(table));
     }
     return print_judged(context, document, seen);

@@ -5,13 +5,13 @@
 #include "commands/status/status_tables.h"
 #include "doctor/examine.h"
 #include "migrate/explanation.h"
+#include "observe/left_changes.h"
+#include "observe/lost_data.h"
+#include "observe/operators.h"
+#include "observe/roles.h"
 #include "observe/trends.h"
 #include "report/answer.h"
 #include "report/instance_fields.h"
-#include "session/left_changes.h"
-#include "session/look.h"
-#include "session/lost_data.h"
-#include "session/operators.h"
 
 #include <fmt/core.h>
 
@@ -24,37 +24,37 @@ namespace {
 
 // What -A has found in the systems of config.yaml.
 struct NamedInstances {
-    Look seen;
+    Observation seen;
     std::vector<std::string> names, contexts;  // by instance
     std::vector<output::ErrorItem> errors;
 };
 
-Result<Look> observe_status(Context& context) {
+Result<Observation> observe_status(Context& context) {
     context.reads_stalls = true;
-    TRY_ASSIGN(Look seen, look(context, LookFor::routes));
-    TRY(look_for_operator(context, seen.pictures));
+    TRY_ASSIGN(Observation seen, observe::roles(context, observe::Extras::routes));
+    TRY(observe::look_for_operator(context, seen.instances));
     TRY(diagnose_trouble(context, seen));
-    add_lost_data_findings(context, seen);
+    observe::add_lost_data_findings(context, seen);
     TRY(observe::add_trends(context, seen));
-    add_left_changes(context, seen);
+    observe::add_left_changes(context, seen);
     migrate::explain_migrations(context, seen);
     return seen;
 }
 
 void add_named_system(Context& context, NamedInstances& named) {
     const std::string name = context.globals().system_name;
-    const Result<Look> seen = observe_status(context);
-    std::vector<topology::Picture> states = seen ? seen->pictures : std::vector<topology::Picture>(1);
+    const Result<Observation> seen = observe_status(context);
+    std::vector<InstanceState> states = seen ? seen->instances : std::vector<InstanceState>(1);
     if (!seen) {
         states.front().name = name;
         states.front().system = "generic";
-        states.front().health = topology::Health::unknown;
+        states.front().health = model::Health::unknown;
         Error error = seen.error();
         error.message = fmt::format("{}: {}", name, error.message);
         named.errors.push_back({name, "", error});
     }
-    for (topology::Picture& state : states) {
-        named.seen.pictures.push_back(std::move(state));
+    for (InstanceState& state : states) {
+        named.seen.instances.push_back(std::move(state));
         named.names.push_back(name);
         named.contexts.push_back(context.kube_context());
     }
@@ -62,7 +62,7 @@ void add_named_system(Context& context, NamedInstances& named) {
 
 // Adds the instances of the target that no named system has shown.
 Result<void> add_target(Context& context, NamedInstances& all) {
-    Result<Look> seen = observe_status(context);
+    Result<Observation> seen = observe_status(context);
     if (!seen) {
         if (all.names.empty() || seen.error().code == ErrorCode::interrupted) return fail(seen.error());
         if (seen.error().reason != reasons::no_kubeconfig && seen.error().code != ErrorCode::not_found)
@@ -71,40 +71,40 @@ Result<void> add_target(Context& context, NamedInstances& all) {
     }
     std::set<std::string> shown;
     for (size_t i = 0; i < all.names.size(); i++)
-        if (all.contexts[i] == context.kube_context()) shown.insert(all.seen.pictures[i].full_name());
-    for (topology::Picture& state : seen->pictures)
-        if (!shown.contains(state.full_name())) all.seen.pictures.push_back(std::move(state));
+        if (all.contexts[i] == context.kube_context()) shown.insert(all.seen.instances[i].full_name());
+    for (InstanceState& state : seen->instances)
+        if (!shown.contains(state.full_name())) all.seen.instances.push_back(std::move(state));
     all.seen.found = std::move(seen->found);
     return {};
 }
 
 Result<ExitCode> run_status(Context& context, NamedInstances& all, bool draw) {
     TRY(add_target(context, all));
-    const Look& seen = all.seen;
+    const Observation& seen = all.seen;
     output::Document document = begin_document("Status", context, seen);
     Answered answered = count_answers(seen);
     for (const output::ErrorItem& item : all.errors) {
         document.add_error(item);
         answered.count(item.error);
     }
-    for (output::Table& table : status_tables(seen.pictures, context.kube_context(), all.names))
+    for (output::Table& table : status_tables(seen.instances, context.kube_context(), all.names))
         document.add_table(std::move(table));
-    for (size_t i = 0; i < seen.pictures.size(); i++) {
-        const topology::Picture& picture = seen.pictures[i];
-        Json item = to_json(picture);
-        item["verdict"] = verdict(picture);
+    for (size_t i = 0; i < seen.instances.size(); i++) {
+        const InstanceState& state = seen.instances[i];
+        Json item = to_json(state);
+        item["verdict"] = verdict(state);
         if (i < all.names.size()) item["namedSystem"] = all.names[i];
         document.add_item(std::move(item));
-        document.add_name(picture.full_name());
-        if (seen.pictures.size() == 1 && context.output().settings().format == output::Format::wide) {
+        document.add_name(state.full_name());
+        if (seen.instances.size() == 1 && context.output().settings().format == output::Format::wide) {
             output::Table evidence{"", {{"EVIDENCE"}}, {}};
-            for (const std::string& sentence : picture.evidence) evidence.rows.push_back({sentence});
+            for (const std::string& sentence : state.evidence) evidence.rows.push_back({sentence});
             document.add_table(std::move(evidence));
         }
     }
     if (draw) {
         TRY_ASSIGN(const Places places, places_of(context, seen.found));
-        document.set_text(mermaid(seen.pictures, places));
+        document.set_text(mermaid(seen.instances, places));
     }
     TRY(context.output().print(document));
     return judged(answered, document.findings(), context.globals());

@@ -1,10 +1,10 @@
 #include "commands/status/status_tables.h"
 
 #include "base/text.h"
+#include "model/lag.h"
 #include "redis/statistics.h"
 #include "report/node_columns.h"
-#include "topology/causes.h"
-#include "topology/lag.h"
+#include "rules/causes.h"
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>
@@ -19,40 +19,40 @@ namespace redisctl {
 
 namespace {
 
-std::string sentence(const topology::Picture& picture) {
+std::string sentence(const InstanceState& state) {
     size_t replicas = 0, linked = 0, silent = 0;
-    for (const topology::NodePicture& node : picture.nodes) {
+    for (const NodeState& node : state.nodes) {
         silent += !node.view;
         // An unreachable node counts as a replica unless it is the known master.
-        replicas += node.view ? node.view->role == redis::Role::replica : node.name != picture.master;
-        linked += node.view && node.view->role == redis::Role::replica && node.view->link_up.value_or(false);
+        replicas += node.view ? node.view->role == redis::Role::replica : node.name != state.masters.agreed;
+        linked += node.is_replica() && node.view->link_up.value_or(false);
     }
-    if (picture.nodes.empty()) return "only Sentinels were found or selected";
-    if (silent == picture.nodes.size()) return "no node answered";
-    const std::vector<Finding> findings = topology::summarize_findings(picture);
+    if (state.nodes.empty()) return "only Sentinels were found or selected";
+    if (silent == state.nodes.size()) return "no node answered";
+    const std::vector<Finding> findings = rules::summarize_findings(state);
     const auto worst = findings.begin();
     std::string followers =
-        fmt::format("{} is the master, with {} of {} replicas connected", picture.master, linked, replicas);
+        fmt::format("{} is the master, with {} of {} replicas connected", state.masters.agreed, linked, replicas);
     if (worst != findings.end() && worst->severity != Severity::info) {
         const auto others = std::count_if(findings.begin(), findings.end(),
                                           [](const Finding& finding) { return finding.severity != Severity::info; }) -
                             1;
-        const std::string rest = linked < replicas && !picture.master.empty() ? "; " + followers : std::string();
+        const std::string rest = linked < replicas && !state.masters.agreed.empty() ? "; " + followers : std::string();
         return fmt::format("{}{}{}", worst->message, others > 0 ? fmt::format(" (and {} more)", others) : "", rest);
     }
     return followers;
 }
 
-output::Tone tone_of(topology::Health health) {
-    if (health == topology::Health::critical) return output::Tone::bad;
-    return health == topology::Health::healthy ? output::Tone::good : output::Tone::warn;
+output::Tone tone_of(model::Health health) {
+    if (health == model::Health::critical) return output::Tone::bad;
+    return health == model::Health::healthy ? output::Tone::good : output::Tone::warn;
 }
 
 // Adds a row for each node, replicas below their master. Nodes that replicate in a cycle come last, as roots.
-void add_tree_rows(output::Table& table, const std::vector<NodeColumn>& columns, const topology::Picture& picture) {
-    using Node = const topology::NodePicture*;
+void add_tree_rows(output::Table& table, const std::vector<NodeColumn>& columns, const InstanceState& state) {
+    using Node = const NodeState*;
     std::map<std::string, std::vector<Node>> replicas_of;
-    for (const topology::NodePicture& node : picture.nodes)
+    for (const NodeState& node : state.nodes)
         if (!node.master_node.empty()) replicas_of[node.master_node].push_back(&node);
     std::set<Node> drawn;
     const auto draw = [&](const auto& self, Node node, const std::string& branch, const std::string& indent) -> void {
@@ -66,33 +66,33 @@ void add_tree_rows(output::Table& table, const std::vector<NodeColumn>& columns,
             self(self, replica, indent + (last ? "└─ " : "├─ "), indent + (last ? "   " : "│  "));
         }
     };
-    for (const topology::NodePicture& node : picture.nodes)
+    for (const NodeState& node : state.nodes)
         if (node.master_node.empty()) draw(draw, &node, "", "");
-    for (const topology::NodePicture& node : picture.nodes) draw(draw, &node, "", "");
+    for (const NodeState& node : state.nodes) draw(draw, &node, "", "");
 }
 
 // The first step for the finding that the verdict quotes, as a line of a heading.
-std::string first_hint(const topology::Picture& picture) {
-    const std::vector<Finding> findings = topology::summarize_findings(picture);
+std::string first_hint(const InstanceState& state) {
+    const std::vector<Finding> findings = rules::summarize_findings(state);
     if (findings.empty() || findings.front().severity == Severity::info) return {};
     const std::string_view hint = trim(findings.front().hint);
     return hint.empty() ? "" : fmt::format("  hint: {}\n", hint.substr(0, hint.find('\n')));
 }
 
-output::Table node_table(const topology::Picture& picture, std::string_view context) {
+output::Table node_table(const InstanceState& state, std::string_view context) {
     const std::string where = context.empty() ? "" : fmt::format("context {}, ", context);
     static const std::vector<NodeColumn> columns =
         node_columns({"NODE", "ROLE", "LINK", "LAG", "ACKED", "VERSION", "+LABEL", "+ADDRESS", "+K8S-NODE"});
     output::Table table =
-        table_of(fmt::format("{} {}: {}\n{}{}system {}", upper(topology::health_name(picture.health)),
-                             picture.full_name(), sentence(picture), first_hint(picture), where, picture.system),
+        table_of(fmt::format("{} {}: {}\n{}{}system {}", upper(model::health_name(state.health)), state.full_name(),
+                             sentence(state), first_hint(state), where, state.system),
                  columns);
-    table.tone = tone_of(picture.health);
-    add_tree_rows(table, columns, picture);
+    table.tone = tone_of(state.health);
+    add_tree_rows(table, columns, state);
     return table;
 }
 
-output::Table sentinel_table(const topology::Picture& picture) {
+output::Table sentinel_table(const InstanceState& state) {
     output::Table table{"",
                         {{"SENTINEL"},
                          {"MASTER"},
@@ -101,11 +101,11 @@ output::Table sentinel_table(const topology::Picture& picture) {
                          {"KNOWS"},
                          {"FLAGS", output::Show::wide_only}},
                         {}};
-    for (const topology::SentinelPicture& sentinel : picture.sentinels) {
+    for (const SentinelState& sentinel : state.sentinels) {
         if (!sentinel.master) {
             table.rows.push_back(
                 {sentinel.name,
-                 output::Cell(sentinel.error ? std::string(sentinel.error->name()) : "monitors another master",
+                 output::Cell(sentinel.error() ? std::string(sentinel.error()->name()) : "monitors another master",
                               output::Tone::bad),
                  {},
                  {},
@@ -123,7 +123,7 @@ output::Table sentinel_table(const topology::Picture& picture) {
     return table;
 }
 
-output::Table service_table(const topology::Picture& picture) {
+output::Table service_table(const InstanceState& state) {
     output::Table table{"",
                         {{"SERVICE"},
                          {"ROUTES-TO"},
@@ -131,15 +131,15 @@ output::Table service_table(const topology::Picture& picture) {
                          {"TYPE", output::Show::wide_only},
                          {"SELECTOR", output::Show::wide_only}},
                         {}};
-    for (const topology::ServicePicture& service : picture.services)
+    for (const ServiceState& service : state.routes)
         table.rows.push_back({service.name, service.routes_to, fmt::format("{}", fmt::join(service.ready, ",")),
                               service.type, fmt::format("{}", fmt::join(service.selector, ","))});
     return table;
 }
 
 // The master's usage, and its maxmemory if it has one.
-output::Cell memory_cell(const topology::Picture& picture) {
-    const topology::NodePicture* master = picture.node(picture.master);
+output::Cell memory_cell(const InstanceState& state) {
+    const NodeState* master = state.node(state.masters.agreed);
     if (master == nullptr || !master->view || !master->view->statistics) return {};
     const redis::InfoFields& info = master->view->statistics->info;
     const std::optional<int64_t> used = redis::count_of(info, "used_memory");
@@ -148,25 +148,25 @@ output::Cell memory_cell(const topology::Picture& picture) {
     return limit == 0 ? human_bytes(*used) : fmt::format("{}/{}", human_bytes(*used), human_bytes(limit));
 }
 
-std::optional<int64_t> total_restarts(const topology::Picture& picture) {
+std::optional<int64_t> total_restarts(const InstanceState& state) {
     std::optional<int64_t> total;
-    for (const topology::NodePicture& node : picture.nodes)
+    for (const NodeState& node : state.nodes)
         if (node.restarts) total = total.value_or(0) + *node.restarts;
     return total;
 }
 
 // An instance that does not answer may have any problem.
-constexpr std::array by_urgency{topology::Health::critical, topology::Health::unknown, topology::Health::degraded,
-                                topology::Health::healthy};
+constexpr std::array by_urgency{model::Health::critical, model::Health::unknown, model::Health::degraded,
+                                model::Health::healthy};
 
-output::Table overview_table(const std::vector<topology::Picture>& pictures, const std::vector<std::string>& names) {
-    std::vector<const topology::Picture*> order;
-    order.reserve(pictures.size());
-    for (const topology::Picture& picture : pictures) order.push_back(&picture);
+output::Table overview_table(const std::vector<InstanceState>& states, const std::vector<std::string>& names) {
+    std::vector<const InstanceState*> order;
+    order.reserve(states.size());
+    for (const InstanceState& state : states) order.push_back(&state);
     std::ranges::stable_sort(order, {},
-                             [](const topology::Picture* one) { return std::ranges::find(by_urgency, one->health); });
-    const bool lost = std::ranges::any_of(
-        pictures, [](const topology::Picture& one) { return seconds_without_master(one).has_value(); });
+                             [](const InstanceState* one) { return std::ranges::find(by_urgency, one->health); });
+    const bool lost =
+        std::ranges::any_of(states, [](const InstanceState& one) { return seconds_without_master(one).has_value(); });
     output::Table table{"",
                         {{"INSTANCE"},
                          {"HEALTH"},
@@ -178,54 +178,54 @@ output::Table overview_table(const std::vector<topology::Picture>& pictures, con
                          output::numbers("MEMORY", output::Show::if_room),
                          output::numbers("RESTARTS", output::Show::if_room)},
                         {}};
-    for (const topology::Picture* picture : order) {
+    for (const InstanceState* state : order) {
         size_t replicas = 0, linked = 0;
-        const topology::NodePicture* last = nullptr;
-        const std::optional<int64_t> without_master = seconds_without_master(*picture);
-        for (const topology::NodePicture& node : picture->nodes) {
-            if (node.name == picture->master || (node.view && node.view->role == redis::Role::master)) continue;
+        const NodeState* last = nullptr;
+        const std::optional<int64_t> without_master = seconds_without_master(*state);
+        for (const NodeState& node : state->nodes) {
+            if (node.name == state->masters.agreed || (node.is_master())) continue;
             replicas++;
             linked += node.view && node.view->link_up.value_or(false);
             if (node.lag_bytes && (last == nullptr || *node.lag_bytes > *last->lag_bytes)) last = &node;
         }
-        std::string name = picture->full_name();
-        if (const auto i = static_cast<size_t>(picture - pictures.data()); i < names.size() && names[i] != name)
+        std::string name = state->full_name();
+        if (const auto i = static_cast<size_t>(state - states.data()); i < names.size() && names[i] != name)
             name = fmt::format("{} ({})", names[i], name);
         table.rows.push_back({name,
-                              {topology::health_name(picture->health), tone_of(picture->health)},
+                              {model::health_name(state->health), tone_of(state->health)},
                               without_master ? fmt::format("{}s ago", *without_master) : std::string(),
-                              picture->master,
+                              state->masters.agreed,
                               fmt::format("{}/{}", linked, replicas),
                               last ? node_column("LAG").cell(*last) : output::Cell(),
-                              picture->system,
-                              memory_cell(*picture),
-                              total_restarts(*picture)});
+                              state->system,
+                              memory_cell(*state),
+                              total_restarts(*state)});
     }
     return table;
 }
 
 }  // namespace
 
-std::string verdict(const topology::Picture& picture) {
-    return fmt::format("{}: {}", topology::health_name(picture.health), sentence(picture));
+std::string verdict(const InstanceState& state) {
+    return fmt::format("{}: {}", model::health_name(state.health), sentence(state));
 }
 
-output::Cell verdict_line(const topology::Picture& picture) {
-    const std::vector<Finding> findings = topology::summarize_findings(picture);
+output::Cell verdict_line(const InstanceState& state) {
+    const std::vector<Finding> findings = rules::summarize_findings(state);
     const auto problems = std::ssize(findings) - std::ranges::count(findings, Severity::info, &Finding::severity);
-    return {fmt::format("{} {}: {}", upper(topology::health_name(picture.health)), picture.full_name(),
-                        problems == 0 ? sentence(picture) : counted(problems, "problem")),
-            tone_of(picture.health)};
+    return {fmt::format("{} {}: {}", upper(model::health_name(state.health)), state.full_name(),
+                        problems == 0 ? sentence(state) : counted(problems, "problem")),
+            tone_of(state.health)};
 }
 
-std::vector<output::Table> status_tables(const std::vector<topology::Picture>& pictures, std::string_view context,
+std::vector<output::Table> status_tables(const std::vector<InstanceState>& states, std::string_view context,
                                          const std::vector<std::string>& names) {
-    if (pictures.empty()) return {};
-    if (pictures.size() > 1 || !names.empty()) return {overview_table(pictures, names)};
-    const topology::Picture& picture = pictures.front();
-    std::vector<output::Table> tables{node_table(picture, context)};
-    if (!picture.sentinels.empty()) tables.push_back(sentinel_table(picture));
-    if (!picture.services.empty()) tables.push_back(service_table(picture));
+    if (states.empty()) return {};
+    if (states.size() > 1 || !names.empty()) return {overview_table(states, names)};
+    const InstanceState& state = states.front();
+    std::vector<output::Table> tables{node_table(state, context)};
+    if (!state.sentinels.empty()) tables.push_back(sentinel_table(state));
+    if (!state.routes.empty()) tables.push_back(service_table(state));
     return tables;
 }
 

@@ -18,14 +18,12 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 6> told{{{"+
                                                                              {"+switch-master", "switchMaster"},
                                                                              {"+failover-end", "failoverEnd"}}};
 
-bool sees_trouble(const topology::Picture& picture) {
-    return std::any_of(picture.sentinels.begin(), picture.sentinels.end(),
-                       [](const topology::SentinelPicture& sentinel) {
-                           return sentinel.view && sentinel.master &&
-                                  (redis::has_flag(sentinel.master->flags, "s_down") ||
-                                   redis::has_flag(sentinel.master->flags, "o_down") ||
-                                   redis::has_flag(sentinel.master->flags, "failover_in_progress"));
-                       });
+bool sees_trouble(const InstanceState& state) {
+    return std::any_of(state.sentinels.begin(), state.sentinels.end(), [](const SentinelState& sentinel) {
+        return sentinel.view && sentinel.master &&
+               (redis::has_flag(sentinel.master->flags, "s_down") ||
+                redis::has_flag(sentinel.master->flags, "o_down") || redis::is_failing_over(*sentinel.master));
+    });
 }
 
 }  // namespace
@@ -63,17 +61,17 @@ std::optional<Millis> SwitchClock::take(const WatchNews& news) {
     return since(news.at);
 }
 
-std::optional<SwitchClock::Settled> SwitchClock::settle(const topology::Picture& picture, TimePoint look_began,
+std::optional<SwitchClock::Settled> SwitchClock::settle(const InstanceState& state, TimePoint look_began,
                                                         TimePoint now) {
-    const bool over = began_ && !picture.master.empty() && last_told_ < look_began && !sees_trouble(picture);
+    const bool over = began_ && !state.masters.agreed.empty() && last_told_ < look_began && !sees_trouble(state);
     if (!over) {
-        if (!began_) master_ = picture.master;
+        if (!began_) master_ = state.masters.agreed;
         return std::nullopt;
     }
     phases_.try_emplace("noMaster", Millis(0));
     phases_["agreed"] = since(now);
-    Settled settled{master_, picture.master, std::exchange(phases_, {})};
-    master_ = picture.master;
+    Settled settled{master_, state.masters.agreed, std::exchange(phases_, {})};
+    master_ = state.masters.agreed;
     began_.reset();
     none_since_.reset();
     return settled;

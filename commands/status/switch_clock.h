@@ -3,7 +3,7 @@
 
 #include "base/time.h"
 #include "commands/status/watch_news.h"
-#include "topology/picture.h"
+#include "model/instance_state.h"
 
 #include <map>
 #include <optional>
@@ -31,7 +31,7 @@ class SwitchClock {
     };
     // After a look that began then. Over when all witnesses agree on a master and no Sentinel sees anything down or
     // under way.
-    std::optional<Settled> settle(const topology::Picture& picture, TimePoint look_began, TimePoint now);
+    std::optional<Settled> settle(const InstanceState& state, TimePoint look_began, TimePoint now);
 
   private:
     Millis since(TimePoint at) const { return std::chrono::duration_cast<Millis>(at - *began_); }

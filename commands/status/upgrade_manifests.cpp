@@ -1,11 +1,11 @@
 #include "commands/command.h"
 #include "commands/flags.h"
-#include "health/manifest_findings.h"
 #include "kube/login/local_file.h"
 #include "kube/manifests.h"
+#include "observe/manifest_findings.h"
+#include "observe/roles.h"
 #include "report/answer.h"
 #include "report/fields.h"
-#include "session/look.h"
 
 #include <fmt/format.h>
 
@@ -72,9 +72,9 @@ Result<ExitCode> run_upgrade_manifests(Context& context, const std::vector<std::
                kube::read_manifests(*content, file == "-" ? "stdin" : file));
     context.begin_operation("upgrade-manifests");
     // Before the first installation nothing runs yet.
-    Result<Look> seen = look(context);
+    Result<Observation> seen = observe::roles(context);
     if (!seen && (seen.error().code != ErrorCode::not_found || context.client() == nullptr)) return fail(seen.error());
-    const Look now = seen ? std::move(*seen) : Look();
+    const Observation now = seen ? std::move(*seen) : Observation();
     const std::string& ns = context.client()->config().ns;
     TRY_ASSIGN(const std::vector<std::optional<Error>> answers,
                kube::try_manifests(*context.client(), manifests, ns, Deadline::after(tried_in)));
@@ -95,7 +95,7 @@ Result<ExitCode> run_upgrade_manifests(Context& context, const std::vector<std::
         else if (answers[i])
             document.add_finding(refused(context, one, where, *answers[i]));
     }
-    for (Finding& finding : find_in_manifests(manifests, ns, now)) document.add_finding(std::move(finding));
+    for (Finding& finding : observe::find_in_manifests(manifests, ns, now)) document.add_finding(std::move(finding));
     document.add_table(std::move(table));
     TRY(context.output().print(document));
     Answered answered;

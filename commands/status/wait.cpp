@@ -2,11 +2,11 @@
 #include "base/text.h"
 #include "base/time.h"
 #include "commands/command.h"
+#include "observe/left_changes.h"
+#include "observe/roles.h"
 #include "report/answer.h"
 #include "report/fields.h"
 #include "session/journal_directory.h"
-#include "session/left_changes.h"
-#include "session/look.h"
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>
@@ -35,23 +35,18 @@ struct WaitCondition {
 
 using Awaited = WaitCondition::Kind;
 
-bool is_linked_replica(const topology::NodePicture& node) {
-    return node.view && node.view->role == redis::Role::replica && node.view->link_up == true &&
-           !node.view->sync_in_progress.value_or(false);
-}
-
-std::string why_not_healthy(const topology::Picture& picture) {
-    if (picture.health == topology::Health::healthy) return {};
+std::string why_not_healthy(const InstanceState& state) {
+    if (state.health == model::Health::healthy) return {};
     // Critical first.
-    if (picture.findings.empty()) return fmt::format("health is {}", topology::health_name(picture.health));
-    return fmt::format("health is {}: {}", topology::health_name(picture.health), picture.findings.front().message);
+    if (state.findings.empty()) return fmt::format("health is {}", model::health_name(state.health));
+    return fmt::format("health is {}: {}", model::health_name(state.health), state.findings.front().message);
 }
 
-std::string why_lagging(const topology::Picture& picture, int64_t limit) {
-    if (picture.missing_pods > 0) return "the lag of a missing pod is unknown";
+std::string why_lagging(const InstanceState& state, int64_t limit) {
+    if (state.missing_pods > 0) return "the lag of a missing pod is unknown";
     size_t replicas = 0;
-    for (const topology::NodePicture& node : picture.nodes) {
-        if (node.view && node.view->role == redis::Role::master) continue;
+    for (const NodeState& node : state.nodes) {
+        if (node.is_master()) continue;
         replicas++;
         if (!node.lag_bytes) return fmt::format("the lag of {} is unknown", node.name);
         if (*node.lag_bytes > limit) return fmt::format("{} is {} bytes behind", node.name, *node.lag_bytes);
@@ -79,26 +74,27 @@ Result<WaitCondition> parse_wait_condition(const std::string& text) {
 
 // Empty when it holds; else one clause of what is missing ("1 of 2 replicas are linked"). What is unknown does not
 // hold: a lag of a node that is silent is none, and a system without replicas has none to measure.
-std::string missing(const WaitCondition& condition, const topology::Picture& picture) {
+std::string missing(const WaitCondition& condition, const InstanceState& state) {
     switch (condition.kind) {
         case Awaited::healthy:
-            return why_not_healthy(picture);
+            return why_not_healthy(state);
         case Awaited::master:
-            if (picture.master == condition.node) return {};
-            return picture.master.empty() ? "the master is unknown" : fmt::format("{} is the master", picture.master);
+            if (state.masters.agreed == condition.node) return {};
+            return state.masters.agreed.empty() ? "the master is unknown"
+                                                : fmt::format("{} is the master", state.masters.agreed);
         case Awaited::replicas: {
-            const auto linked = std::count_if(picture.nodes.begin(), picture.nodes.end(), is_linked_replica);
+            const auto linked = std::ranges::count_if(state.nodes, &NodeState::is_connected_replica);
             return linked >= condition.limit ? ""
                                              : fmt::format("{} of {} replicas are connected", linked, condition.limit);
         }
         case Awaited::lag:
-            return why_lagging(picture, condition.limit);
+            return why_lagging(state, condition.limit);
     }
     return "unknown";
 }
 
 struct SeenState {
-    Result<Look> look = fail(ErrorCode::timeout, "the instance state could not be read");
+    Result<Observation> look = fail(ErrorCode::timeout, "the instance state could not be read");
     std::vector<std::string> missing;  // a sentence each; empty: all conditions hold
 };
 
@@ -116,20 +112,20 @@ bool may_pass(const Error& error) {
     }
 }
 
-void wait_condition_fields(Fields& out, const WaitCondition& condition, const topology::Picture& picture) {
-    const std::string lack = missing(condition, picture);
+void wait_condition_fields(Fields& out, const WaitCondition& condition, const InstanceState& state) {
+    const std::string lack = missing(condition, state);
     const auto met = lack.empty() ? output::Cell("yes", output::Tone::good) : output::Cell("no", output::Tone::bad);
-    out.extra_column({"INSTANCE"}, picture.full_name());
+    out.extra_column({"INSTANCE"}, state.full_name());
     out.add("condition", condition.text, "the condition as it was typed").column("CONDITION");
     out.add("met", lack.empty(), "true if the condition was met at the last check").column("MET", met);
     out.text_or_null("missing", lack, "reason the condition is not met; null if it is met").column("MISSING");
 }
 
-void wait_fields(Fields& out, const topology::Picture& picture, const std::vector<WaitCondition>& conditions) {
-    out.instance(picture.name, picture.ns);
-    out.text_or_null("master", picture.master, "null if nodes, Sentinels and Services disagree");
-    out.one_of("health", topology::health_name(picture.health), {"healthy", "degraded", "critical", "unknown"});
-    out.list("conditions", wait_condition_fields, conditions, picture);
+void wait_fields(Fields& out, const InstanceState& state, const std::vector<WaitCondition>& conditions) {
+    out.instance(state.name, state.ns);
+    out.text_or_null("master", state.masters.agreed, "null if nodes, Sentinels and Services disagree");
+    out.one_of("health", model::health_name(state.health), {"healthy", "degraded", "critical", "unknown"});
+    out.list("conditions", wait_condition_fields, conditions, state);
 }
 
 class WaitingFor {
@@ -143,7 +139,7 @@ class WaitingFor {
         context_.look_until(end);
         std::optional<SeenState> last;
         while (true) {
-            SeenState now{look(context_), {}};
+            SeenState now{observe::roles(context_), {}};
             if (interrupt::count() > 0) return fail(ErrorCode::interrupted, "interrupted while waiting");
             if (!now.look && (!context_.wired() || !may_pass(now.look.error()))) return fail(now.look.error());
             TRY(judge(now));
@@ -178,16 +174,16 @@ class WaitingFor {
             seen.missing.push_back(seen.look.error().message);
             return {};
         }
-        const std::vector<topology::Picture>& pictures = seen.look->pictures;
+        const std::vector<InstanceState>& states = seen.look->instances;
         for (const WaitCondition& condition : conditions_) {
-            if (condition.kind == WaitCondition::Kind::master && pictures.size() > 1)
+            if (condition.kind == WaitCondition::Kind::master && states.size() > 1)
                 return fail(ErrorCode::not_found,
-                            fmt::format("{} is ambiguous: there are {} instances", condition.text, pictures.size()),
+                            fmt::format("{} is ambiguous: there are {} instances", condition.text, states.size()),
                             "master=NODE can apply to only one instance",
-                            Hint::again("--instance", pictures.front().name));
-            for (const topology::Picture& picture : pictures)
-                if (const std::string lack = missing(condition, picture); !lack.empty())
-                    seen.missing.push_back(fmt::format("{}: not {}: {}", picture.full_name(), condition.text, lack));
+                            Hint::again("--instance", states.front().name));
+            for (const InstanceState& state : states)
+                if (const std::string lack = missing(condition, state); !lack.empty())
+                    seen.missing.push_back(fmt::format("{}: not {}: {}", state.full_name(), condition.text, lack));
         }
         return {};
     }
@@ -195,7 +191,7 @@ class WaitingFor {
     // An interrupted change would refuse the commands in the other findings' hints, so its own hint comes first.
     Result<ExitCode> report_timeout(SeenState& seen) {
         const bool has_open_change = !changes::read_unfinished_journals(context_.environment()).empty();
-        if (seen.look && has_open_change) add_left_changes(context_, *seen.look);
+        if (seen.look && has_open_change) observe::add_left_changes(context_, *seen.look);
         return say(seen, ExitCode::unreachable);
     }
 
@@ -210,11 +206,11 @@ class WaitingFor {
         output::Document document("Wait", context_.kube_context());
         if (seen.look) {
             document = begin_document("Wait", context_, *seen.look);
-            for (const topology::Picture& picture : seen.look->pictures) {
-                document.add_item(fields_of(wait_fields, picture, conditions_).json);
-                document.add_name(picture.full_name());
+            for (const InstanceState& state : seen.look->instances) {
+                document.add_item(fields_of(wait_fields, state, conditions_).json);
+                document.add_name(state.full_name());
             }
-            document.add_table(table_of(seen.look->pictures));
+            document.add_table(table_of(seen.look->instances));
         }
         if (code == ExitCode::unreachable)
             document.add_error({"", "",
@@ -227,11 +223,11 @@ class WaitingFor {
         return code;
     }
 
-    output::Table table_of(const std::vector<topology::Picture>& pictures) const {
+    output::Table table_of(const std::vector<InstanceState>& states) const {
         output::Table table = empty_table("", wait_condition_fields);
-        for (const topology::Picture& picture : pictures)
+        for (const InstanceState& state : states)
             for (const WaitCondition& condition : conditions_)
-                table.rows.push_back(fields_of(wait_condition_fields, condition, picture).cells);
+                table.rows.push_back(fields_of(wait_condition_fields, condition, state).cells);
         return table;
     }
 

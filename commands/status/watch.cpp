@@ -7,12 +7,12 @@
 #include "commands/status/status_tables.h"
 #include "commands/status/watch_sources.h"
 #include "commands/status/watch_timeline.h"
+#include "model/state_changes.h"
+#include "observe/roles.h"
 #include "output/live.h"
 #include "output/render.h"
 #include "output/spark.h"
 #include "report/answer.h"
-#include "session/look.h"
-#include "topology/changes.h"
 
 #include <fmt/core.h>
 
@@ -26,8 +26,7 @@ namespace redisctl {
 
 namespace {
 
-using topology::Change;
-using topology::Picture;
+using model::Change;
 
 // A silent node shall not hold up the news about the others.
 constexpr Millis look_in{2'000};
@@ -76,7 +75,7 @@ class LiveView {
 
     void look_again() {
         began_ = SteadyClock::now();
-        seen_ = look(context_);
+        seen_ = observe::roles(context_);
         if (seen_) quickest_ = std::min(quickest_, std::chrono::ceil<Millis>(SteadyClock::now() - began_));
     }
 
@@ -100,53 +99,53 @@ class LiveView {
         WatchSources::Heard heard = sources_->take();
         look_wanted_ = heard.look;
         std::vector<WatchNews> news = std::move(heard.news);
-        for (const Picture& picture : seen_->pictures) add_changes(news, picture, now);
+        for (const InstanceState& state : seen_->instances) add_changes(news, state, now);
         TRY(timeline_.tell(std::move(news)));
-        for (const Picture& picture : seen_->pictures) TRY(timeline_.settle(picture, began_));
+        for (const InstanceState& state : seen_->instances) TRY(timeline_.settle(state, began_));
         remember_lags();
         sources_->follow(*seen_, began_);
         return {};
     }
 
     void remember_lags() {
-        for (const Picture& picture : seen_->pictures)
-            for (const topology::NodePicture& node : picture.nodes) {
+        for (const InstanceState& state : seen_->instances)
+            for (const NodeState& node : state.nodes) {
                 if (node.view && node.view->role != redis::Role::replica) continue;
-                std::deque<std::optional<double>>& course = lags_[picture.full_name() + "/" + node.name];
+                std::deque<std::optional<double>>& course = lags_[state.full_name() + "/" + node.name];
                 course.push_back(node.lag_bytes ? std::optional(static_cast<double>(*node.lag_bytes)) : std::nullopt);
                 if (course.size() > shown_looks) course.pop_front();
             }
     }
 
     // By replica; empty where there is none.
-    output::Table lag_table(const Picture& picture) const {
+    output::Table lag_table(const InstanceState& state) const {
         output::Table table{{}, {{"REPLICA"}, {"LAG-HISTORY"}}, {}};
-        for (const topology::NodePicture& node : picture.nodes) {
-            const auto course = lags_.find(picture.full_name() + "/" + node.name);
+        for (const NodeState& node : state.nodes) {
+            const auto course = lags_.find(state.full_name() + "/" + node.name);
             if (course == lags_.end() || (node.view && node.view->role != redis::Role::replica)) continue;
             table.rows.push_back({node.name, output::spark_line({course->second.begin(), course->second.end()})});
         }
         return table;
     }
 
-    void add_changes(std::vector<WatchNews>& news, const Picture& picture, TimePoint now) {
-        const std::string name = picture.full_name();
+    void add_changes(std::vector<WatchNews>& news, const InstanceState& state, TimePoint now) {
+        const std::string name = state.full_name();
         const auto before = known_.find(name);
         if (before == known_.end()) {
             news.push_back({name,
                             "begin",
                             {},
                             {},
-                            fmt::format("{}, master {}", topology::health_name(picture.health),
-                                        picture.master.empty() ? "unknown" : picture.master),
+                            fmt::format("{}, master {}", model::health_name(state.health),
+                                        state.masters.agreed.empty() ? "unknown" : state.masters.agreed),
                             now});
-            known_.emplace(name, picture);
+            known_.emplace(name, model::LastSeen{state});
             return;
         }
-        for (const Change& change : topology::changes_between(before->second, picture))
+        for (const Change& change : model::changes_between(before->second, state))
             news.push_back({name, std::string(change.kind), change.subject, change.from, change.to,
-                            sources_->arrival(picture.ns, change).value_or(now)});
-        before->second = topology::with_memory(picture, before->second);
+                            sources_->arrival(state.ns, change).value_or(now)});
+        before->second = model::with_memory(state, before->second);
     }
 
     // Until the next look is due, telling what is heard meanwhile. False when it is to end.
@@ -172,11 +171,10 @@ class LiveView {
         const output::Settings& settings = context_.output().settings();
         if (!seen_) return output::error_text(seen_.error(), settings.out);
         output::Document document = begin_document("Status", context_, *seen_);
-        for (output::Table& table : status_tables(seen_->pictures, context_.kube_context()))
+        for (output::Table& table : status_tables(seen_->instances, context_.kube_context()))
             document.add_table(std::move(table));
-        if (seen_->pictures.size() == 1)
-            if (output::Table lags = lag_table(seen_->pictures.front()); !lags.rows.empty())
-                document.add_table(std::move(lags));
+        if (seen_->instances.size() == 1)
+            if (output::Table lags = lag_table(seen_->state()); !lags.rows.empty()) document.add_table(std::move(lags));
         const std::string findings = output::render_findings(document.summary(), settings.out);
         return output::render(document, settings.format, settings.headers, settings.out) +
                (findings.empty() ? "" : "\n" + findings);
@@ -215,11 +213,11 @@ class LiveView {
     std::optional<WatchSources> sources_;
     std::optional<LiveScreen> screen_;
     Deadline end_ = Deadline::never();
-    Result<Look> seen_;  // by the last look, which began then
+    Result<Observation> seen_;  // by the last look, which began then
     TimePoint began_;
     bool look_wanted_ = false;
     Millis quickest_ = Millis::max();
-    std::map<std::string, Picture> known_;
+    std::map<std::string, model::LastSeen> known_;
     std::map<std::string, std::deque<std::optional<double>>> lags_;  // bytes, by full name and node
     std::string failed_;  // why the last look saw nothing; empty: it saw
     std::optional<Answered> first_;

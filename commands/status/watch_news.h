@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/time.h"
-#include "topology/changes.h"
+#include "model/state_changes.h"
 
 #include <string>
 
@@ -10,7 +10,7 @@ namespace redisctl {
 
 struct WatchNews {
     std::string instance;  // namespace/name; empty: about all
-    // A kind of topology/changes.h, or
+    // A kind of model/state_changes.h, or
     //   begin     the instance as it was first seen
     //   look      "ok", or why a look saw nothing
     //   events    of a source of events (a Sentinel, pods, endpointslices): "yes", or why nothing is heard from it

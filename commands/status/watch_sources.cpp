@@ -24,35 +24,33 @@ WatchSources::WatchSources(Context& context, Millis interval) : context_(context
             {resource.plural, std::make_unique<kube::CollectionWatch>(*client, resource, ns, selector, interval), {}});
 }
 
-void WatchSources::follow(const Look& look, TimePoint began) {
+void WatchSources::follow(const Observation& look, TimePoint began) {
     std::erase_if(arrivals_, [&](const auto& one) { return one.second < began; });
     ours_.clear();
     directories_.clear();
     std::map<std::string, Ear> before = std::exchange(ears_, {});
-    const std::vector<fleet::Instance>& instances = look.found.inventory.instances;
-    for (size_t i = 0; i < instances.size(); i++) {
-        for (const kube::Pod* pod : instances[i].pods) ours_.insert({pods, pod->meta.ns, pod->meta.name});
-        for (const kube::Service& service : instances[i].services)
-            ours_.insert({slices, service.meta.ns, service.meta.name});
-        if (!instances[i].sentinels.empty()) remember_names(instances[i], look.pictures[i]);
-        for (size_t s = 0; s < instances[i].sentinels.size(); s++) {
-            const fleet::Node& sentinel = instances[i].sentinels[s];
+    for (const InstanceState& state : look.instances) {
+        for (const kube::Pod* pod : state.pods) ours_.insert({pods, pod->meta.ns, pod->meta.name});
+        for (const kube::Service& service : state.services) ours_.insert({slices, service.meta.ns, service.meta.name});
+        if (!state.sentinels.empty()) remember_names(state);
+        for (const SentinelState& sentinel : state.sentinels) {
             const std::string key =
-                fmt::format("{} {} {}", instances[i].full_name(), sentinel.name, net::to_string(sentinel.address));
+                fmt::format("{} {} {}", state.full_name(), sentinel.name, net::to_string(sentinel.address));
             if (const auto known = before.find(key); known != before.end()) ears_.insert(before.extract(known));
             Ear& ear = ears_[key];
-            ear.instance = instances[i].full_name();
-            if (const auto& master = look.pictures[i].sentinels[s].master) ear.master_name = master->name;
+            ear.instance = state.full_name();
+            if (const auto& master = sentinel.master) ear.master_name = master->name;
             listen_to(ear, sentinel);
         }
     }
 }
 
-void WatchSources::remember_names(const fleet::Instance& instance, const topology::Picture& picture) {
-    Directory& directory = directories_.emplace(instance.full_name(), Directory{{instance, picture}, {}}).first->second;
-    for (const topology::NodePicture& node : picture.nodes) {
+void WatchSources::remember_names(const InstanceState& state) {
+    Directory& directory =
+        directories_.emplace(state.full_name(), Directory{model::AddressBook(state), {}}).first->second;
+    for (const NodeState& node : state.nodes) {
         directory.names.push_back(node.name);
-        if (!node.address.empty()) remembered_[instance.full_name()][node.address] = node.name;
+        if (!node.address.host.empty()) remembered_[state.full_name()][node.address_text()] = node.name;
     }
 }
 
@@ -145,7 +143,7 @@ std::string WatchSources::name_of(const Ear& ear, const redis::SentinelAddress& 
     return text;
 }
 
-std::optional<TimePoint> WatchSources::arrival(const std::string& ns, const topology::Change& change) const {
+std::optional<TimePoint> WatchSources::arrival(const std::string& ns, const model::Change& change) const {
     const std::string_view plural = change.kind == "label" ? pods : change.kind == "endpoints" ? slices : "";
     const auto found = arrivals_.find({plural, ns, change.subject});
     return found == arrivals_.end() ? std::nullopt : std::optional(found->second);

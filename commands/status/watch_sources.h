@@ -5,10 +5,10 @@
 #include "commands/status/watch_news.h"
 #include "fleet/subscription.h"
 #include "kube/collection_watch.h"
+#include "model/addresses.h"
+#include "observe/roles.h"
 #include "redis/sentinel_event.h"
 #include "session/context.h"
-#include "session/look.h"
-#include "topology/addresses.h"
 
 #include <map>
 #include <memory>
@@ -26,7 +26,7 @@ class WatchSources {
     WatchSources(Context& context, Millis interval);
 
     // After each look that began then: listens to the Sentinels that are there now, and no more to those that are gone.
-    void follow(const Look& look, TimePoint began);
+    void follow(const Observation& look, TimePoint began);
 
     bool has_news() const;
     struct Heard {
@@ -36,12 +36,12 @@ class WatchSources {
     Heard take();
 
     // When Kubernetes told of the object behind a change that a look has found; nullopt when it did not.
-    std::optional<TimePoint> arrival(const std::string& ns, const topology::Change& change) const;
+    std::optional<TimePoint> arrival(const std::string& ns, const model::Change& change) const;
 
   private:
     // Addresses as the Sentinels of one instance tell them → nodes.
     struct Directory {
-        topology::AddressBook book;
+        model::AddressBook book;
         std::vector<std::string> names;
     };
     struct Ear {
@@ -60,7 +60,7 @@ class WatchSources {
 
     static std::string state_of(const Ear& ear);
     static std::string state_of(const Watched& watched);
-    void remember_names(const fleet::Instance& instance, const topology::Picture& picture);
+    void remember_names(const InstanceState& state);
     void listen_to(Ear& ear, const fleet::Node& sentinel);
     void take_from(Ear& ear, Heard& heard);
     void take_from(Watched& watched, Heard& heard);

@@ -89,12 +89,12 @@ Result<void> WatchTimeline::tell(std::vector<WatchNews> news) {
     return {};
 }
 
-Result<void> WatchTimeline::settle(const topology::Picture& picture, TimePoint look_began) {
+Result<void> WatchTimeline::settle(const InstanceState& state, TimePoint look_began) {
     const TimePoint now = SteadyClock::now();
-    const auto settled = clocks_[picture.full_name()].settle(picture, look_began, now);
+    const auto settled = clocks_[state.full_name()].settle(state, look_began, now);
     if (!settled) return {};
     read_clocks();
-    return tell_one({picture.full_name(), "settled", "", settled->from, settled->to, now}, settled->phases.at("agreed"),
+    return tell_one({state.full_name(), "settled", "", settled->from, settled->to, now}, settled->phases.at("agreed"),
                     &*settled);
 }
 

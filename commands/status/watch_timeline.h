@@ -24,7 +24,7 @@ class WatchTimeline {
     // In the order in which it happened. Errors: io.
     Result<void> tell(std::vector<WatchNews> news);
     // After a look that began then: is a switch over?
-    Result<void> settle(const topology::Picture& picture, TimePoint look_began);
+    Result<void> settle(const InstanceState& state, TimePoint look_began);
 
     // The last few.
     const std::deque<std::string>& lines() const { return lines_; }

@@ -159,12 +159,11 @@ uint64_t stream_database(const redis::RdbFacts& base) {
                                     : static_cast<uint64_t>(std::max<int64_t>(parse_int(note->second).value_or(0), 0));
 }
 
-Result<std::optional<Error>> add_aof(Context& context, const fleet::Instance& instance,
-                                     const topology::Picture& picture, const BackupSource& source,
+Result<std::optional<Error>> add_aof(Context& context, const InstanceState& state, const BackupSource& source,
                                      const fleet::Waiting& waiting, backup::BackupWriter& into) {
-    if (!into.is_dry_run()) note_of_source(context, instance, source);
-    const auto master = std::ranges::find(instance.nodes, picture.master, &fleet::Node::name);
-    return AofSaving(context, master == instance.nodes.end() ? *source.node : *master, source, into).run(waiting);
+    if (!into.is_dry_run()) note_of_source(context, state, source);
+    const auto master = std::ranges::find(state.nodes, state.masters.agreed, &fleet::Node::name);
+    return AofSaving(context, master == state.nodes.end() ? *source.node : *master, source, into).run(waiting);
 }
 
 }  // namespace redisctl

@@ -6,9 +6,9 @@
 #include "backup/backup_writer.h"
 #include "base/result.h"
 #include "fleet/replication_client.h"
+#include "model/instance_state.h"
 #include "redis/rdb_facts.h"
 #include "session/context.h"
-#include "topology/picture.h"
 
 #include <cstdint>
 #include <optional>
@@ -20,8 +20,7 @@ uint64_t stream_database(const redis::RdbFacts& base);
 
 // Up to what the master had written when the RDB was complete. With an error as its
 // value the files are whole and end too early, and that is why. Errors: as of add_rdb, and nothing is left behind.
-Result<std::optional<Error>> add_aof(Context& context, const fleet::Instance& instance,
-                                     const topology::Picture& picture, const BackupSource& source,
+Result<std::optional<Error>> add_aof(Context& context, const InstanceState& state, const BackupSource& source,
                                      const fleet::Waiting& waiting, backup::BackupWriter& into);
 
 }  // namespace redisctl

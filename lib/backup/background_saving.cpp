@@ -1,7 +1,7 @@
 #include "backup/background_saving.h"
 
+#include "observe/info_fields.h"
 #include "redis/reply_error.h"
-#include "session/info_fields.h"
 
 #include <fmt/core.h>
 
@@ -44,13 +44,13 @@ bool Saving::under_way() const {
 }
 
 std::vector<redis::Request> requests_to_begin(const SavingKind& kind) {
-    std::vector<redis::Request> requests = info_requests({"persistence"});
+    std::vector<redis::Request> requests = observe::info_requests({"persistence"});
     requests.push_back(kind.command);
     return requests;
 }
 
 void take_start(const SavingKind& kind, Saving& saving, const Result<std::vector<redis::Value>>& replies) {
-    const Result<InfoFields> info = info_of(replies, {"persistence"});
+    const Result<InfoFields> info = observe::info_of(replies, {"persistence"});
     if (!info) {
         saving.error = info.error();
         return;
@@ -68,12 +68,12 @@ void take_start(const SavingKind& kind, Saving& saving, const Result<std::vector
 }
 
 std::vector<redis::Request> requests_to_look(const SavingKind& kind, const Saving& saving) {
-    return saving.begin_again ? requests_to_begin(kind) : info_requests({"persistence"});
+    return saving.begin_again ? requests_to_begin(kind) : observe::info_requests({"persistence"});
 }
 
 void look_at(const SavingKind& kind, Saving& saving, const Result<std::vector<redis::Value>>& replies) {
     if (saving.begin_again) return take_start(kind, saving, replies);
-    const Result<InfoFields> info = info_of(replies, {"persistence"});
+    const Result<InfoFields> info = observe::info_of(replies, {"persistence"});
     // A server that forks may be silent for a moment; one that is gone has not saved.
     if (!info) {
         if (++saving.silent >= 10 || info.error().code != ErrorCode::timeout) saving.error = info.error();

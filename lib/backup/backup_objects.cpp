@@ -9,11 +9,11 @@
 #include "kube/ownership.h"
 #include "kube/request.h"
 #include "kube/resource.h"
+#include "model/home.h"
+#include "model/routes.h"
+#include "model/services.h"
+#include "observe/operators.h"
 #include "redis/sensitive.h"
-#include "session/operators.h"
-#include "topology/home.h"
-#include "topology/routes.h"
-#include "topology/services.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
@@ -38,20 +38,19 @@ using nlohmann::json;
 constexpr std::string_view part_kind = "k8s";
 constexpr Millis read_in{15'000};
 
-PasswordsInUse passwords_in_use(Context& context, const fleet::Instance& instance) {
+PasswordsInUse passwords_in_use(Context& context, const InstanceState& state) {
     std::vector<fleet::Call> calls;
-    for (const std::vector<fleet::Node>* nodes : {&instance.nodes, &instance.sentinels})
-        for (const fleet::Node& node : *nodes)
-            calls.push_back({&node, {{"ACL", "LIST"}, {"CONFIG", "GET", "*pass"}, {"CONFIG", "GET", "*auth"}}});
+    for (const ProcessState* node : state.processes())
+        calls.push_back({node, {{"ACL", "LIST"}, {"CONFIG", "GET", "*pass"}, {"CONFIG", "GET", "*auth"}}});
     const std::vector<fleet::Outcome> outcomes = context.ask(calls);
-    PasswordsInUse in_use{.complete = !instance.nodes.empty()};
+    PasswordsInUse in_use{.complete = !state.nodes.empty()};
     for (size_t i = 0; i < calls.size(); i++) {
         if (const auto login = context.login(*calls[i].node); login && *login)
             in_use.values.push_back((*login)->password);
         const auto& replies = outcomes[i].replies;
         // Sentinels have no CONFIG.
         const bool has_answered =
-            replies && !replies->front().is_error() && (i >= instance.nodes.size() || !replies->back().is_error());
+            replies && !replies->front().is_error() && (i >= state.nodes.size() || !replies->back().is_error());
         in_use.complete = in_use.complete && has_answered;
         if (!replies) continue;
         for (const redis::Value& user : replies->front().elements)
@@ -67,22 +66,22 @@ PasswordsInUse passwords_in_use(Context& context, const fleet::Instance& instanc
 
 class Adding {
   public:
-    Adding(Context& context, const Look& seen, redis::Passwords passwords, backup::BackupWriter& into)
+    Adding(Context& context, const Observation& seen, redis::Passwords passwords, backup::BackupWriter& into)
         : context_(context),
           client_(*context.client()),
           seen_(seen),
-          instance_(seen.found.inventory.instances.front()),
+          state_(seen.state()),
           passwords_(passwords),
           into_(into) {}
 
     Result<void> run() {
-        const auto budgets = kube::list_disruption_budgets(client_, instance_.ns);
+        const auto budgets = kube::list_disruption_budgets(client_, state_.ns);
         if (seen_.found.services_error) TRY(miss(kube::resource::services, "", *seen_.found.services_error));
-        for (const kube::Service& service : instance_.services) want(kube::resource::services, service.meta.name);
-        for (const kube::Pod* pod : instance_.pods) want_of(*pod);
-        for (const kube::Pod* pod : instance_.helpers) want_of(*pod);
+        for (const kube::Service& service : state_.services) want(kube::resource::services, service.meta.name);
+        for (const kube::Pod* pod : state_.pods) want_of(*pod);
+        for (const kube::Pod* pod : state_.helpers) want_of(*pod);
         want_idle_deployments();
-        if (const std::string name = failover_name(instance_); !name.empty())
+        if (const std::string name = observe::failover_name(state_); !name.empty())
             want(kube::resource::redis_failovers, name);
         TRY(read_wanted());
         while (!owners_.empty()) {
@@ -95,9 +94,8 @@ class Adding {
                 return kube::label(budget.meta, "app.kubernetes.io/managed-by") == "redisctl";
             });
             for (const kube::DisruptionBudget& budget : *listed)
-                if (std::ranges::any_of(instance_.pods, [&](const kube::Pod* pod) {
-                        return budget.selector.selects(pod->meta.labels);
-                    }))
+                if (std::ranges::any_of(
+                        state_.pods, [&](const kube::Pod* pod) { return budget.selector.selects(pod->meta.labels); }))
                     want(kube::resource::disruption_budgets, budget.meta.name);
         } else {
             TRY(miss(kube::resource::disruption_budgets, "", listed.error()));
@@ -112,7 +110,7 @@ class Adding {
         TRY(add_network_policies());
         if (!lists_.empty()) return write();
         if (first_) return fail(*first_);
-        return fail(ErrorCode::not_found, fmt::format("{} has no objects to save", instance_.full_name()),
+        return fail(ErrorCode::not_found, fmt::format("{} has no objects to save", state_.full_name()),
                     "its pods do not belong to a workload, and no Service routes to them");
     }
 
@@ -125,20 +123,20 @@ class Adding {
 
     void want(const Resource& resource, const std::string& name) {
         if (!known_.emplace(resource.plural, name).second) return;
-        kube::Question question = kube::get_question(resource, instance_.ns, name);
+        kube::Question question = kube::get_question(resource, state_.ns, name);
         wanted_.push_back({&resource, name, std::make_unique<kube::Request>(client_, std::move(question), deadline_)});
     }
 
     // A proxy that is scaled to zero has no pod that names it. Users who may not list Deployments get none.
     void want_idle_deployments() {
         const Resource& deployments = kube::resource::deployments;
-        const auto listed = kube::ask(client_, kube::list_question(deployments, instance_.ns), deadline_);
+        const auto listed = kube::ask(client_, kube::list_question(deployments, state_.ns), deadline_);
         const json document = json::parse(listed.value_or(""), nullptr, false);
         for (const json& deployment : kube::list_at(document, "items")) {
             const json& spec = kube::member(deployment, "spec");
             const kube::Labels labels = kube::meta_of(kube::member(spec, "template")).labels;
             const auto selects_it = [&](const kube::Service& one) { return fleet::selects(one.selector, labels); };
-            if (kube::member(spec, "replicas") == 0 && std::ranges::any_of(instance_.services, selects_it))
+            if (kube::member(spec, "replicas") == 0 && std::ranges::any_of(state_.services, selects_it))
                 want(deployments, kube::meta_of(deployment).name);
         }
     }
@@ -146,9 +144,9 @@ class Adding {
     // Adds the RoleBindings and Roles of the pods' ServiceAccounts, which a sidecar may need to label the master.
     Result<void> add_rights() {
         const kube::Resource& bindings = kube::resource::role_bindings;
-        const Result<std::string> listed = kube::ask(client_, kube::list_question(bindings, instance_.ns), deadline_);
+        const Result<std::string> listed = kube::ask(client_, kube::list_question(bindings, state_.ns), deadline_);
         Result<std::vector<json>> theirs =
-            listed ? kube::role_bindings_of(*listed, instance_.ns, references_.service_accounts) : fail(listed.error());
+            listed ? kube::role_bindings_of(*listed, state_.ns, references_.service_accounts) : fail(listed.error());
         if (!theirs) return miss(bindings, "", theirs.error());
         for (json& binding : *theirs) keep(bindings, std::move(binding));
         for (const std::string& role : references_.roles) want(kube::resource::roles, role);
@@ -158,15 +156,14 @@ class Adding {
     // Those that apply to the instance's pods, except the temporary ones of a drill.
     Result<void> add_network_policies() {
         const Resource& policies = kube::resource::network_policies;
-        const Result<std::string> listed = kube::ask(client_, kube::list_question(policies, instance_.ns), deadline_);
+        const Result<std::string> listed = kube::ask(client_, kube::list_question(policies, state_.ns), deadline_);
         if (!listed) return miss(policies, "", listed.error());
         const json document = json::parse(*listed, nullptr, false);
         for (json policy : kube::list_at(document, "items")) {
             const kube::LabelSelector selector =
                 kube::label_selector(kube::member(kube::member(policy, "spec"), "podSelector"));
             const auto is_selected = [&](const kube::Pod* pod) { return selector.selects(pod->meta.labels); };
-            if (std::ranges::none_of(instance_.pods, is_selected) &&
-                std::ranges::none_of(instance_.helpers, is_selected))
+            if (std::ranges::none_of(state_.pods, is_selected) && std::ranges::none_of(state_.helpers, is_selected))
                 continue;
             if (kube::meta_of(policy).labels["app.kubernetes.io/managed-by"] == "redisctl") continue;
             policy["apiVersion"] = "networking.k8s.io/v1";
@@ -179,19 +176,20 @@ class Adding {
 
     // A restored instance starts with its chart's master, so a selector that a failover has moved would be wrong.
     void return_selector_home(json& service) const {
-        const auto live = std::ranges::find(instance_.services, kube::meta_of(service).name,
+        const auto live = std::ranges::find(state_.services, kube::meta_of(service).name,
                                             [](const kube::Service& one) { return one.meta.name; });
-        if (live == instance_.services.end()) return;
-        if (topology::pinned_pod(*live).empty() || topology::is_per_pod(*live, instance_)) return;
-        kube::Labels selector = topology::original_selector(*live);
-        const std::string home = topology::home_pod(instance_, seen_.pictures.front().system);
+        if (live == state_.services.end()) return;
+        if (model::pinned_pod(*live).empty() || model::is_per_pod(*live, state_)) return;
+        kube::Labels selector = model::original_selector(*live);
+        const std::string home = model::home_pod(state_, seen_.state().system);
         if (selector.empty() && !home.empty()) {
             // The initial master's pod may be away.
             fleet::Node absent;
             absent.pod = home;
             absent.labels = live->selector;
-            const auto node = std::ranges::find(instance_.nodes, home, &fleet::Node::pod);
-            selector = topology::selector_for(instance_, *live, node == instance_.nodes.end() ? absent : *node);
+            const auto node = std::ranges::find(state_.nodes, home, &fleet::Node::pod);
+            selector = model::selector_for(
+                state_, *live, node == state_.nodes.end() ? absent : static_cast<const fleet::Node&>(*node));
         }
         if (!selector.empty()) service["spec"]["selector"] = selector;
     }
@@ -213,7 +211,7 @@ class Adding {
                           names_.emplace_back(lower(owner.kind))};
         const Result<std::string> found =
             kube::ask(client_,
-                      {kube::access_to("get", resource, instance_.ns, owner.name),
+                      {kube::access_to("get", resource, state_.ns, owner.name),
                        fmt::format("/apis/{}/{}", url_escaped(resource.group), url_escaped(resource.version))},
                       deadline_);
         if (!found) return miss(resource, owner.name, found.error());
@@ -303,7 +301,7 @@ class Adding {
         std::vector<json*> objects;
         for (auto& [plural, items] : lists_)
             for (json& object : items) objects.push_back(&object);
-        PasswordsInUse in_use = passwords_in_use(context_, instance_);
+        PasswordsInUse in_use = passwords_in_use(context_, state_);
         if (!in_use.complete)
             context_.messages().note(
                 "not every server reported its passwords, so a password in an unusual place may not be hidden");
@@ -325,8 +323,8 @@ class Adding {
 
     Context& context_;
     kube::Client& client_;
-    const Look& seen_;
-    const fleet::Instance& instance_;
+    const Observation& seen_;
+    const InstanceState& state_;
     redis::Passwords passwords_;
     backup::BackupWriter& into_;
     const Deadline deadline_ = Deadline::after(read_in);
@@ -343,7 +341,8 @@ class Adding {
 
 }  // namespace
 
-Result<void> add_objects(Context& context, const Look& seen, redis::Passwords passwords, backup::BackupWriter& into) {
+Result<void> add_objects(Context& context, const Observation& seen, redis::Passwords passwords,
+                         backup::BackupWriter& into) {
     return Adding(context, seen, passwords, into).run();
 }
 

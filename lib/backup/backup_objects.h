@@ -3,9 +3,9 @@
 
 #include "backup/backup_writer.h"
 #include "base/result.h"
+#include "observe/roles.h"
 #include "redis/config_file.h"
 #include "session/context.h"
-#include "session/look.h"
 
 namespace redisctl {
 
@@ -13,6 +13,7 @@ namespace redisctl {
 // claims, PodDisruptionBudgets, NetworkPolicies, and the ConfigMaps and Secrets that their pods take. One that
 // is not there is left out, one that cannot be read is noted as missing. Errors: the first one's when none could be
 // read; io; interrupted.
-Result<void> add_objects(Context& context, const Look& seen, redis::Passwords passwords, backup::BackupWriter& into);
+Result<void> add_objects(Context& context, const Observation& seen, redis::Passwords passwords,
+                         backup::BackupWriter& into);
 
 }  // namespace redisctl

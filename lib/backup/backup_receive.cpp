@@ -34,16 +34,16 @@ Result<redis::NodeView> ask_node_view(Context& context, const fleet::Node& node)
     return context.ask({&call, 1}).front().replies.and_then(redis::parse_node_view);
 }
 
-void note_of_source(Context& context, const fleet::Instance& instance, const BackupSource& source) {
-    if (source.picture->view->role != Role::master) return;
+void note_of_source(Context& context, const InstanceState& state, const BackupSource& source) {
+    if (source.state->view->role != Role::master) return;
     context.messages().note(fmt::format("{}: backing up from the master {} ({}), which needs extra memory for the fork",
-                                        instance.full_name(), source.node->name, source.why));
+                                        state.full_name(), source.node->name, source.why));
 }
 
 void measure_data(Context& context, const BackupSource& source, backup::Manifest& manifest) {
-    describe_source(source, *source.picture->view, manifest);
+    describe_source(source, *source.state->view, manifest);
     // Retention compares the history, in a dry run too. A dump of keys records none.
-    if (!needs_key_dump(source)) manifest.replid = source.picture->view->replid;
+    if (!needs_key_dump(source)) manifest.replid = source.state->view->replid;
     const fleet::Call call{source.node, {{"INFO"}}};
     const auto replies = context.ask({&call, 1}).front().replies;
     const auto info = replies ? redis::read_info(replies->front(), "server") : fail(replies.error());
@@ -57,20 +57,20 @@ void measure_data(Context& context, const BackupSource& source, backup::Manifest
 
 Result<redis::RdbFacts> receive_rdb(Context& context, const BackupSource& source, fleet::Snapshot& snapshot,
                                     fleet::SnapshotOf what, storage::FileWriter& file, backup::Manifest& manifest) {
-    const topology::NodePicture& picture = *source.picture;
+    const NodeState& state = *source.state;
     const TimePoint begin = SteadyClock::now();
     manifest.time = rfc3339_now();
     context.messages().progress(fmt::format("{}: creating the RDB", printable(source.node->name)));
     TRY_ASSIGN(const fleet::SnapshotStart start, snapshot.begin(what));
-    if (start.view.role != picture.view->role)
+    if (start.view.role != state.view->role)
         return fail(Error{
             ErrorCode::conflict, fmt::format("{} is now a {}", source.node->name, redis::role_name(start.view.role)),
-            fmt::format("it was a {} when it was chosen for the backup", redis::role_name(picture.view->role)),
+            fmt::format("it was a {} when it was chosen for the backup", redis::role_name(state.view->role)),
             "run the command again", "ROLE_CHANGED"});
     describe_source(source, start.view, manifest);
     manifest.replid = start.replid;
     manifest.offset = start.offset;
-    if (start.view.role == Role::replica) manifest.lag_bytes = picture.lag_bytes;
+    if (start.view.role == Role::replica) manifest.lag_bytes = state.lag_bytes;
 
     // A server that saves while it sends does not know how much is to come; it told how many keys it has.
     uint64_t keys = 0;
@@ -112,7 +112,7 @@ std::string what_became_of(Context& context, const Error& error, const BackupSou
     const bool broke = error.code == ErrorCode::unreachable || error.code == ErrorCode::timeout;
     if (!broke || interrupt::count() > 0) return {};
     const Result<redis::NodeView> view = ask_node_view(context, *source.node);
-    const redis::NodeView& before = *source.picture->view;
+    const redis::NodeView& before = *source.state->view;
     if (!view) return "it no longer responds";
     if (view->run_id != before.run_id) return "it was restarted or replaced";
     if (view->role != before.role)

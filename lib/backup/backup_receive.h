@@ -17,7 +17,7 @@ namespace redisctl {
 Result<redis::NodeView> ask_node_view(Context& context, const fleet::Node& node);
 
 // A master pays more than a replica, which is said.
-void note_of_source(Context& context, const fleet::Instance& instance, const BackupSource& source);
+void note_of_source(Context& context, const InstanceState& state, const BackupSource& source);
 
 // Records what is known before the transfer: the node and, if it reports them, its key counts and the size of its data.
 void measure_data(Context& context, const BackupSource& source, backup::Manifest& manifest);

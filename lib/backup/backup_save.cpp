@@ -34,10 +34,9 @@ Error not_restorable_error(const Saved& saved) {
             manifest.keys ? Hint("status") : Hint("backup verify", saved.path), "NOT_RESTORABLE"};
 }
 
-Result<backup::BackupWriter> begin_backup(Context& context, const fleet::Instance& instance,
-                                          const SaveSettings& settings) {
+Result<backup::BackupWriter> begin_backup(Context& context, const InstanceState& state, const SaveSettings& settings) {
     TRY_ASSIGN(auto store, backup::open_storage(context, settings.dir));
-    Manifest manifest = backup::manifest_for(context, instance);
+    Manifest manifest = backup::manifest_for(context, state);
     manifest.id = settings.id;
     manifest.safety = settings.safety;
     Result<backup::BackupWriter> writer = backup::BackupWriter::begin(
@@ -46,9 +45,9 @@ Result<backup::BackupWriter> begin_backup(Context& context, const fleet::Instanc
     return writer;
 }
 
-Result<void> add_rdb(Context& context, const fleet::Instance& instance, const BackupSource& source,
+Result<void> add_rdb(Context& context, const InstanceState& state, const BackupSource& source,
                      const fleet::Waiting& waiting, backup::BackupWriter& into) {
-    if (!into.is_dry_run()) note_of_source(context, instance, source);
+    if (!into.is_dry_run()) note_of_source(context, state, source);
     Manifest& manifest = into.manifest();
     TRY_ASSIGN(storage::FileWriter * file, into.create_rdb(backup::file_stem(manifest) + ".rdb"));
     measure_data(context, source, manifest);
@@ -78,21 +77,21 @@ Result<Saved> finish_backup(backup::BackupWriter& backup, const backup::Retentio
     return done;
 }
 
-Result<Saved> save_rdb(Context& context, const fleet::Instance& instance, const BackupSource& source,
+Result<Saved> save_rdb(Context& context, const InstanceState& state, const BackupSource& source,
                        const SaveSettings& settings) {
-    TRY_ASSIGN(backup::BackupWriter backup, begin_backup(context, instance, settings));
-    TRY(add_rdb(context, instance, source, settings.waiting, backup));
+    TRY_ASSIGN(backup::BackupWriter backup, begin_backup(context, state, settings));
+    TRY(add_rdb(context, state, source, settings.waiting, backup));
     TRY_ASSIGN(Saved done, finish_backup(backup, settings.retention));
     done.why = source.why;
     return done;
 }
 
-Result<std::string> save_all_of(Context& context, const fleet::Instance& instance, const fleet::Node& node,
+Result<std::string> save_all_of(Context& context, const InstanceState& state, const fleet::Node& node,
                                 const std::string& dir) {
-    topology::NodePicture picture;
-    picture.name = node.name;
-    TRY_ASSIGN(picture.view, ask_node_view(context, node));
-    TRY_ASSIGN(Saved saved, save_rdb(context, instance, {&node, &picture, "its data is about to be discarded"},
+    NodeState source;
+    source.name = node.name;
+    TRY_ASSIGN(source.view, ask_node_view(context, node));
+    TRY_ASSIGN(Saved saved, save_rdb(context, state, {&node, &source, "its data is about to be discarded"},
                                      {.dir = dir, .safety = true}));
     return std::move(saved.path);
 }

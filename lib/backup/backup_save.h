@@ -36,11 +36,10 @@ struct Saved {
 };
 
 // Errors: those of BackupWriter::begin().
-Result<backup::BackupWriter> begin_backup(Context& context, const fleet::Instance& instance,
-                                          const SaveSettings& settings);
+Result<backup::BackupWriter> begin_backup(Context& context, const InstanceState& state, const SaveSettings& settings);
 
 // Adds the RDB to a backup with several parts. Errors: those of fleet::Snapshot, with the node's state afterwards; io.
-Result<void> add_rdb(Context& context, const fleet::Instance& instance, const BackupSource& source,
+Result<void> add_rdb(Context& context, const InstanceState& state, const BackupSource& source,
                      const fleet::Waiting& waiting, backup::BackupWriter& into);
 
 // Deletes the backups that `done` replaces, and records them in it. Errors: those of the storage.
@@ -54,11 +53,11 @@ Error not_restorable_error(const Saved& saved);
 Result<Saved> finish_backup(backup::BackupWriter& backup, const backup::Retention& retention);
 
 // Runs a complete RDB-only backup. Errors: those of the three functions above; no file is left behind.
-Result<Saved> save_rdb(Context& context, const fleet::Instance& instance, const BackupSource& source,
+Result<Saved> save_rdb(Context& context, const InstanceState& state, const BackupSource& source,
                        const SaveSettings& settings);
 
 // A safety backup of this node, whatever its role is, before its data is discarded. Returns the path.
-Result<std::string> save_all_of(Context& context, const fleet::Instance& instance, const fleet::Node& node,
+Result<std::string> save_all_of(Context& context, const InstanceState& state, const fleet::Node& node,
                                 const std::string& dir);
 
 }  // namespace redisctl

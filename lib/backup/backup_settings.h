@@ -4,16 +4,16 @@
 
 #include "backup/backup_writer.h"
 #include "base/result.h"
+#include "observe/roles.h"
 #include "redis/config_file.h"
 #include "session/context.h"
-#include "session/look.h"
 #include "session/node_names.h"
 
 namespace redisctl {
 
 // Of the wanted nodes and Sentinels of the one instance that was looked at. One that does not tell is noted as missing.
 // Errors: that of the first one when none told, not_found when none is wanted; io; interrupted.
-Result<void> add_settings(Context& context, const Look& seen, const NodeNames& wanted, redis::Passwords passwords,
-                          backup::BackupWriter& into);
+Result<void> add_settings(Context& context, const Observation& seen, const NodeNames& wanted,
+                          redis::Passwords passwords, backup::BackupWriter& into);
 
 }  // namespace redisctl

@@ -1,9 +1,9 @@
 #include "backup/backup_source.h"
 
+#include "model/data_difference.h"
+#include "model/surviving_data.h"
 #include "redis/keyspace.h"
 #include "session/freshest_replica.h"
-#include "topology/data_difference.h"
-#include "topology/surviving_data.h"
 
 #include <fmt/core.h>
 
@@ -16,9 +16,8 @@ namespace redisctl {
 namespace {
 
 using redis::Role;
-using topology::NodePicture;
 
-std::string why_this(const NodePicture& node, size_t replicas, size_t passed_over) {
+std::string why_this(const NodeState& node, size_t replicas, size_t passed_over) {
     if (node.view->role == Role::master) return passed_over > 0 ? "no replica is usable" : "there is no replica";
     const std::string lag = node.lag_bytes ? fmt::format("{} bytes behind", *node.lag_bytes) : "lag unknown";
     return replicas == 1 ? fmt::format("the only usable replica, {}", lag)
@@ -26,13 +25,12 @@ std::string why_this(const NodePicture& node, size_t replicas, size_t passed_ove
 }
 
 // The disconnected replica with the most keys; nullptr if none has any.
-const NodePicture* fullest_disconnected_replica(const fleet::Instance& instance, const topology::Picture& picture,
-                                                const NodeNames& wanted) {
-    const auto rank = [](const NodePicture& node) { return std::pair(redis::key_count(*node.view), node.offset); };
-    const NodePicture* fullest = nullptr;
-    for (const NodePicture& node : picture.nodes) {
+const NodeState* fullest_disconnected_replica(const InstanceState& state, const NodeNames& wanted) {
+    const auto rank = [](const NodeState& node) { return std::pair(redis::key_count(*node.view), node.offset); };
+    const NodeState* fullest = nullptr;
+    for (const NodeState& node : state.nodes) {
         if (!node.is_replica() || node.view->link_up == true || node.view->loading == true) continue;
-        if (!wanted.has(node.name) || instance.stranger_over(node.name) != nullptr) continue;
+        if (!wanted.has(node.name) || state.stranger_over(node.name) != nullptr) continue;
         if (redis::key_count(*node.view) > 0 && (fullest == nullptr || rank(node) > rank(*fullest))) fullest = &node;
     }
     return fullest;
@@ -45,31 +43,30 @@ BackupFrom backup_from(std::string_view role) {
     return role == "replica" ? BackupFrom::replica : BackupFrom::best;
 }
 
-Result<BackupSource> choose_source(const fleet::Instance& instance, const topology::Picture& picture,
-                                   const NodeNames& wanted, bool named, BackupFrom from) {
-    std::vector<const NodePicture*> masters, replicas;
+Result<BackupSource> choose_source(const InstanceState& state, const NodeNames& wanted, bool named, BackupFrom from) {
+    std::vector<const NodeState*> masters, replicas;
     std::string unfit;
     size_t passed_over = 0;
-    for (const NodePicture& node : picture.nodes) {
+    for (const NodeState& node : state.nodes) {
         std::string why = why_unfit(node);
         // A replica's own data may be just what the user wants to save.
-        if (why.empty() && !named) why = topology::doubt_about_data(picture, node);
-        const bool is_master = node.view && node.view->role == Role::master;
+        if (why.empty() && !named) why = model::doubt_about_data(state, node);
+        const bool is_master = node.is_master();
         if (is_master && why.empty()) masters.push_back(&node);
         if (!wanted.has(node.name)) continue;
         if (!why.empty()) unfit += fmt::format("{}{}: {}", unfit.empty() ? "" : "; ", node.name, why);
         passed_over += !is_master && !why.empty();
         if (!is_master && why.empty()) replicas.push_back(&node);
     }
-    if (const bool cluster = picture.traits().is_cluster(); !named && (masters.size() > 1 || cluster))
+    if (const bool cluster = state.traits().is_cluster(); !named && (masters.size() > 1 || cluster))
         return fail(Error{ErrorCode::refused,
-                          fmt::format("cannot determine which node of {} to back up", picture.full_name()),
+                          fmt::format("cannot determine which node of {} to back up", state.full_name()),
                           cluster ? "it is a Redis Cluster, and each master holds only part of the data"
                                   : fmt::format("there are {} masters, each with its own data", masters.size()),
                           Hint::again("--node", masters.empty() ? "NAME" : masters.front()->name), "NO_MASTER"});
-    std::erase_if(masters, [&](const NodePicture* node) { return !wanted.has(node->name); });
+    std::erase_if(masters, [&](const NodeState* node) { return !wanted.has(node->name); });
 
-    const NodePicture* chosen = nullptr;
+    const NodeState* chosen = nullptr;
     std::string why;
     if (from != BackupFrom::master && !replicas.empty()) {
         chosen = freshest(replicas);
@@ -78,22 +75,22 @@ Result<BackupSource> choose_source(const fleet::Instance& instance, const topolo
         chosen = masters.front();
         why = from == BackupFrom::master ? "as requested" : why_this(*chosen, 0, passed_over);
     }
-    const bool is_emptied = !named && topology::find_emptied_master(picture).master != nullptr;
+    const bool is_emptied = !named && model::find_emptied_master(state).master != nullptr;
     const bool lacks_master = chosen == nullptr && masters.empty();
     if (from != BackupFrom::master && (is_emptied || lacks_master))
-        if (const NodePicture* survivor = fullest_disconnected_replica(instance, picture, wanted)) {
+        if (const NodeState* survivor = fullest_disconnected_replica(state, wanted)) {
             chosen = survivor;
             why = is_emptied ? "the master came back empty" : "no master responds, and it has the most keys";
         }
     const char* role = from == BackupFrom::best ? "node" : from == BackupFrom::replica ? "replica" : "master";
     if (!chosen)
         return fail(
-            {ErrorCode::unreachable, fmt::format("no {} of {} can be backed up", role, picture.full_name()),
+            {ErrorCode::unreachable, fmt::format("no {} of {} can be backed up", role, state.full_name()),
              unfit.empty() ? "no such node exists" : unfit,
              from == BackupFrom::replica && !masters.empty() ? Hint::again("--source", "master") : Hint("status"),
              "NO_SOURCE"});
-    const auto node = std::ranges::find(instance.nodes, chosen->name, &fleet::Node::name);
-    if (node == instance.nodes.end())
+    const auto node = std::ranges::find(state.nodes, chosen->name, &fleet::Node::name);
+    if (node == state.nodes.end())
         return fail(ErrorCode::internal, fmt::format("{} is missing from the inventory", chosen->name));
     return BackupSource{&*node, chosen, named ? "as requested" : why};
 }

@@ -66,31 +66,30 @@ bool is_named_by_address(const changes::SystemId& id) {
 
 }  // namespace
 
-Manifest manifest_for(const Context& context, const fleet::Instance& instance) {
+Manifest manifest_for(const Context& context, const InstanceState& state) {
     Manifest manifest;
     manifest.time = rfc3339_now();
     manifest.context = context.kube_context();
-    manifest.ns = instance.ns;
-    manifest.instance = instance.name;
-    manifest.identity = object_uids(instance);
-    for (const auto* nodes : {&instance.nodes, &instance.sentinels})
-        for (const fleet::Node& node : *nodes)
-            if (node.pod.empty()) manifest.identity.insert(qualified_address(net::to_string(node.address)));
-    for (const fleet::Node& node : instance.sentinels)
+    manifest.ns = state.ns;
+    manifest.instance = state.name;
+    manifest.identity = object_uids(state);
+    for (const ProcessState* node : state.processes())
+        if (node->pod.empty()) manifest.identity.insert(qualified_address(node->address_text()));
+    for (const SentinelState& node : state.sentinels)
         if (node.pod.empty())
             manifest.identity.insert(std::string(sentinel_entry) + qualified_address(net::to_string(node.address)));
     return manifest;
 }
 
-bool is_of_earlier_installation(const Manifest& backup, const Context& context, const fleet::Instance& instance) {
-    if (instance.ns.empty() || backup.ns != instance.ns || backup.instance != instance.name) return false;
+bool is_of_earlier_installation(const Manifest& backup, const Context& context, const InstanceState& state) {
+    if (state.ns.empty() || backup.ns != state.ns || backup.instance != state.name) return false;
     if (backup.context == context.kube_context()) return true;
     // A pod does not know the name of its cluster's context.
     const bool context_is_unknown = backup.context == "in-cluster" || context.kube_context() == "in-cluster";
     const auto is_newer = [&](const kube::Pod* pod) {
         return parse_rfc3339(pod->created) >= parse_rfc3339(backup.time);
     };
-    return context_is_unknown && std::ranges::all_of(instance.pods, is_newer);
+    return context_is_unknown && std::ranges::all_of(state.pods, is_newer);
 }
 
 Origin compare_origin(const Manifest& a, const Manifest& b) {

@@ -9,7 +9,7 @@
 namespace redisctl::backup {
 
 // A manifest that describes only the instance: its names, its identity, and the current time.
-Manifest manifest_for(const Context& context, const fleet::Instance& instance);
+Manifest manifest_for(const Context& context, const InstanceState& state);
 
 // Narrows changes::same_system(), because servers can change their instance during the life of a backup.
 // same: certain enough to delete. Under different names, that needs the same replication history or process.
@@ -19,6 +19,6 @@ Origin compare_origin(const Manifest& a, const Manifest& b);
 
 // Whether a backup of another origin was probably made before the instance's objects were deleted and created again.
 // Good enough to omit a warning, not to delete anything.
-bool is_of_earlier_installation(const Manifest& backup, const Context& context, const fleet::Instance& instance);
+bool is_of_earlier_installation(const Manifest& backup, const Context& context, const InstanceState& state);
 
 }  // namespace redisctl::backup

@@ -3,12 +3,12 @@
 #include "backup/backup_receive.h"
 #include "backup/transfer_progress.h"
 #include "base/text.h"
+#include "model/surviving_data.h"
 #include "redis/crc64.h"
 #include "redis/dump_payload.h"
 #include "redis/keyspace.h"
 #include "redis/rdb_reader.h"
 #include "redis/reply_error.h"
-#include "topology/surviving_data.h"
 
 #include <fmt/core.h>
 
@@ -50,11 +50,11 @@ class KeyDump {
           waiting_(waiting),
           file_(file),
           progress_(context.messages(), source.node->name, std::nullopt,
-                    static_cast<uint64_t>(redis::key_count(*source.picture->view))) {}
+                    static_cast<uint64_t>(redis::key_count(*source.state->view))) {}
 
     Result<redis::RdbFacts> run() {
         context_.fleet().keep_connections();
-        for (const auto& [database, counts] : source_.picture->view->data->databases)
+        for (const auto& [database, counts] : source_.state->view->data->databases)
             TRY(add_database(database.substr(2)));
         if (bytes_ == 0)
             return fail(ErrorCode::conflict, fmt::format("all keys of {} have expired", source_.node->name));
@@ -146,14 +146,14 @@ class KeyDump {
 
     // Functions exist from Redis 7.0 on. Their payload is a sequence of RDB records.
     Result<void> add_functions() {
-        if (parse_int(split(source_.picture->view->version, '.').front()) < 7) return {};
+        if (parse_int(split(source_.state->view->version, '.').front()) < 7) return {};
         TRY_ASSIGN(const auto replies, ask("0", {{"FUNCTION", "DUMP"}}));
         TRY_ASSIGN(const std::string_view records, open_payload(replies.front().text));
         return write(records);
     }
 
     Result<void> check_unchanged() {
-        const redis::NodeView& before = *source_.picture->view;
+        const redis::NodeView& before = *source_.state->view;
         TRY_ASSIGN(const redis::NodeView now, ask_node_view(context_, *source_.node));
         if (now.run_id == before.run_id && now.replid == before.replid && now.applied_offset == before.applied_offset)
             return {};
@@ -173,14 +173,14 @@ class KeyDump {
 }  // namespace
 
 bool needs_key_dump(const BackupSource& source) {
-    const redis::NodeView& view = *source.picture->view;
+    const redis::NodeView& view = *source.state->view;
     return view.role == redis::Role::replica && view.link_up != true && redis::key_count(view) > 0;
 }
 
 Result<void> dump_keys_as_rdb(Context& context, const BackupSource& source, const fleet::Waiting& waiting,
                               storage::FileWriter& file, backup::Manifest& manifest) {
     context.messages().note(fmt::format("{} has no link to its master, so this backup may lack recent writes ({})",
-                                        source.node->name, topology::describe_data(*source.picture->view)));
+                                        source.node->name, model::describe_data(*source.state->view)));
     const TimePoint began = SteadyClock::now();
     manifest.time = rfc3339_now();
     TRY_ASSIGN(const redis::RdbFacts facts, KeyDump(context, source, waiting, file).run());

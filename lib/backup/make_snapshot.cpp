@@ -24,12 +24,11 @@ constexpr Millis snapshot_poll_interval{500}, snapshot_read_timeout{5'000}, api_
 Result<void> look_at_claim(Context& context, const std::string& snapshot_class, SnapshotPlan& plan) {
     kube::Client& client = *context.client();
     const Deadline until = Deadline::after(create_round);
-    TRY_ASSIGN(plan.claim,
-               kube::read_now(client, until, kube::read_volume_claim, plan.instance().ns, plan.volume.claim));
+    TRY_ASSIGN(plan.claim, kube::read_now(client, until, kube::read_volume_claim, plan.state().ns, plan.volume.claim));
     if (plan.claim.phase != "Bound" || plan.claim.volume.empty())
         return fail(Error{ErrorCode::refused, fmt::format("PersistentVolumeClaim {} is not bound", plan.volume.claim),
                           fmt::format("its phase is {}", plan.claim.phase.empty() ? "unknown" : plan.claim.phase),
-                          Hint::kubectl("describe pvc", plan.volume.claim, "-n", plan.instance().ns), "NOT_BOUND"});
+                          Hint::kubectl("describe pvc", plan.volume.claim, "-n", plan.state().ns), "NOT_BOUND"});
     const auto volume = kube::read_now(client, until, kube::read_persistent_volume, plan.claim.volume);
     if (!volume && volume.error().code == ErrorCode::interrupted) return fail(volume.error());
     if (volume && volume->csi_driver.empty())
@@ -73,12 +72,12 @@ Result<kube::VolumeSnapshot> create(Context& context, const SnapshotPlan& plan, 
     const Deadline until = Deadline::after(create_round);
     const SnapshotNote made_of = note_for(plan, on_disk);
     auto made = kube::create_volume_snapshot(client,
-                                             {plan.instance().ns, plan.name(), plan.volume.claim, plan.chosen.name,
+                                             {plan.state().ns, plan.name(), plan.volume.claim, plan.chosen.name,
                                               labels_of(made_of), annotations_of(made_of)},
                                              until);
     if (made || made.error().reason != reasons::uncertain) return made;
-    auto found = kube::read_now(client, Deadline::after(create_round), kube::read_volume_snapshot, plan.instance().ns,
-                                plan.name());
+    auto found =
+        kube::read_now(client, Deadline::after(create_round), kube::read_volume_snapshot, plan.state().ns, plan.name());
     return found ? found : fail(std::move(made).error().with_hint(plan.removal()));
 }
 
@@ -148,13 +147,13 @@ std::string SnapshotPlan::name() const {
 }
 
 Hint SnapshotPlan::removal() const {
-    return Hint::kubectl("delete volumesnapshot", name(), "-n", instance().ns);
+    return Hint::kubectl("delete volumesnapshot", name(), "-n", state().ns);
 }
 
 SnapshotNote note_for(const SnapshotPlan& plan, const OnDisk& on_disk) {
     SnapshotNote note;
     note.operation = plan.id;
-    note.instance = plan.picture().name;
+    note.instance = plan.state().name;
     note.node = plan.source.node->name;
     note.role = redis::role_name(plan.disk.view.role);
     note.server = plan.disk.view.server;
@@ -180,16 +179,15 @@ Result<SnapshotPlan> plan_snapshot(Context& context, const std::vector<std::stri
                                    const std::string& snapshot_class) {
     SnapshotPlan plan;
     plan.id = backup::new_id();
-    TRY_ASSIGN(plan.seen, look_at_one(context));
+    TRY_ASSIGN(plan.seen, observe::roles_of_one(context));
     if (!context.in_kubernetes())
         return fail(Error{ErrorCode::refused, "VolumeSnapshots exist only in Kubernetes",
                           "the target is not in Kubernetes", Hint("backup rdb"), "NO_POD"});
     const bool named = !node.empty() || !context.globals().nodes.empty();
     TRY_ASSIGN(const NodeNames wanted, NodeNames::among(plan.seen.found, node, context.globals().nodes));
-    TRY_ASSIGN(plan.source, choose_source(plan.instance(), plan.picture(), wanted, named, BackupFrom::best));
+    TRY_ASSIGN(plan.source, choose_source(plan.state(), wanted, named, BackupFrom::best));
     TRY_ASSIGN(plan.disk, ask_disk(context, *plan.source.node));
-    TRY_ASSIGN(plan.volume,
-               read_node_volume(*context.client(), plan.instance(), *plan.source.node, plan.disk.directory));
+    TRY_ASSIGN(plan.volume, read_node_volume(*context.client(), plan.state(), *plan.source.node, plan.disk.directory));
     TRY(look_at_claim(context, snapshot_class, plan));
     TRY(choose(context, snapshot_class, plan));
     return plan;

@@ -10,8 +10,8 @@
 #include "base/time.h"
 #include "kube/volume_claim.h"
 #include "kube/volume_snapshot.h"
+#include "observe/roles.h"
 #include "session/context.h"
-#include "session/look.h"
 
 #include <cstdint>
 #include <optional>
@@ -22,7 +22,7 @@ namespace redisctl {
 
 struct SnapshotPlan {
     std::string id;
-    Look seen;
+    Observation seen;
     BackupSource source;
     NodeDisk disk;
     NodeVolume volume;
@@ -30,8 +30,7 @@ struct SnapshotPlan {
     std::string driver;  // empty: unknown
     ChosenClass chosen;
 
-    const topology::Picture& picture() const { return seen.pictures.front(); }
-    const fleet::Instance& instance() const { return seen.found.inventory.instances.front(); }
+    const InstanceState& state() const { return seen.state(); }
     std::string name() const;  // of the snapshot
     Hint removal() const;      // the command that deletes the snapshot
 };

@@ -3,7 +3,7 @@
 #include "backup/background_saving.h"
 #include "base/interrupt.h"
 #include "base/text.h"
-#include "session/info_fields.h"
+#include "observe/info_fields.h"
 
 #include <fmt/core.h>
 
@@ -33,7 +33,7 @@ Result<std::vector<redis::Value>> poll_disk(Context& context, const fleet::Node&
                                             std::vector<redis::Request> requests, OnDisk& on_disk) {
     const fleet::Call call{&node, std::move(requests)};
     auto replies = context.fleet().exec({&call, 1}, Deadline::after(disk_look)).front().replies;
-    if (const auto info = info_of(replies, {"persistence"}))
+    if (const auto info = observe::info_of(replies, {"persistence"}))
         if (const auto time = redis::count_of(*info, "rdb_last_save_time")) on_disk.saved = rfc3339(*time);
     return replies;
 }
@@ -68,7 +68,8 @@ Result<void> wait_for_fsync(Context& context, const fleet::Node& node, Deadline 
     const Deadline end = Deadline::after(fsync_ends_in).earlier(deadline);
     while (!on_disk.synced && !end.passed()) {
         TRY(context.loop().pause(Deadline::after(disk_looks_again)));
-        const auto info = info_of(poll_disk(context, node, info_requests({"persistence"}), on_disk), {"persistence"});
+        const auto info = observe::info_of(poll_disk(context, node, observe::info_requests({"persistence"}), on_disk),
+                                           {"persistence"});
         if (!info && info.error().code == ErrorCode::interrupted) return fail(info.error());
         if (!info) continue;
         // With no-appendfsync-on-rewrite, no fsync runs during a rewrite.

@@ -10,8 +10,8 @@
 
 namespace redisctl {
 
-Result<NodeVolume> read_node_volume(kube::Client& client, const fleet::Instance& instance, const fleet::Node& node,
-                                    const std::string& directory) {
+Result<NodeVolume> read_node_volume(kube::Client& client, const fleet::InstanceResources& instance,
+                                    const fleet::Node& node, const std::string& directory) {
     TRY_ASSIGN(const kube::PodCondition condition, kube::read_now(client, Deadline::after(Millis(10'000)),
                                                                   kube::read_pod_condition, instance.ns, node.pod));
     const std::string alternative = "to back up without a snapshot: " + Hint("backup rdb");

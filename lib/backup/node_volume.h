@@ -21,7 +21,7 @@ struct NodeVolume {
 
 // Reads the node's pod. directory: as the node reports it; empty: it does not, and /data is assumed. Errors: refused
 // (NO_POD; NO_VOLUME: nothing is mounted there; NO_CLAIM: that is not a PersistentVolumeClaim); those of the API.
-Result<NodeVolume> read_node_volume(kube::Client& client, const fleet::Instance& instance, const fleet::Node& node,
-                                    const std::string& directory);
+Result<NodeVolume> read_node_volume(kube::Client& client, const fleet::InstanceResources& instance,
+                                    const fleet::Node& node, const std::string& directory);
 
 }  // namespace redisctl

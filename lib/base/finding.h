@@ -19,6 +19,7 @@ struct Finding {
     std::string message, hint;
     std::string hint_command = {};  // if the hint is one redisctl command: its name
     bool needs_diagnosis = false;   // the details of the nodes can show the cause and the repair
+    std::vector<std::string> causes = {};  // the diagnosed link faults that the message names
     std::vector<std::string> folded = {};  // text output only: lines for the findings that this one stands for
 };
 

@@ -255,4 +255,11 @@ std::string url_escaped(std::string_view text) {
     return result;
 }
 
+std::string some_of(const std::vector<std::string>& names) {
+    constexpr size_t enough = 5;
+    std::string out;
+    for (size_t i = 0; i < std::min(enough, names.size()); i++) out += (i == 0 ? "" : ", ") + names[i];
+    return names.size() > enough ? out + fmt::format(" and {} more", names.size() - enough) : out;
+}
+
 }  // namespace redisctl

@@ -77,4 +77,7 @@ std::optional<int64_t> parse_rfc3339(std::string_view text);
 // "1 write", "2 writes"
 std::string counted(int64_t number, std::string_view noun);
 
+// "a, b, c, d, e and 995 more": a sentence stays readable with a thousand nodes.
+std::string some_of(const std::vector<std::string>& names);
+
 }  // namespace redisctl

@@ -1,7 +1,7 @@
 #include "client_config/haproxy_match.h"
 
 #include "base/text.h"
-#include "topology/addresses.h"
+#include "model/addresses.h"
 
 #include <algorithm>
 
@@ -13,7 +13,7 @@ constexpr uint16_t kRedisPort = 6379, kSentinelPort = 26379;
 
 bool same(const net::HostPort& known, const HaproxyServer& server, const std::string& ns) {
     if (server.port && *server.port != known.port) return false;
-    const std::string a = topology::plain_host(known.host), b = topology::plain_host(server.host);
+    const std::string a = model::plain_host(known.host), b = model::plain_host(server.host);
     // A short name such as "redis-0.redis-headless" resolves in HAProxy's own namespace.
     return a == b || (!ns.empty() && a == b + "." + ns);
 }

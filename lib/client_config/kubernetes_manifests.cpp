@@ -148,31 +148,31 @@ std::string certificate_volume(const std::string& name, const fleet::TlsHint& tl
 
 }  // namespace
 
-std::string name_pods_by_services(const fleet::Instance& instance, Upstream& upstream) {
+std::string name_pods_by_services(const InstanceState& state, Upstream& upstream) {
     std::string text;
     for (UpstreamNode& backend : upstream.nodes) {
-        const auto node = std::ranges::find(instance.nodes, backend.name, &fleet::Node::name);
-        if (backend.stays || node == instance.nodes.end() || !node->labels.contains(kube::pod_name_label)) continue;
+        const auto node = std::ranges::find(state.nodes, backend.name, &fleet::Node::name);
+        if (backend.stays || node == state.nodes.end() || !node->labels.contains(kube::pod_name_label)) continue;
         const std::string name = service_label(node->pod + "-haproxy");
-        text += fmt::format(pod_service_object, fmt::arg("name", name), fmt::arg("ns", instance.ns),
+        text += fmt::format(pod_service_object, fmt::arg("name", name), fmt::arg("ns", state.ns),
                             fmt::arg("type", "ClusterIP"), fmt::arg("pod", node->pod),
                             fmt::arg("ports", fmt::format("  - {{name: redis, port: {}}}\n", backend.address.port)));
-        backend.address.host = fmt::format("{}.{}.svc", name, instance.ns);
+        backend.address.host = fmt::format("{}.{}.svc", name, state.ns);
         backend.stays = true;
     }
     return text;
 }
 
-std::string haproxy_manifests(const fleet::Instance& instance, const Upstream& upstream, const HaproxyWish& options,
+std::string haproxy_manifests(const InstanceState& state, const Upstream& upstream, const HaproxyWish& options,
                               const std::string& config, const HaproxyDeployment& deployment) {
-    const std::string name = service_label(instance.name + "-haproxy");
+    const std::string name = service_label(state.name + "-haproxy");
     const std::string env = upstream.redis.login ? password_env(name, options, deployment.password) : "";
     std::string mount, volume;
     if (upstream.tls || options.bind_tls) {
         mount = fmt::format("        - {{name: certificates, mountPath: \"{}\"}}\n", options.certificates);
-        volume = certificate_volume(name, instance.nodes.front().tls);
+        volume = certificate_volume(name, state.nodes.front().tls);
     }
-    return fmt::format(haproxy_objects, fmt::arg("name", name), fmt::arg("ns", instance.ns),
+    return fmt::format(haproxy_objects, fmt::arg("name", name), fmt::arg("ns", state.ns),
                        fmt::arg("config", as_yaml_block(config)), fmt::arg("type", deployment.service_type),
                        fmt::arg("write", options.write_port), fmt::arg("read", options.read_port),
                        fmt::arg("checksum", sha256_of(config)), fmt::arg("image", deployment.image),
@@ -180,29 +180,28 @@ std::string haproxy_manifests(const fleet::Instance& instance, const Upstream& u
                        fmt::arg("certificate_volume", volume));
 }
 
-Result<std::string> per_pod_services(const fleet::Instance& instance, const std::string& service_type) {
+Result<std::string> per_pod_services(const InstanceState& state, const std::string& service_type) {
     std::map<std::string, std::string> ports_by_pod;
     std::string text;
-    for (const auto* nodes : {&instance.nodes, &instance.sentinels})
-        for (const fleet::Node& node : *nodes) {
-            const char* port_name = nodes == &instance.nodes ? "redis" : "sentinel";
-            if (node.labels.contains(kube::pod_name_label))
-                ports_by_pod[node.pod] += fmt::format("  - {{name: {}, port: {}}}\n", port_name, node.address.port);
-            else
-                text += fmt::format("# {} has no Service, because it does not belong to a StatefulSet.\n", node.pod);
-        }
+    for (const ProcessState* node : state.processes()) {
+        const char* port_name = node->kind == fleet::NodeKind::sentinel ? "sentinel" : "redis";
+        if (node->labels.contains(kube::pod_name_label))
+            ports_by_pod[node->pod] += fmt::format("  - {{name: {}, port: {}}}\n", port_name, node->address.port);
+        else
+            text += fmt::format("# {} has no Service, because it does not belong to a StatefulSet.\n", node->pod);
+    }
     if (ports_by_pod.empty())
-        return fail(ErrorCode::refused, fmt::format("no Service can select one pod of {}", instance.full_name()),
+        return fail(ErrorCode::refused, fmt::format("no Service can select one pod of {}", state.full_name()),
                     "its pods do not belong to a StatefulSet",
                     Hint("haproxy generate", "--manifests", "--service-type", service_type));
-    if (!instance.sentinels.empty())
+    if (!state.sentinels.empty())
         text +=
             "# For Sentinel clients, each server must announce the address of its Service: set replica-announce-ip "
             "and\n"
             "# replica-announce-port. To verify the result: redisctl uri --outside\n";
     for (const auto& [pod, ports] : ports_by_pod)
         text += fmt::format(pod_service_object, fmt::arg("name", service_label(pod + "-external")),
-                            fmt::arg("ns", instance.ns), fmt::arg("type", service_type), fmt::arg("pod", pod),
+                            fmt::arg("ns", state.ns), fmt::arg("type", service_type), fmt::arg("pod", pod),
                             fmt::arg("ports", ports));
     return text;
 }

@@ -4,7 +4,7 @@
 #include "base/result.h"
 #include "client_config/haproxy_generate.h"
 #include "client_config/upstream.h"
-#include "topology/services.h"
+#include "model/services.h"
 
 #include <string>
 
@@ -16,13 +16,13 @@ struct HaproxyDeployment {
 };
 
 // A Service for each pod of a StatefulSet that has no DNS name, as YAML. Their names replace the IPs in `upstream`.
-std::string name_pods_by_services(const fleet::Instance& instance, Upstream& upstream);
+std::string name_pods_by_services(const InstanceState& state, Upstream& upstream);
 
 // A ConfigMap with `config`, a Deployment and a Service, as YAML. They refer to Secrets, and contain no password.
-std::string haproxy_manifests(const fleet::Instance& instance, const Upstream& upstream, const HaproxyWish& options,
+std::string haproxy_manifests(const InstanceState& state, const Upstream& upstream, const HaproxyWish& options,
                               const std::string& config, const HaproxyDeployment& deployment);
 
 // One Service for each Redis or Sentinel pod of a StatefulSet, as YAML. Errors: refused, if there is no such pod.
-Result<std::string> per_pod_services(const fleet::Instance& instance, const std::string& service_type);
+Result<std::string> per_pod_services(const InstanceState& state, const std::string& service_type);
 
 }  // namespace redisctl::clients

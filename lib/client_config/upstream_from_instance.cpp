@@ -2,9 +2,9 @@
 
 #include "client_config/haproxy_exchange.h"
 #include "client_config/ways_in.h"
+#include "model/services.h"
 #include "net/certificate.h"
 #include "redis/command_facts.h"
-#include "topology/services.h"
 
 #include <fmt/core.h>
 
@@ -17,21 +17,21 @@ namespace {
 using clients::UpstreamService;
 
 // A pod has a DNS name if its governing Service exists. If the Services are unknown, assume that it does.
-bool has_dns_name(const fleet::Node& node, const fleet::Instance& instance) {
-    if (node.dns_name.empty() || !instance.services_known) return !node.dns_name.empty();
+bool has_dns_name(const fleet::Node& node, const InstanceState& state) {
+    if (node.dns_name.empty() || !state.services_known) return !node.dns_name.empty();
     const std::string governing = node.dns_name.substr(node.pod.size() + 1);
-    return std::ranges::any_of(instance.services, [&](const kube::Service& service) {
+    return std::ranges::any_of(state.services, [&](const kube::Service& service) {
         return service.meta.name + "." + service.meta.ns + ".svc" == governing;
     });
 }
 
-clients::UpstreamNode node_of(const Context& context, const fleet::Node& node, const fleet::Instance& instance) {
+clients::UpstreamNode node_of(const Context& context, const fleet::Node& node, const InstanceState& state) {
     clients::UpstreamNode out;
     out.name = node.name;
     out.address = node.address;
     out.also = node.aliases;
     if (!node.pod.empty()) {
-        out.stays = has_dns_name(node, instance);
+        out.stays = has_dns_name(node, state);
         if (!node.address.host.empty()) out.also.push_back(node.address);
         if (!node.dns_name.empty()) out.also.push_back({node.dns_name, node.address.port});
         if (out.stays || node.address.host.empty()) out.address.host = node.dns_name;
@@ -43,16 +43,15 @@ clients::UpstreamNode node_of(const Context& context, const fleet::Node& node, c
 }
 
 // Servers and proxies may address a node by a Service of its own.
-void add_service_addresses(clients::Upstream& upstream, const fleet::Instance& instance,
-                           const topology::Picture& picture) {
-    const topology::AddressBook book(instance, picture);
-    for (const kube::Service& service : instance.services) {
-        const std::optional<uint16_t> port = topology::redis_port(service, instance);
+void add_service_addresses(clients::Upstream& upstream, const InstanceState& state) {
+    const model::AddressBook book(state);
+    for (const kube::Service& service : state.services) {
+        const std::optional<uint16_t> port = model::redis_port(service, state);
         if (!port) continue;
         const net::HostPort name{fmt::format("{}.{}.svc", service.meta.name, service.meta.ns), *port};
         if (service.cluster_ip != "None") upstream.cluster_ip_services.push_back(name);
-        const std::optional<size_t> node = book.of_pod(topology::pinned_pod(service));
-        if (!node || !topology::is_per_pod(service, instance)) continue;
+        const std::optional<size_t> node = book.of_pod(model::pinned_pod(service));
+        if (!node || !model::is_per_pod(service, state)) continue;
         std::vector<net::HostPort>& also = upstream.nodes[*node].also;
         also.insert(also.end(), {name, {service.cluster_ip, *port}});
     }
@@ -93,17 +92,16 @@ UpstreamService service_inside(const kube::Service& service, uint16_t port, bool
 class Services {
   public:
     // `names`: as above.
-    Services(const fleet::Instance& instance, const topology::Picture& picture, From from,
-             const std::vector<std::string>& names)
-        : instance_(instance), picture_(picture), from_(from), names_(names) {}
+    Services(const InstanceState& state, From from, const std::vector<std::string>& names)
+        : state_(state), from_(from), names_(names) {}
 
     // The first Service of the type, preferring one that currently routes to `role`.
     std::optional<UpstreamService> of_type(std::string_view type, std::string_view role) const {
         std::optional<UpstreamService> best;
-        for (const topology::ServicePicture& seen : picture_.services) {
+        for (const ServiceState& seen : state_.routes) {
             if (seen.type != type) continue;
             const kube::Service* service = find(seen.name);
-            const auto port = service ? topology::redis_port(*service, instance_) : std::nullopt;
+            const auto port = service ? model::redis_port(*service, state_) : std::nullopt;
             const bool leads = seen.routes_to == role;
             if (!port || (best && (!leads || best->leads_there))) continue;
             if (auto found = see(*service, *port, leads, seen.ready)) best = std::move(found);
@@ -115,15 +113,14 @@ class Services {
     // one with an address.
     std::optional<UpstreamService> of_sentinels() const {
         std::optional<UpstreamService> best;
-        for (const topology::ServicePicture& seen : picture_.services) {
+        for (const ServiceState& seen : state_.routes) {
             const kube::Service* service = find(seen.name);
-            const auto port = service ? topology::sentinel_port(*service, instance_) : std::nullopt;
+            const auto port = service ? model::sentinel_port(*service, state_) : std::nullopt;
             if (!port) continue;
             // Skip a per-pod Service: it does not reach all Sentinels.
             const kube::LabelSelector selector{true, service->selector, {}};
             const auto is_selected = [&](const fleet::Node& one) { return selector.selects(one.labels); };
-            if (instance_.sentinels.size() > 1 && std::ranges::count_if(instance_.sentinels, is_selected) == 1)
-                continue;
+            if (state_.sentinels.size() > 1 && std::ranges::count_if(state_.sentinels, is_selected) == 1) continue;
             auto next = see(*service, *port, true, seen.ready);
             if (!next) continue;
             const bool better = !best || (next->certified && !best->certified) ||
@@ -135,30 +132,29 @@ class Services {
 
   private:
     const kube::Service* find(const std::string& name) const {
-        const auto found = std::find_if(instance_.services.begin(), instance_.services.end(),
+        const auto found = std::find_if(state_.services.begin(), state_.services.end(),
                                         [&](const kube::Service& one) { return one.meta.name == name; });
-        return found == instance_.services.end() ? nullptr : &*found;
+        return found == state_.services.end() ? nullptr : &*found;
     }
 
     std::optional<UpstreamService> see(const kube::Service& service, uint16_t port, bool leads,
                                        const std::vector<std::string>& behind) const {
         if (from_ == From::inside) return service_inside(service, port, leads, names_);
-        const std::vector<net::HostPort> ways = clients::ways_into(service, port, instance_, behind);
+        const std::vector<net::HostPort> ways = clients::ways_into(service, port, state_, behind);
         if (ways.empty()) return std::nullopt;
         return UpstreamService{ways.front().host, ways.front().port, leads, service.meta.name,
                                is_certified(ways.front().host, names_)};
     }
 
-    const fleet::Instance& instance_;
-    const topology::Picture& picture_;
+    const InstanceState& state_;
     const From from_;
     const std::vector<std::string>& names_;
 };
 
 // Whether a server requires client certificates, which is the default (tls-auth-clients in redis.conf).
-bool asks_for_certificate(Context& context, const fleet::Instance& instance) {
+bool asks_for_certificate(Context& context, const InstanceState& state) {
     std::vector<fleet::Call> calls;
-    for (const fleet::Node& node : instance.nodes)
+    for (const NodeState& node : state.nodes)
         if (!node.not_running) calls.push_back({&node, {{"CONFIG", "GET", "tls-auth-clients"}}});
     for (const fleet::Outcome& outcome : context.ask(calls))
         if (outcome.replies && outcome.replies->front().elements.size() == 2)
@@ -167,32 +163,29 @@ bool asks_for_certificate(Context& context, const fleet::Instance& instance) {
 }
 
 // Whether the Sentinel flags the master as s_down although it answers redisctl.
-bool misses_master(const topology::Picture& picture, const topology::SentinelPicture& sentinel) {
+bool misses_master(const InstanceState& state, const SentinelState& sentinel) {
     if (!sentinel.master || !redis::has_flag(sentinel.master->flags, "s_down")) return false;
-    return std::any_of(picture.nodes.begin(), picture.nodes.end(), [&](const topology::NodePicture& node) {
-        return node.name == sentinel.master_node && node.view && node.view->role == redis::Role::master;
-    });
+    return std::any_of(state.nodes.begin(), state.nodes.end(),
+                       [&](const NodeState& node) { return node.name == sentinel.master_node && node.is_master(); });
 }
 
 // The master address that a Sentinel reports, if it is unreachable from outside the cluster.
-std::string told_inside(const fleet::Instance& instance, const topology::Picture& picture) {
-    for (const topology::SentinelPicture& sentinel : picture.sentinels)
-        for (const fleet::Node& node : instance.nodes) {
+std::string told_inside(const InstanceState& state) {
+    for (const SentinelState& sentinel : state.sentinels)
+        for (const NodeState& node : state.nodes) {
             if (!sentinel.master || node.name != sentinel.master_node) continue;
             const net::HostPort told{sentinel.master->host,
                                      static_cast<uint16_t>(sentinel.master->port.value_or(node.address.port))};
-            if (!clients::works_outside(told, node, clients::ways_to_node(node, instance, picture)))
-                return net::to_string(told);
+            if (!clients::works_outside(told, node, clients::ways_to_node(node, state))) return net::to_string(told);
         }
     return {};
 }
 
 // Gives each node the first external address that routes only to it. Removes nodes without one.
-void go_outside(std::vector<clients::UpstreamNode>& upstream, const std::vector<fleet::Node>& nodes,
-                const fleet::Instance& instance, const topology::Picture& picture,
+void go_outside(std::vector<clients::UpstreamNode>& upstream, const auto& nodes, const InstanceState& state,
                 const std::vector<std::string>& names) {
     for (size_t i = 0; i < upstream.size(); i++) {
-        const std::vector<net::HostPort> ways = clients::ways_to_node(nodes[i], instance, picture);
+        const std::vector<net::HostPort> ways = clients::ways_to_node(nodes[i], state);
         upstream[i].address = ways.empty() ? net::HostPort() : ways.front();
         upstream[i].stays = true;
         upstream[i].certified = is_certified(upstream[i].address.host, names);
@@ -202,21 +195,19 @@ void go_outside(std::vector<clients::UpstreamNode>& upstream, const std::vector<
 
 }  // namespace
 
-clients::Upstream upstream_of(Context& context, const Look& look, size_t i, From from) {
-    const fleet::Instance& instance = look.found.inventory.instances[i];
-    const topology::Picture& picture = look.pictures[i];
+clients::Upstream upstream_of(Context& context, const Observation& look, size_t i, From from) {
+    const InstanceState& state = look.instances[i];
     const Globals& globals = context.globals();
     clients::Upstream out;
-    out.name = instance.name;
-    out.ns = instance.ns;
-    out.master = picture.master;
+    out.name = state.name;
+    out.ns = state.ns;
+    out.master = state.masters.agreed;
     out.client_certificate = !globals.cert.empty();
     out.insecure = globals.insecure;
     std::vector<std::string> names;
-    for (size_t n = 0; n < instance.nodes.size(); n++) {
-        const fleet::Node& node = instance.nodes[n];
-        clients::UpstreamNode upstream = node_of(context, node, instance);
-        if (const auto& view = picture.nodes[n].view) {
+    for (const NodeState& node : state.nodes) {
+        clients::UpstreamNode upstream = node_of(context, node, state);
+        if (const auto& view = node.view) {
             upstream.role = view->role;
             upstream.linked = view->role == redis::Role::replica && view->link_up == true;
             out.replicated = out.replicated || upstream.linked;
@@ -232,44 +223,42 @@ clients::Upstream upstream_of(Context& context, const Look& look, size_t i, From
         }
         out.nodes.push_back(std::move(upstream));
     }
-    for (size_t n = 0; n < instance.sentinels.size(); n++) {
-        const fleet::Node& node = instance.sentinels[n];
-        out.sentinels.push_back(node_of(context, node, instance));
+    for (const SentinelState& node : state.sentinels) {
+        out.sentinels.push_back(node_of(context, node, state));
         out.sentinel_tls = out.sentinel_tls || out.sentinels.back().tls;
-        if (picture.sentinels[n].master)
-            out.known_sentinels =
-                std::max(out.known_sentinels, picture.sentinels[n].master->known_sentinels.value_or(0) + 1);
-        out.sentinels_miss_master = out.sentinels_miss_master || misses_master(picture, picture.sentinels[n]);
+        if (node.master)
+            out.known_sentinels = std::max(out.known_sentinels, node.master->known_sentinels.value_or(0) + 1);
+        out.sentinels_miss_master = out.sentinels_miss_master || misses_master(state, node);
         if (std::optional<clients::Credential> login = credential_of(context, node); login && !out.sentinel.login)
             out.sentinel = std::move(*login);
-        if (picture.sentinels[n].master && out.master_name.empty()) out.master_name = picture.sentinels[n].master->name;
+        if (node.master && out.master_name.empty()) out.master_name = node.master->name;
     }
-    if (out.tls && out.client_certificate) out.client_certificate = asks_for_certificate(context, instance);
-    add_service_addresses(out, instance, picture);
+    if (out.tls && out.client_certificate) out.client_certificate = asks_for_certificate(context, state);
+    add_service_addresses(out, state);
     out.outside = from == From::outside && out.in_kubernetes();
-    const Services services(instance, picture, out.outside ? From::outside : From::inside, names);
+    const Services services(state, out.outside ? From::outside : From::inside, names);
     out.master_service = services.of_type("master", "master");
-    if (!out.master_service && instance.nodes.size() == 1) out.master_service = services.of_type("all", "master");
+    if (!out.master_service && state.nodes.size() == 1) out.master_service = services.of_type("all", "master");
     // Only a proxy that was seen to reach the master is offered: another one may be for reads.
     if (auto proxy = services.of_type("proxy", "master"); proxy && proxy->leads_there)
         out.proxy_service = std::move(proxy);
     out.replica_service = services.of_type("replicas", "replica");
     if (!out.sentinels.empty()) out.sentinel_service = services.of_sentinels();
     if (out.outside) {
-        go_outside(out.nodes, instance.nodes, instance, picture, names);
-        go_outside(out.sentinels, instance.sentinels, instance, picture, names);
-        out.told_inside = told_inside(instance, picture);
+        go_outside(out.nodes, state.nodes, state, names);
+        go_outside(out.sentinels, state.sentinels, state, names);
+        out.told_inside = told_inside(state);
     }
     return out;
 }
 
-void add_server_rules(Context& context, const fleet::Instance& instance,
+void add_server_rules(Context& context, const InstanceState& state,
                       const std::vector<clients::HaproxyBackend>& backends, clients::Upstream& upstream) {
     std::vector<redis::Request> requests{{"ACL", "LIST"}, {"INFO", "replication"}};
     for (const std::string& name : clients::commands_of_checks(backends, upstream))
         requests.push_back(redis::command_info_request({name}));
     std::vector<fleet::Call> calls;
-    for (const fleet::Node& node : instance.nodes)
+    for (const NodeState& node : state.nodes)
         if (!node.not_running) calls.push_back({&node, requests});
     clients::ServerRules& rules = upstream.rules;
     std::optional<redis::AclUsers> common;

@@ -3,8 +3,8 @@
 
 #include "client_config/haproxy_backends.h"
 #include "client_config/upstream.h"
+#include "observe/roles.h"
 #include "session/context.h"
-#include "session/look.h"
 
 #include <vector>
 
@@ -14,10 +14,10 @@ namespace redisctl {
 enum class From { inside, outside };
 
 // Describes the i-th instance of `look`. The result contains passwords; print them only with --with-secrets.
-clients::Upstream upstream_of(Context& context, const Look& look, size_t i, From from = From::inside);
+clients::Upstream upstream_of(Context& context, const Observation& look, size_t i, From from = From::inside);
 
 // Asks the nodes about their users, and about the commands that the checks of these backends send.
-void add_server_rules(Context& context, const fleet::Instance& instance,
+void add_server_rules(Context& context, const InstanceState& state,
                       const std::vector<clients::HaproxyBackend>& backends, clients::Upstream& upstream);
 
 }  // namespace redisctl

@@ -13,7 +13,7 @@ std::string_view pod_of(std::string_view node) {
 
 }  // namespace
 
-std::vector<net::HostPort> ways_into(const kube::Service& service, uint16_t port, const fleet::Instance& instance,
+std::vector<net::HostPort> ways_into(const kube::Service& service, uint16_t port, const InstanceState& state,
                                      const std::vector<std::string>& behind) {
     std::vector<net::HostPort> ways;
     ways.reserve(service.outside.size());
@@ -21,7 +21,7 @@ std::vector<net::HostPort> ways_into(const kube::Service& service, uint16_t port
     const auto open = std::ranges::find(service.ports, port, &kube::ServicePort::port);
     if (open == service.ports.end() || open->node_port == 0) return ways;
     for (const std::string& node : behind) {
-        const kube::Pod* pod = kube::pod_named(instance.pods, pod_of(node));
+        const kube::Pod* pod = kube::pod_named(state.pods, pod_of(node));
         if (pod == nullptr || pod->machine_ip.empty()) continue;
         const net::HostPort way{pod->machine_ip, open->node_port};
         if (std::ranges::find(ways, way) == ways.end()) ways.push_back(way);
@@ -29,10 +29,9 @@ std::vector<net::HostPort> ways_into(const kube::Service& service, uint16_t port
     return ways;
 }
 
-std::vector<net::HostPort> ways_to_node(const fleet::Node& node, const fleet::Instance& instance,
-                                        const topology::Picture& picture) {
+std::vector<net::HostPort> ways_to_node(const fleet::Node& node, const InstanceState& state) {
     std::vector<net::HostPort> ways;
-    for (const topology::ServicePicture& seen : picture.services) {
+    for (const ServiceState& seen : state.routes) {
         std::vector<std::string> behind = seen.ready;
         behind.insert(behind.end(), seen.not_ready.begin(), seen.not_ready.end());
         // Skip role-based Services: they may route to another pod later.
@@ -40,15 +39,15 @@ std::vector<net::HostPort> ways_to_node(const fleet::Node& node, const fleet::In
             seen.type == "replicas" || seen.type == "proxy")
             continue;
         const auto service =
-            std::ranges::find_if(instance.services, [&](const auto& one) { return one.meta.name == seen.name; });
-        if (service == instance.services.end()) continue;
-        const auto port = node.kind == fleet::NodeKind::sentinel ? topology::sentinel_port(*service, instance)
-                                                                 : topology::redis_port(*service, instance);
+            std::ranges::find_if(state.services, [&](const auto& one) { return one.meta.name == seen.name; });
+        if (service == state.services.end()) continue;
+        const auto port = node.kind == fleet::NodeKind::sentinel ? model::sentinel_port(*service, state)
+                                                                 : model::redis_port(*service, state);
         if (!port) continue;
-        for (net::HostPort& way : ways_into(*service, *port, instance, behind)) ways.push_back(std::move(way));
+        for (net::HostPort& way : ways_into(*service, *port, state, behind)) ways.push_back(std::move(way));
     }
     // hostNetwork: the pod's address is its machine's.
-    if (const kube::Pod* pod = kube::pod_named(instance.pods, node.pod);
+    if (const kube::Pod* pod = kube::pod_named(state.pods, node.pod);
         pod != nullptr && !pod->ip.empty() && pod->ip == pod->machine_ip)
         ways.push_back(node.address);
     return ways;

@@ -16,17 +16,17 @@
 
 namespace redisctl {
 
-Result<std::vector<NodeToSet>> nodes_to_set(const Context& context, const Look& seen,
+Result<std::vector<NodeToSet>> nodes_to_set(const Context& context, const Observation& seen,
                                             const std::function<bool(const std::string& name)>& wanted) {
     TRY_ASSIGN(const NodeNames names, NodeNames::among(seen.found, {}, context.globals().nodes));
-    const std::vector<topology::NodePicture>& pictures = seen.pictures.front().nodes;
+    const std::vector<NodeState>& states = seen.state().nodes;
     std::vector<NodeToSet> nodes;
-    for (const fleet::Node& node : seen.found.inventory.instances.front().nodes) {
-        const auto known = std::ranges::find(pictures, node.name, &topology::NodePicture::name);
-        if (!names.has(node.name) || known == pictures.end() || !wanted(node.name)) continue;
+    for (const fleet::Node& node : seen.state().nodes) {
+        const auto known = std::ranges::find(states, node.name, &NodeState::name);
+        if (!names.has(node.name) || known == states.end() || !wanted(node.name)) continue;
         if (!known->view)
             return fail(Error{ErrorCode::refused, fmt::format("{} does not respond", node.name),
-                              known->error ? known->error->message : std::string(),
+                              known->error() ? known->error()->message : std::string(),
                               "select the nodes to change: --node NODE", reasons::node_silent});
         nodes.push_back({&node, known->view->role});
     }
@@ -149,9 +149,9 @@ changes::Task task_for(Context& context, std::span<SettingChange> changes, AtSta
 
 }  // namespace
 
-Result<std::optional<SettingsSet>> set_everywhere(Context& context, changes::Change& change, const Look& seen,
+Result<std::optional<SettingsSet>> set_everywhere(Context& context, changes::Change& change, const Observation& seen,
                                                   std::vector<SettingChange>& changes, AtStart at_start, bool rewrite) {
-    change.examined(seen.found.inventory.instances.front(), seen.pictures.front());
+    change.examined(seen.state());
     SettingsSet set;
     std::vector<changes::Task> tasks;
     std::vector<const fleet::Node*> nodes;
@@ -171,8 +171,7 @@ Result<std::optional<SettingsSet>> set_everywhere(Context& context, changes::Cha
 
     // A new password on all nodes locks this run out on purpose.
     const auto passwords = std::ranges::count(changes, "requirepass", &SettingChange::parameter);
-    changes::Proposal proposal{.lock_is_optional = true,
-                               .reconnects = passwords < std::ssize(seen.pictures.front().nodes)};
+    changes::Proposal proposal{.lock_is_optional = true, .reconnects = passwords < std::ssize(seen.state().nodes)};
     TRY_ASSIGN(proposal.consent.warning, warning_for(context, changes));
     proposal.describe = [&](changes::OperationResult& result) {
         for (const SettingChange& one : changes)

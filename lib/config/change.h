@@ -4,10 +4,10 @@
 #include "base/result.h"
 #include "changes/runner/change.h"
 #include "fleet/node.h"
+#include "observe/roles.h"
 #include "redis/node_view.h"
 #include "redis/value.h"
 #include "session/context.h"
-#include "session/look.h"
 
 #include <functional>
 #include <map>
@@ -26,7 +26,7 @@ struct NodeToSet {
 // Of the instance that was looked at, those that --node names and that are `wanted`; replicas first: what does not work
 // is better known before the master has it. Errors: not_found for a name; refused NODE_SILENT for one that does not
 // answer.
-Result<std::vector<NodeToSet>> nodes_to_set(const Context& context, const Look& seen,
+Result<std::vector<NodeToSet>> nodes_to_set(const Context& context, const Observation& seen,
                                             const std::function<bool(const std::string& name)>& wanted);
 
 struct SettingChange {
@@ -57,7 +57,7 @@ struct SettingsSet {
 // reads only at its start is skipped with AtStart::passes, and its change says so. What goes wrong is in the changes.
 // nullopt: it was a dry run. Errors: why nothing was set.
 enum class AtStart { fails, passes };
-Result<std::optional<SettingsSet>> set_everywhere(Context& context, changes::Change& change, const Look& seen,
+Result<std::optional<SettingsSet>> set_everywhere(Context& context, changes::Change& change, const Observation& seen,
                                                   std::vector<SettingChange>& changes, AtStart at_start, bool rewrite);
 
 }  // namespace redisctl

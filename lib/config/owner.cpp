@@ -4,9 +4,9 @@
 #include "kube/failover_wishes.h"
 #include "kube/ownership.h"
 #include "kube/reads.h"
+#include "observe/operators.h"
 #include "redis/sensitive.h"
 #include "session/node_container.h"
-#include "session/operators.h"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -23,12 +23,12 @@ std::string name_in(const std::string& line) {
 }
 
 // A merge patch replaces the whole list, so the patch must repeat the existing entries.
-std::string patch_of(const fleet::Instance& instance, const std::string& failover, std::vector<std::string> lines,
+std::string patch_of(const InstanceState& state, const std::string& failover, std::vector<std::string> lines,
                      const SettingValues& settings) {
     std::erase_if(lines, [&](const std::string& line) { return settings.contains(name_in(line)); });
     for (const auto& [parameter, value] : settings) lines.push_back(fmt::format("{} {}", parameter, value));
     const nlohmann::ordered_json patch{{"spec", {{"redis", {{"customConfig", lines}}}}}};
-    return Hint::kubectl("patch redisfailover", failover, "-n", instance.ns, "--type", "merge", "-p", patch.dump());
+    return Hint::kubectl("patch redisfailover", failover, "-n", state.ns, "--type", "merge", "-p", patch.dump());
 }
 
 Result<kube::FailoverWishes> wishes_of(kube::Client& client, const std::string& ns, const std::string& failover) {
@@ -36,12 +36,11 @@ Result<kube::FailoverWishes> wishes_of(kube::Client& client, const std::string& 
 }
 
 // The Spotahome operator reapplies the settings in customConfig every 30 s, and no others.
-Result<std::vector<std::string>> operator_notes(Context& context, const fleet::Instance& instance,
-                                                SettingValues settings) {
-    const std::string name = failover_name(instance);
+Result<std::vector<std::string>> operator_notes(Context& context, const InstanceState& state, SettingValues settings) {
+    const std::string name = observe::failover_name(state);
     std::vector<std::string> notes;
     if (name.empty() || context.client() == nullptr) return notes;
-    const Result<kube::FailoverWishes> wishes = wishes_of(*context.client(), instance.ns, name);
+    const Result<kube::FailoverWishes> wishes = wishes_of(*context.client(), state.ns, name);
     if (!wishes && wishes.error().code == ErrorCode::interrupted) return fail(wishes.error());
     if (!wishes)
         return std::vector{fmt::format("cannot check whether the operator will revert the change within 30 s: {}",
@@ -58,27 +57,26 @@ Result<std::vector<std::string>> operator_notes(Context& context, const fleet::I
     // Passwords belong in a Secret, never in a command line.
     std::erase_if(settings, [](const auto& setting) { return redis::is_secret_parameter(setting.first); });
     if (!settings.empty())
-        notes.push_back(
-            fmt::format("to keep the change: {}", patch_of(instance, name, wishes->redis_config, settings)));
+        notes.push_back(fmt::format("to keep the change: {}", patch_of(state, name, wishes->redis_config, settings)));
     return notes;
 }
 
 }  // namespace
 
-std::string operator_patch(Context& context, const fleet::Instance& instance, const SettingValues& settings) {
-    const std::string name = failover_name(instance);
+std::string operator_patch(Context& context, const InstanceState& state, const SettingValues& settings) {
+    const std::string name = observe::failover_name(state);
     if (name.empty() || context.client() == nullptr) return {};
-    const Result<kube::FailoverWishes> wishes = wishes_of(*context.client(), instance.ns, name);
-    return wishes ? patch_of(instance, name, wishes->redis_config, settings) : std::string();
+    const Result<kube::FailoverWishes> wishes = wishes_of(*context.client(), state.ns, name);
+    return wishes ? patch_of(state, name, wishes->redis_config, settings) : std::string();
 }
 
-Result<std::vector<std::string>> lasting_of(Context& context, const Look& look, const SettingValues& settings,
+Result<std::vector<std::string>> lasting_of(Context& context, const Observation& look, const SettingValues& settings,
                                             bool rewrite) {
-    const fleet::Instance& instance = look.found.inventory.instances.front();
-    TRY_ASSIGN(std::vector<std::string> notes, operator_notes(context, instance, settings));
+    const InstanceState& state = look.state();
+    TRY_ASSIGN(std::vector<std::string> notes, operator_notes(context, state, settings));
     if (!notes.empty()) return notes;
     if (context.client() != nullptr)
-        notes = kube::read_ownership(*context.client(), pods_running(instance, instance.nodes))
+        notes = kube::read_ownership(*context.client(), pods_running(state, state.nodes))
                     .notes("restore its own settings, at the latest when a pod restarts");
     if (context.in_kubernetes() && rewrite)
         notes.emplace_back(

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "base/result.h"
+#include "observe/roles.h"
 #include "session/context.h"
-#include "session/look.h"
 
 #include <map>
 #include <string>
@@ -15,11 +15,11 @@ using SettingValues = std::map<std::string, std::string>;  // by parameter, in l
 
 // Plan notes for these settings: which ones an operator reverts, which are lost at a pod restart, and the command that
 // persists them. `look` must hold one instance. Errors: interrupted.
-Result<std::vector<std::string>> lasting_of(Context& context, const Look& look, const SettingValues& settings,
+Result<std::vector<std::string>> lasting_of(Context& context, const Observation& look, const SettingValues& settings,
                                             bool rewrite);
 
 // The command that persists the settings in the Spotahome operator's RedisFailover; empty if that is absent or
 // unreadable.
-std::string operator_patch(Context& context, const fleet::Instance& instance, const SettingValues& settings);
+std::string operator_patch(Context& context, const InstanceState& state, const SettingValues& settings);
 
 }  // namespace redisctl

@@ -12,7 +12,7 @@ std::vector<redis::Request> parameter_requests(const std::vector<std::string>& p
     return all;
 }
 
-Result<Parameters> parameters_of(const AskedNode& node) {
+Result<Parameters> parameters_of(const observe::AskedNode& node) {
     TRY(node.replies);
     Parameters parameters;
     for (const redis::Value& reply : *node.replies) {

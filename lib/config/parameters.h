@@ -1,8 +1,8 @@
 // CONFIG GET of one node: what is asked, read and shown.
 #pragma once
 
+#include "observe/ask_each.h"
 #include "redis/info_fields.h"
-#include "session/ask_each.h"
 
 #include <string>
 #include <vector>
@@ -15,7 +15,7 @@ using Parameters = redis::InfoFields;
 std::vector<redis::Request> parameter_requests(const std::vector<std::string>& patterns);
 
 // Errors: the node's own, and those of its replies.
-Result<Parameters> parameters_of(const AskedNode& node);
+Result<Parameters> parameters_of(const observe::AskedNode& node);
 
 // A password is hidden.
 std::string shown_value(const std::string& name, const std::string& value);

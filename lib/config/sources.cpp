@@ -4,7 +4,7 @@
 #include "fleet/process.h"
 #include "kube/config_map.h"
 #include "kube/failover_wishes.h"
-#include "session/operators.h"
+#include "observe/operators.h"
 
 #include <fmt/core.h>
 
@@ -48,7 +48,7 @@ std::vector<ConfigSource> sources_in_pod(const kube::Pod& pod, const FilesByConf
 
 }  // namespace
 
-Result<ConfigSources> read_config_sources(Context& context, const fleet::Instance& instance) {
+Result<ConfigSources> read_config_sources(Context& context, const InstanceState& instance) {
     kube::Client& client = *context.client();
     const Deadline deadline = Deadline::after(sources_read_in);
     std::map<std::string, kube::Reading<kube::ConfigMapTexts>> config_maps;
@@ -56,7 +56,7 @@ Result<ConfigSources> read_config_sources(Context& context, const fleet::Instanc
         for (const kube::Volume& volume : pod->volumes)
             if (const std::string& name = volume.config_map; !name.empty() && !config_maps.contains(name))
                 config_maps.emplace(name, kube::read_config_map(client, instance.ns, name, deadline));
-    const std::string failover = failover_name(instance);
+    const std::string failover = observe::failover_name(instance);
     std::optional<kube::Reading<kube::FailoverWishes>> failover_read;
     if (!failover.empty()) failover_read = kube::read_failover_wishes(client, instance.ns, failover, deadline);
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "base/result.h"
+#include "model/instance_state.h"
 #include "redis/directives.h"
 #include "session/context.h"
 
@@ -28,6 +29,6 @@ struct ConfigSources {
 };
 
 // Of one instance, in Kubernetes. Errors: interrupted.
-Result<ConfigSources> read_config_sources(Context& context, const fleet::Instance& instance);
+Result<ConfigSources> read_config_sources(Context& context, const InstanceState& instance);
 
 }  // namespace redisctl

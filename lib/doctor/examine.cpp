@@ -1,19 +1,19 @@
 #include "doctor/examine.h"
 
 #include "doctor/failover_readiness.h"
-#include "health/crash_loop.h"
-#include "health/findings.h"
-#include "health/guard_presence.h"
-#include "health/link_findings.h"
-#include "health/lockout.h"
-#include "health/unfinished_upgrades.h"
 #include "kube/reads.h"
-#include "session/left_changes.h"
-#include "session/lost_data.h"
-#include "session/operators.h"
-#include "topology/data_difference.h"
-#include "topology/findings.h"
-#include "topology/pod_scripts.h"
+#include "model/data_difference.h"
+#include "observe/crash_loop.h"
+#include "observe/guard_presence.h"
+#include "observe/left_changes.h"
+#include "observe/lost_data.h"
+#include "observe/operators.h"
+#include "observe/unfinished_upgrades.h"
+#include "rules/condition/findings.h"
+#include "rules/findings.h"
+#include "rules/links/link_findings.h"
+#include "rules/links/lockout.h"
+#include "rules/pod_scripts.h"
 
 #include <algorithm>
 #include <map>
@@ -22,24 +22,23 @@ namespace redisctl {
 
 namespace {
 
-using failover::Facts;
-using failover::Surroundings;
+using rules::Surroundings;
 
 constexpr Millis examination_in{15'000};
 
 // Pods and policies, all at once.
-Surroundings look_around(Context& context, const Facts& facts) {
+Surroundings look_around(Context& context, const InstanceState& state) {
     Surroundings around;
-    if (context.client() == nullptr || facts.instance.ns.empty()) return around;
+    if (context.client() == nullptr || state.ns.empty()) return around;
     const Deadline deadline = Deadline::after(examination_in);
     kube::Client& client = *context.client();
     std::map<std::string, kube::Reading<kube::PodCondition>> readings;
-    for (const kube::Pod* pod : facts.instance.pods)
+    for (const kube::Pod* pod : state.pods)
         readings.emplace(pod->meta.name, kube::read_pod_condition(client, pod->meta.ns, pod->meta.name, deadline));
-    const auto policies = kube::list_network_policies(client, facts.instance.ns);
+    const auto policies = kube::list_network_policies(client, state.ns);
     std::optional<kube::Reading<kube::FailoverWishes>> wishes;
-    if (const std::string name = failover_name(facts.instance); !name.empty() && facts.picture.traits().has_operator())
-        wishes = kube::read_failover_wishes(client, facts.instance.ns, name, deadline);
+    if (const std::string name = observe::failover_name(state); !name.empty() && state.traits().has_operator())
+        wishes = kube::read_failover_wishes(client, state.ns, name, deadline);
     for (auto& [name, reading] : readings) around.pods.emplace(name, kube::await(client, reading, deadline));
     around.policies = kube::await(client, *policies, deadline);
     if (wishes)
@@ -48,13 +47,13 @@ Surroundings look_around(Context& context, const Facts& facts) {
 }
 
 // Those that answered, and we had nothing to log in with.
-std::vector<std::string> open_nodes(Context& context, const Facts& facts) {
+std::vector<std::string> open_nodes(Context& context, const InstanceState& state) {
     std::vector<std::string> open;
     if (!context.globals().cert.empty()) return open;
-    for (size_t i = 0; i < facts.nodes.size(); i++) {
-        if (!facts.nodes[i].view) continue;
-        const Result<std::optional<redis::Login>> login = context.login(facts.instance.nodes[i]);
-        if (login && !*login) open.push_back(facts.instance.nodes[i].name);
+    for (const NodeState& node : state.nodes) {
+        if (!node.view) continue;
+        const Result<std::optional<redis::Login>> login = context.login(node);
+        if (login && !*login) open.push_back(node.name);
     }
     return open;
 }
@@ -84,79 +83,76 @@ void replace_data_findings(std::vector<Finding>& findings, std::vector<Finding> 
 }
 
 // The StatefulSet's pod template has the new image, which the hint needs.
-void explain_unfinished_upgrades(Context& context, const Facts& facts, std::vector<Finding>& findings) {
-    std::vector<Finding> explained = find_unfinished_upgrades(context, facts.instance, facts.picture);
+void explain_unfinished_upgrades(Context& context, const InstanceState& state, std::vector<Finding>& findings) {
+    std::vector<Finding> explained = observe::find_unfinished_upgrades(context, state);
     const auto is_unfinished = [](const Finding& finding) { return finding.code == "UPGRADE_UNFINISHED"; };
     if (std::ranges::any_of(explained, is_unfinished)) std::erase_if(findings, is_unfinished);
     add_new(findings, std::move(explained));
 }
 
-void examine_instance(Context& context, const Facts& facts, std::vector<Finding>& findings) {
-    add_sentinel_findings(findings, facts.sentinel_findings);
-    Surroundings around = look_around(context, facts);
-    around.open_nodes = open_nodes(context, facts);
-    const std::vector<health::FaultyLink> faulty = health::faulty_links(facts);
-    add_new(findings, failover::find_about_condition(facts, around));
-    replace_data_findings(findings, health::find_about_candidates(facts, faulty));
-    explain_unfinished_upgrades(context, facts, findings);
-    add_new(findings, health::find_abandoned_budget(context.client(), facts));
-    topology::Findings about_scripts(facts.instance, facts.picture);
-    topology::find_about_scripts(about_scripts, facts.instance, facts.picture);
+void examine_instance(Context& context, const InstanceState& state, std::vector<Finding>& findings) {
+    add_sentinel_findings(findings, state.sentinel_group.findings);
+    Surroundings around = look_around(context, state);
+    around.open_nodes = open_nodes(context, state);
+    const std::vector<rules::FaultyLink> faulty = rules::faulty_links(state);
+    add_new(findings, rules::find_about_condition(state, around));
+    replace_data_findings(findings, rules::find_about_candidates(state, faulty));
+    explain_unfinished_upgrades(context, state, findings);
+    add_new(findings, observe::find_abandoned_budget(context.client(), state));
+    rules::Findings about_scripts(state);
+    rules::find_about_scripts(about_scripts, state);
     add_new(findings, about_scripts.take());
-    health::explain_link_findings(facts, faulty, findings);
-    add_new(findings, health::find_link_faults(facts, faulty, findings));
-    add_new(findings, doctor::find_failover_obstacles(facts, findings));
+    rules::explain_link_findings(state, faulty, findings);
+    add_new(findings, rules::find_link_faults(state, faulty, findings));
+    add_new(findings, doctor::find_failover_obstacles(state, findings));
 }
 
-bool has_trouble_to_diagnose(const topology::Picture& picture) {
+bool has_trouble_to_diagnose(const InstanceState& state) {
     const auto asks_for_diagnosis = [](const Finding& finding) {
         return finding.needs_diagnosis || finding.code == "REPLICA_SYNCING";
     };
-    const auto locks_out = [](const auto& one) { return one.error && health::may_be_lockout(*one.error); };
-    return std::ranges::any_of(picture.findings, asks_for_diagnosis) || std::ranges::any_of(picture.nodes, locks_out) ||
-           std::ranges::any_of(picture.sentinels, locks_out) ||
-           std::ranges::any_of(picture.nodes, [&](const topology::NodePicture& node) {
-               return !topology::doubt_about_data(picture, node).empty();
-           });
+    const auto locks_out = [](const auto& one) { return one.error() && rules::may_be_lockout(*one.error()); };
+    return std::ranges::any_of(state.findings, asks_for_diagnosis) || std::ranges::any_of(state.nodes, locks_out) ||
+           std::ranges::any_of(state.sentinels, locks_out) ||
+           std::ranges::any_of(state.nodes,
+                               [&](const NodeState& node) { return !model::doubt_about_data(state, node).empty(); });
 }
 
 }  // namespace
 
-Result<observe::Observation> examine(Context& context) {
+Result<Observation> examine(Context& context) {
     // Keeps the connections open between the round trips.
     if (!context.wired()) context.begin_operation("doctor");
-    TRY_ASSIGN(observe::Observation observed, observe::observe(context, {observe::Depth::measurements}));
-    Look& seen = observed.roles;
-    TRY(look_for_operator(context, seen.pictures, OperatorRights::reviewed));
-    for (size_t i = 0; i < seen.pictures.size(); i++) {
-        topology::Picture& picture = seen.pictures[i];
-        health::explain_crash_loops(context, observed.instances[i].instance, picture);
-        examine_instance(context, observed.instances[i], picture.findings);
-        critical_first(picture.findings);
-        topology::judge(picture);
+    TRY_ASSIGN(Observation seen, observe::observe(context, {observe::Depth::measurements}));
+    TRY(observe::look_for_operator(context, seen.instances, observe::OperatorRights::reviewed));
+    for (InstanceState& state : seen.instances) {
+        observe::explain_crash_loops(context, state);
+        examine_instance(context, state, state.findings);
+        critical_first(state.findings);
+        rules::judge(state);
     }
-    add_lost_data_findings(context, seen);
-    add_left_changes(context, seen);
-    return observed;
+    observe::add_lost_data_findings(context, seen);
+    observe::add_left_changes(context, seen);
+    return seen;
 }
 
-Result<void> diagnose_trouble(Context& context, Look& seen) {
-    for (size_t i = 0; i < seen.pictures.size(); i++) {
-        topology::Picture& picture = seen.pictures[i];
-        health::explain_crash_loops(context, seen.found.inventory.instances[i], picture);
-        if (!has_trouble_to_diagnose(picture)) continue;
-        Facts facts = observe::facts_of(seen.found.inventory.instances[i], picture);
-        TRY(observe::add_details(context, facts));
-        const std::vector<health::FaultyLink> faulty = health::faulty_links(facts);
-        std::vector<Finding> about_data = health::find_about_candidates(facts, faulty);
+Result<void> diagnose_trouble(Context& context, Observation& seen) {
+    for (InstanceState& state : seen.instances) {
+        observe::explain_crash_loops(context, state);
+        if (!has_trouble_to_diagnose(state)) continue;
+        // The report keeps the first readings, which all nodes gave at the same time.
+        InstanceState detailed = state;
+        TRY(observe::add_details(context, detailed));
+        const std::vector<rules::FaultyLink> faulty = rules::faulty_links(detailed);
+        std::vector<Finding> about_data = rules::find_about_candidates(detailed, faulty);
         // What else differs is shown only as the possible cause of different data.
         if (std::ranges::count(about_data, "REPLICA_DATA_DIFFERS", &Finding::code) == 0) about_data.clear();
-        replace_data_findings(picture.findings, std::move(about_data));
-        health::explain_link_findings(facts, faulty, picture.findings);
-        if (std::ranges::count(picture.findings, "UPGRADE_UNFINISHED", &Finding::code) > 0)
-            explain_unfinished_upgrades(context, facts, picture.findings);
-        critical_first(picture.findings);
-        topology::judge(picture);
+        replace_data_findings(state.findings, std::move(about_data));
+        rules::explain_link_findings(detailed, faulty, state.findings);
+        if (std::ranges::count(state.findings, "UPGRADE_UNFINISHED", &Finding::code) > 0)
+            explain_unfinished_upgrades(context, state, state.findings);
+        critical_first(state.findings);
+        rules::judge(state);
     }
     return {};
 }

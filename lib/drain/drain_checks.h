@@ -3,7 +3,7 @@
 
 #include "base/result.h"
 #include "changes/plan/check.h"
-#include "health/facts.h"
+#include "model/instance_state.h"
 
 #include <string>
 #include <string_view>
@@ -23,13 +23,13 @@ inline constexpr const char* node_name = "node-name";
 // All of them can be overridden.
 const std::vector<std::string_view>& drain_check_names();
 
-bool has_pod_on(const fleet::Instance& instance, const std::string& k8s_node);
-bool has_master_on(const failover::Facts& facts, const std::string& k8s_node);
+bool has_pod_on(const InstanceState& state, const std::string& k8s_node);
+bool has_master_on(const InstanceState& state, const std::string& k8s_node);
 
 // Whether the master runs on the Kubernetes node, and has a connected replica on another one.
-bool can_move_master(const failover::Facts& facts, const std::string& k8s_node);
+bool can_move_master(const InstanceState& state, const std::string& k8s_node);
 
-std::vector<changes::Check> drain_checks(const failover::Facts& facts, const std::string& k8s_node,
+std::vector<changes::Check> drain_checks(const InstanceState& state, const std::string& k8s_node,
                                          const Result<bool>& guard_runs);
 
 }  // namespace redisctl::drain

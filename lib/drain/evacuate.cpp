@@ -6,10 +6,10 @@
 #include "failover/checks/pre_checks.h"
 #include "failover/checks/pre_checks_parts.h"
 #include "failover/node_selection.h"
-#include "health/guard_presence.h"
 #include "kube/drain_signs.h"
+#include "model/home.h"
+#include "observe/guard_presence.h"
 #include "observe/observe.h"
-#include "topology/home.h"
 
 #include <fmt/core.h>
 
@@ -38,8 +38,8 @@ class Evacuation {
         TRY(observe_instance());
         for (;;) {
             TRY(wait_for_guard());
-            if (!passes() || !can_move_master(facts(), k8s_node_)) return without_switch();
-            const std::string master = facts().picture.master;
+            if (!passes() || !can_move_master(state(), k8s_node_)) return without_switch();
+            const std::string master = state().masters.agreed;
             TRY_ASSIGN(changes::Ended ended, move_master(switch_options()));
             if (!ended) return ended;
             if (changes::exit_of(ended->report) == ExitCode::ok) return verified(std::move(*ended));
@@ -48,28 +48,28 @@ class Evacuation {
     }
 
   private:
-    const failover::Facts& facts() const { return observed_.instances.front(); }
+    const InstanceState& state() const { return observed_.instances.front(); }
     bool passes() const { return std::ranges::none_of(checks_, changes::refuses); }
-    bool is_locked() const { return !facts().kubernetes->lock_holder.value_or("").empty(); }
+    bool is_locked() const { return !state().kubernetes->lock_holder.value_or("").empty(); }
     bool may_wait_for_guard() const { return guard_runs_ && !observer_.is_dry_run() && !wait_end_.passed(); }
 
     Result<void> observe_instance() {
         TRY_ASSIGN(observed_, observe::observe(context_, {observe::Depth::measurements, observe::Scope::one}));
-        const Result<bool> guard_runs = health::is_guard_running(*context_.client(), facts().instance);
+        const Result<bool> guard_runs = observe::is_guard_running(*context_.client(), state());
         guard_runs_ = guard_runs.value_or(false);
-        checks_ = drain_checks(facts(), k8s_node_, guard_runs);
+        checks_ = drain_checks(state(), k8s_node_, guard_runs);
         check_schedulable_replica();
         // A running change may be about to move the master here. Without the permission there is nothing to read.
-        const bool is_affected = has_pod_on(facts().instance, k8s_node_);
-        if (is_affected && is_locked()) failover::check_lock(facts(), checks_);
+        const bool is_affected = has_pod_on(state(), k8s_node_);
+        if (is_affected && is_locked()) failover::check_lock(state(), checks_);
         return failover::apply_overrides(checks_, own_overrides_, drain_check_names());
     }
 
     void check_schedulable_replica() {
         drained_elsewhere_.clear();
-        if (!can_move_master(facts(), k8s_node_)) return;
+        if (!can_move_master(state(), k8s_node_)) return;
         bool can_take_over = false;
-        for (const fleet::Node& node : facts().instance.nodes) {
+        for (const fleet::Node& node : state().nodes) {
             if (node.k8s_node == k8s_node_) continue;
             if (is_being_drained(node))
                 drained_elsewhere_.push_back(node.name);
@@ -94,7 +94,7 @@ class Evacuation {
 
     bool was_overtaken_by_guard(const changes::OperationResult& result, const std::string& master) {
         if (changes::exit_of(result.report) != ExitCode::refused || !may_wait_for_guard()) return false;
-        return observe_instance() && (is_locked() || facts().picture.master != master);
+        return observe_instance() && (is_locked() || state().masters.agreed != master);
     }
 
     failover::SwitchOptions switch_options() {
@@ -107,15 +107,15 @@ class Evacuation {
         options.overrides.emplace_back("drift");
         options.avoid.insert(options.avoid.end(), drained_elsewhere_.begin(), drained_elsewhere_.end());
 
-        const std::string home = topology::home_pod(facts().instance, facts().picture.system);
-        for (const changes::Score& score : failover::candidates(facts(), options, changes::Mode::planned))
+        const std::string home = model::home_pod(state(), state().system);
+        for (const changes::Score& score : failover::candidates(state(), options, changes::Mode::planned))
             if (score.eligible && score.node == home) options.promote = home;
         return options;
     }
 
     // The switch itself checks for a cordon, which --override k8s-node accepts.
     bool is_being_drained(const fleet::Node& node) {
-        const auto& k8s_nodes = facts().kubernetes->k8s_nodes;
+        const auto& k8s_nodes = state().kubernetes->k8s_nodes;
         const auto found = k8s_nodes.find(node.k8s_node);
         if (found == k8s_nodes.end() || !found->second) return false;
         if (std::ranges::count(switch_overrides_, "k8s-node") > 0) return false;
@@ -127,13 +127,13 @@ class Evacuation {
 
     Error not_safe() const {
         Error error = changes::refused_by(context_, evacuate_command, checks_);
-        error.message = fmt::format("draining {} is not safe for {}", k8s_node_, facts().picture.full_name());
+        error.message = fmt::format("draining {} is not safe for {}", k8s_node_, state().full_name());
         return error;
     }
 
     Result<changes::Ended> without_switch() {
         changes::Change change(context_, evacuate_command, observer_);
-        change.examined(facts().instance, facts().picture);
+        change.examined(state());
         if (passes()) return declared_safe(change.nothing_to_do());
         changes::Plan plan = change.empty_plan();
         plan.checks = checks_;
@@ -144,8 +144,8 @@ class Evacuation {
     // A Sentinel may have promoted another replica than planned.
     changes::OperationResult verified(changes::OperationResult result) {
         const Result<void> observed = observe_instance();
-        if (observed && has_master_on(facts(), k8s_node_))
-            failover::Verdicts(checks_, "master-moved", facts().picture.master, "on another Kubernetes node",
+        if (observed && has_master_on(state(), k8s_node_))
+            failover::Verdicts(checks_, "master-moved", state().masters.agreed, "on another Kubernetes node",
                                context_.line_with({}))
                 .block("still on " + k8s_node_);
         // The guard takes the lock for a moment whenever it attaches a pod.
@@ -162,9 +162,9 @@ class Evacuation {
             if (check.overridden)
                 warnings.push_back({ErrorCode::refused, fmt::format("{} was overridden: {}", check.name, check.value),
                                     "required: " + check.limit, check.hint, "OVERRIDDEN"});
-        for (const Finding& finding : health::find_abandoned_budget(context_.client(), facts()))
+        for (const Finding& finding : observe::find_abandoned_budget(context_.client(), state()))
             warnings.push_back({ErrorCode::conflict, finding.message, {}, finding.hint, finding.code});
-        result.achieved.push_back(fmt::format("draining {} is safe for {}", k8s_node_, facts().picture.full_name()));
+        result.achieved.push_back(fmt::format("draining {} is safe for {}", k8s_node_, state().full_name()));
         return result;
     }
 
@@ -173,7 +173,7 @@ class Evacuation {
     changes::ChangeObserver& observer_;
     const Deadline wait_end_ = Deadline::after(guard_switch_timeout);
     std::vector<std::string> own_overrides_, switch_overrides_;
-    observe::Observation observed_;
+    Observation observed_;
     std::vector<changes::Check> checks_;
     std::vector<std::string> drained_elsewhere_;  // replicas on other Kubernetes nodes that are being drained
     bool guard_runs_ = false;

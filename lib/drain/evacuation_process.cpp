@@ -41,7 +41,7 @@ std::string memory_file_text(const Fd& file) {
     }
 }
 
-std::vector<std::string> evacuation_words(const Context& context, const fleet::Instance& instance,
+std::vector<std::string> evacuation_words(const Context& context, const fleet::InstanceResources& instance,
                                           const EvacuateOptions& options) {
     std::vector<std::string> words{"redisctl", "evacuate", options.k8s_node, "--yes", "--json"};
     for (const std::string& word : context.globals().typed)
@@ -85,7 +85,7 @@ EvacuationReport read_evacuation_report(int status, const std::string& output, c
 }  // namespace
 
 Result<std::unique_ptr<EvacuationProcess>> EvacuationProcess::start(const Context& context,
-                                                                    const fleet::Instance& instance,
+                                                                    const fleet::InstanceResources& instance,
                                                                     const EvacuateOptions& options) {
     TRY_ASSIGN(const Fd input, memory_file(context.stdin_password().reveal()));
     TRY_ASSIGN(Fd output, memory_file());

@@ -30,7 +30,8 @@ struct EvacuationReport {
 class EvacuationProcess {
   public:
     // Runs with the context's target flags and --dry-run, and without prompts. Errors: io.
-    static Result<std::unique_ptr<EvacuationProcess>> start(const Context& context, const fleet::Instance& instance,
+    static Result<std::unique_ptr<EvacuationProcess>> start(const Context& context,
+                                                            const fleet::InstanceResources& instance,
                                                             const EvacuateOptions& options);
 
     EvacuationProcess(pid_t process, Fd output, Fd errors);

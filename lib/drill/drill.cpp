@@ -13,7 +13,7 @@
 #include "drill/subject.h"
 #include "drill/whereabouts.h"
 #include "fleet/dialer.h"
-#include "topology/services.h"
+#include "model/services.h"
 
 #include <fmt/core.h>
 
@@ -80,15 +80,15 @@ class Drill {
 
     Result<std::optional<Report>> run() {
         TRY_ASSIGN(subject_, find_subject(context_, options_));
-        change_.examined(instance(), picture());
+        change_.examined(state());
         TRY(check_commands(options_, context_.in_kubernetes()));
-        TRY_ASSIGN(times_, times_of(options_, picture()));
+        TRY_ASSIGN(times_, times_of(options_, state()));
         changes::Plan plan = change_.empty_plan();
         TRY_ASSIGN(const GuardFacts facts, gather_guard_facts(context_, subject_, options_, times_));
         TRY_ASSIGN(plan.checks, guards(facts, options_.overrides));
         changes::Proposal proposal{
             .what = "the drill",
-            .consent = {fmt::format("Clients of {} will temporarily lose their master. ", picture().name)},
+            .consent = {fmt::format("Clients of {} will temporarily lose their master. ", state().name)},
             .about = fmt::format("{} {}", fault_name(options_.fault), master().name)};
         proposal.restarts_nodes = true;
         TRY_ASSIGN(const changes::Ended ended, change_.run(std::move(plan), proposal, tasks()));
@@ -104,8 +104,7 @@ class Drill {
     }
 
   private:
-    const topology::Picture& picture() const { return subject_.picture(); }
-    const fleet::Instance& instance() const { return subject_.instance(); }
+    const InstanceState& state() const { return subject_.state; }
     const fleet::Node& master() const { return subject_.master; }
 
     std::vector<changes::Task> tasks() {
@@ -126,20 +125,20 @@ class Drill {
     void begin_report() {
         report_.id = change_.id();
         report_.fault = fault_name(options_.fault);
-        report_.instance = picture().name;
-        report_.ns = picture().ns;
+        report_.instance = state().name;
+        report_.ns = state().ns;
         report_.context = context_.kube_context();
         report_.at = rfc3339_now();
-        report_.nodes = static_cast<int64_t>(instance().nodes.size());
-        report_.sentinels = static_cast<int64_t>(instance().sentinels.size());
-        for (const fleet::Node& node : instance().nodes)
+        report_.nodes = static_cast<int64_t>(state().nodes.size());
+        report_.sentinels = static_cast<int64_t>(state().sentinels.size());
+        for (const fleet::Node& node : state().nodes)
             if (node.pod.empty()) report_.hosts.push_back(node.name);
     }
 
     void make_clients() {
         std::vector<Way> ways;
         std::string master_name;
-        for (const topology::SentinelPicture& sentinel : picture().sentinels)
+        for (const SentinelState& sentinel : state().sentinels)
             if (sentinel.master) master_name = sentinel.master->name;
         if (!master_name.empty()) ways.push_back({"sentinel", nullptr, master_name});
         for (const fleet::Node& node : whereabouts_->nodes())
@@ -147,14 +146,14 @@ class Drill {
         if (!master_name.empty())
             ways.push_back({.name = "no-timeout", .master_name = master_name, .keeps_connection = true});
         // ClusterIP addresses work only inside the cluster.
-        for (const topology::ServicePicture& seen : picture().services) {
+        for (const ServiceState& seen : state().routes) {
             const auto service =
-                std::ranges::find(instance().services, seen.name, [](const auto& one) { return one.meta.name; });
-            if (seen.type != "master" || service == instance().services.end()) continue;
+                std::ranges::find(state().services, seen.name, [](const auto& one) { return one.meta.name; });
+            if (seen.type != "master" || service == state().services.end()) continue;
             // A --client with the Service's name takes precedence.
             if (std::ranges::any_of(options_.clients, [&](const auto& one) { return one.first == seen.name; }))
                 continue;
-            const std::optional<uint16_t> port = topology::redis_port(*service, instance());
+            const std::optional<uint16_t> port = model::redis_port(*service, state());
             if (!port || service->cluster_ip.empty() || service->cluster_ip == "None") continue;
             others_.push_back(std::make_unique<fleet::Node>(like_a_node(master(), {service->cluster_ip, *port})));
             ways.push_back({seen.name, others_.back().get(), {}, true});
@@ -172,12 +171,12 @@ class Drill {
     Result<void> baseline(changes::TaskRun& run) {
         begin_report();
         report_.remedies = remedies_for(context_, subject_, options_);
-        whereabouts_.emplace(context_, instance(), picture());
+        whereabouts_.emplace(context_, state());
         make_clients();
-        phases_.emplace(context_, *whereabouts_, picture());
+        phases_.emplace(context_, *whereabouts_, state());
         ticker_.emplace(context_.loop(), clients_, *phases_, *whereabouts_);
         began_ = SteadyClock::now();
-        TRY(fault_.emplace(context_, options_, times_, instance(), master(), run).prepare());
+        TRY(fault_.emplace(context_, options_, times_, state(), master(), run).prepare());
         if (context_.dialer().forwards(master()))
             context_.messages().note(
                 "a port-forward reports a closed connection up to 0.5 s late: for exact timings, run the drill inside "
@@ -235,7 +234,7 @@ class Drill {
         ticker_.reset();
         phases_.reset();
         for (const auto& client : clients_) client->end();
-        judge(context_, {picture(), clients_, began_, ended}, report_);
+        judge(context_, {state(), clients_, began_, ended}, report_);
         return report_.errors.empty() ? Result<void>{} : fail(report_.errors.front());
     }
 

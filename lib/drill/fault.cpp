@@ -18,13 +18,13 @@ constexpr Millis pod_deleted_in{10'000}, undone_in{10'000}, cut_again_in{500};
 
 }  // namespace
 
-FaultMaker::FaultMaker(Context& context, const Options& options, const Times& times, const fleet::Instance& instance,
+FaultMaker::FaultMaker(Context& context, const Options& options, const Times& times, const InstanceState& state,
                        const fleet::Node& master, changes::TaskRun& run)
-    : context_(context), options_(options), times_(times), instance_(instance), master_(master), run_(run) {}
+    : context_(context), options_(options), times_(times), state_(state), master_(master), run_(run) {}
 
 Result<void> FaultMaker::prepare() {
     if (options_.fault != Fault::isolate || !options_.fault_command.empty()) return {};
-    isolation_.emplace(context_, instance_, master_, run_.operation());
+    isolation_.emplace(context_, state_, master_, run_.operation());
     return isolation_->prepare(times_.baseline + times_.hold);
 }
 
@@ -47,8 +47,8 @@ Result<void> FaultMaker::begin() {
         paused_until_ = Deadline::after(times_.hold);
         return {};
     }
-    if (const kube::Pod* pod = pod_of(instance_, master_))
-        return kube::delete_pod(*context_.client(), instance_.ns, pod->meta.name, pod->meta.uid,
+    if (const kube::Pod* pod = pod_of(state_, master_))
+        return kube::delete_pod(*context_.client(), state_.ns, pod->meta.name, pod->meta.uid,
                                 Deadline::after(pod_deleted_in),
                                 options_.fault == Fault::kill ? kube::Grace::shortest : kube::Grace::own);
     const Result<redis::Value> ended = ask_node(context_, master_, {"SHUTDOWN"});

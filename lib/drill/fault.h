@@ -19,7 +19,7 @@ namespace redisctl::drill {
 class FaultMaker {
   public:
     // All arguments must outlive it.
-    FaultMaker(Context& context, const Options& options, const Times& times, const fleet::Instance& instance,
+    FaultMaker(Context& context, const Options& options, const Times& times, const InstanceState& state,
                const fleet::Node& master, changes::TaskRun& run);
 
     // Sets up the fault's prerequisites before the clients start. Errors: refused, if the fault is impossible here.
@@ -41,7 +41,7 @@ class FaultMaker {
     Context& context_;
     const Options& options_;
     const Times& times_;
-    const fleet::Instance& instance_;
+    const InstanceState& state_;
     const fleet::Node& master_;
     changes::TaskRun& run_;
     std::optional<ShellFault> shell_;

@@ -60,20 +60,20 @@ std::optional<int64_t> free_memory(Context& context, const fleet::Node& master) 
     return std::max<int64_t>(0, limit - redis::count_of(memory, "used_memory").value_or(0));
 }
 
-std::optional<int64_t> backup_age(Context& context, const std::string& folder, const fleet::Instance& instance) {
+std::optional<int64_t> backup_age(Context& context, const std::string& folder, const InstanceState& state) {
     if (folder.empty()) return std::nullopt;
     const Result<backup::Catalog> catalog = backup::read_catalog(context, folder);
     const auto made =
-        catalog ? backup::time_of_last_good(*catalog, backup::manifest_for(context, instance)) : std::nullopt;
+        catalog ? backup::time_of_last_good(*catalog, backup::manifest_for(context, state)) : std::nullopt;
     if (!made) return std::nullopt;
     return std::chrono::system_clock::to_time_t(std::chrono::system_clock::now()) - *made;
 }
 
 // Why the master's data would be lost with its process, or with its pod if that is deleted.
 Result<std::string> why_unsaved(Context& context, const Subject& subject, bool pod_is_deleted) {
-    TRY_ASSIGN(const observe::Observation examined, examine(context));
-    for (const topology::Picture& one : examined.roles.pictures) {
-        if (one.full_name() != subject.picture().full_name()) continue;
+    TRY_ASSIGN(const Observation examined, examine(context));
+    for (const InstanceState& one : examined.instances) {
+        if (one.full_name() != subject.state.full_name()) continue;
         for (const Finding& finding : one.findings)
             if (finding.code == "MASTER_NOT_PERSISTENT" ||
                 (pod_is_deleted && finding.code == "DATA_WITHOUT_VOLUME" && finding.node == subject.master.name))
@@ -101,20 +101,20 @@ std::vector<GuardFacts::Client> where_clients_lead(Context& context, const Subje
 
 Result<GuardFacts> gather_guard_facts(Context& context, const Subject& subject, const Options& options,
                                       const Times& times) {
-    GuardFacts facts{&subject.facts, context.kube_context()};
+    GuardFacts facts{&subject.state, context.kube_context()};
     const Globals& globals = context.globals();
     // An in-cluster configuration has only one possible cluster.
     facts.named = globals.without_kubernetes() || !globals.context.empty() || context.client()->config().in_cluster;
     facts.lasts = times.whole();
     TRY_ASSIGN(const std::string mark, mark_at(context, subject.master));
-    TRY_ASSIGN(facts.allowance, allowance_of(context, subject.facts, subject.master, mark));
+    TRY_ASSIGN(facts.allowance, allowance_of(context, subject.state, subject.master, mark));
     if (!mark.empty()) facts.own_clients = where_clients_lead(context, subject, options, mark);
     facts.clients = foreign_clients(context, subject.master);
     TRY_ASSIGN(facts.writes, writes_a_second(context, subject.master));
     facts.free_memory = free_memory(context, subject.master);
     facts.ends_master = ends_master(options.fault);
     if (!facts.ends_master) return facts;
-    facts.backup_age = backup_age(context, options.backups, subject.instance());
+    facts.backup_age = backup_age(context, options.backups, subject.state);
     TRY_ASSIGN(facts.unsaved, why_unsaved(context, subject, options.fault_command.empty()));
     return facts;
 }

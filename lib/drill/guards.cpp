@@ -36,10 +36,10 @@ bool sounds_real(const std::string& name) {
 
 // Includes discovered names, because --instance can give plain hosts any name.
 std::vector<std::string> names_of(const GuardFacts& facts) {
-    const topology::Picture& picture = facts.system->picture;
-    std::vector<std::string> names{facts.context, picture.ns, picture.name};
-    for (const topology::NodePicture& node : picture.nodes) names.push_back(node.name);
-    for (const topology::SentinelPicture& sentinel : picture.sentinels) {
+    const InstanceState& state = *facts.system;
+    std::vector<std::string> names{facts.context, state.ns, state.name};
+    for (const NodeState& node : state.nodes) names.push_back(node.name);
+    for (const SentinelState& sentinel : state.sentinels) {
         names.push_back(sentinel.name);
         if (sentinel.master) names.push_back(sentinel.master->name);
     }
@@ -71,7 +71,7 @@ void guard_users(const GuardFacts& facts, Checks& out) {
     const auto real = std::ranges::find_if(names, sounds_real);
     Verdicts(out, "name", {}, "no name contains 'prod' or 'live'")
         .good_if(real == names.end(), real == names.end() ? "none" : *real);
-    const Verdicts clients(out, "clients", facts.system->picture.master,
+    const Verdicts clients(out, "clients", facts.system->masters.agreed,
                            fmt::format("at most {} clients and {} writes/s", most_clients, most_writes));
     if (facts.clients && facts.writes)
         clients.good_if(*facts.clients <= most_clients && *facts.writes <= most_writes,
@@ -82,17 +82,16 @@ void guard_users(const GuardFacts& facts, Checks& out) {
 
 // Checks that the instance is healthy enough for a meaningful result.
 void guard_steady_state(const GuardFacts& facts, Checks& out) {
-    const topology::Picture& picture = facts.system->picture;
+    const InstanceState& state = *facts.system;
     const auto bad =
-        std::ranges::find_if(picture.findings, [](const Finding& one) { return one.severity != Severity::info; });
+        std::ranges::find_if(state.findings, [](const Finding& one) { return one.severity != Severity::info; });
     Verdicts(out, "healthy", {}, "no warnings (an unhealthy instance gives misleading results)", Hint("status"))
-        .good_if(bad == picture.findings.end(), bad == picture.findings.end() ? "healthy" : bad->message);
-    const auto replicas = std::ranges::count_if(picture.nodes, [](const topology::NodePicture& node) {
-        return node.view && node.view->role == redis::Role::replica && node.view->link_up == true;
-    });
+        .good_if(bad == state.findings.end(), bad == state.findings.end() ? "healthy" : bad->message);
+    const auto replicas = std::ranges::count_if(
+        state.nodes, [](const NodeState& node) { return node.is_replica() && node.view->link_up == true; });
     Verdicts(out, "replicas", {}, "at least 1 in sync").good_if(replicas > 0, counted(replicas, "replica"));
     if (const int64_t needed = facts.lasts.count() * bytes_a_millisecond; facts.free_memory)
-        Verdicts(out, "memory", picture.master,
+        Verdicts(out, "memory", state.masters.agreed,
                  fmt::format("at least {} free below maxmemory (evicted keys would count as lost writes)",
                              failover::bytes(needed)),
                  Hint("memory"))
@@ -108,7 +107,7 @@ void guard_data(const GuardFacts& facts, Checks& out) {
     Verdicts(out, "backup", {}, "less than a day old", Hint("backup rdb"))
         .good_if(facts.backup_age && *facts.backup_age <= oldest_backup,
                  facts.backup_age ? fmt::format("{} h old", *facts.backup_age / 3600) : "none in --dir");
-    Verdicts(out, "persistence", facts.system->picture.master, "the master persists its data",
+    Verdicts(out, "persistence", facts.system->masters.agreed, "the master persists its data",
              "if the master restarts before a failover, its replicas lose their data too: " + Hint("doctor"))
         .good_if(facts.unsaved.empty(), facts.unsaved.empty() ? "yes" : facts.unsaved);
 }

@@ -5,7 +5,7 @@
 #include "base/result.h"
 #include "base/time.h"
 #include "changes/plan/check.h"
-#include "health/facts.h"
+#include "model/instance_state.h"
 
 #include <cstdint>
 #include <optional>
@@ -25,7 +25,7 @@ struct GuardFacts {
         std::string name, astray;  // astray: why the address does not reach this instance; empty if it does
     };
 
-    const failover::Facts* system = nullptr;
+    const InstanceState* system = nullptr;
     std::string context = {};  // of the kubeconfig
     bool named = false;        // the context, or the hosts, were typed
     bool ends_master = false;  // the fault ends the master's process, losing unsaved data

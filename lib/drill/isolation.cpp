@@ -63,29 +63,25 @@ json isolation_spec(const std::string& pod, const json& kept_out, const std::set
             {"egress", json::array({{{"to", peers}}})}};
 }
 
-Isolation::Isolation(Context& context, const fleet::Instance& instance, const fleet::Node& master,
+Isolation::Isolation(Context& context, const InstanceState& state, const fleet::Node& master,
                      const std::string& operation)
-    : context_(context),
-      instance_(instance),
-      master_(master),
-      operation_(operation),
-      name_("redisctl-drill-" + operation) {}
+    : context_(context), state_(state), master_(master), operation_(operation), name_("redisctl-drill-" + operation) {}
 
 // NetworkPolicies are additive: if an existing one admits the replicas, no other policy can block them.
 Result<void> Isolation::check_others() const {
     const kube::Resource& policies = kube::resource::network_policies;
-    TRY_ASSIGN(const std::string body, kube::ask(*context_.client(),
-                                                 {kube::access_to("list", policies, instance_.ns, ""),
-                                                  kube::path_of(policies, instance_.ns, "")},
-                                                 Deadline::after(asked_in)));
+    TRY_ASSIGN(const std::string body,
+               kube::ask(*context_.client(),
+                         {kube::access_to("list", policies, state_.ns, ""), kube::path_of(policies, state_.ns, "")},
+                         Deadline::after(asked_in)));
     TRY_ASSIGN(const auto found, kube::parse_network_policies(body));
-    const kube::Pod* to = pod_of(instance_, master_);
+    const kube::Pod* to = pod_of(state_, master_);
     if (to == nullptr || !to->meta.labels.contains(pod_name))
         return fail(by_commands(fmt::format("cannot isolate {} with a NetworkPolicy", master_.name),
                                 "its pod is not part of a StatefulSet, so it has no unique label"));
     for (const kube::NetworkPolicy& one : found.items) {
         if (!one.ingress || !one.pods.selects(to->meta.labels)) continue;
-        for (const kube::Pod* from : instance_.pods)
+        for (const kube::Pod* from : state_.pods)
             if (from != to && kube::reach({one}, *from, *to, master_.address.port).reach != kube::Reach::denied)
                 return fail(by_commands(
                     fmt::format("cannot isolate {} with a NetworkPolicy", master_.name),
@@ -97,7 +93,7 @@ Result<void> Isolation::check_others() const {
 
 Result<void> Isolation::prepare(Millis needed) {
     TRY(check_others());
-    const kube::Pod* pod = pod_of(instance_, master_);
+    const kube::Pod* pod = pod_of(state_, master_);
     const std::string container = container_of(*pod, master_);
     const auto like = std::ranges::find(pod->containers, container, &kube::Container::name);
     kube::HelperJob job{name_, "drill", operation_, master_.k8s_node};
@@ -112,7 +108,7 @@ Result<void> Isolation::prepare(Millis needed) {
                                                {"command", {"sleep", std::to_string(job.seconds)}},
                                                {"readinessProbe", probe}});
     context_.messages().progress("checking whether the network enforces NetworkPolicies");
-    TRY_ASSIGN(const std::string made, kube::create_object(*context_.client(), kube::helper_jobs, instance_.ns, name_,
+    TRY_ASSIGN(const std::string made, kube::create_object(*context_.client(), kube::helper_jobs, state_.ns, name_,
                                                            object.dump(), Deadline::after(asked_in)));
     TRY_ASSIGN(const kube::Meta meta, kube::parse_meta(made));
     job_ = meta.uid;
@@ -136,9 +132,8 @@ Result<void> Isolation::make_policy() {
                         {"labels", {{"app.kubernetes.io/managed-by", "redisctl"}}},
                         {"ownerReferences", json::array({kube::owned_by_job(name_, job_)})}}},
                       {"spec", isolation_spec(master_.pod, kept_out, {helper_ip_})}};
-    TRY_ASSIGN(const std::string made,
-               kube::create_object(*context_.client(), kube::resource::network_policies, instance_.ns, name_,
-                                   policy.dump(), Deadline::after(asked_in)));
+    TRY_ASSIGN(const std::string made, kube::create_object(*context_.client(), kube::resource::network_policies,
+                                                           state_.ns, name_, policy.dump(), Deadline::after(asked_in)));
     TRY_ASSIGN(const kube::Meta meta, kube::parse_meta(made));
     policy_ = meta.uid;
     return {};
@@ -146,11 +141,11 @@ Result<void> Isolation::make_policy() {
 
 Result<void> Isolation::await_reach(bool reaches, Millis in) {
     const kube::Resource& pods = kube::resource::pods;
-    const std::string path = fmt::format("{}?labelSelector={}", kube::path_of(pods, instance_.ns, ""),
+    const std::string path = fmt::format("{}?labelSelector={}", kube::path_of(pods, state_.ns, ""),
                                          url_escaped(fmt::format("{}={}", kube::helper_label, operation_)));
     for (const Deadline deadline = Deadline::after(in);;) {
         TRY_ASSIGN(const std::string body,
-                   kube::ask(*context_.client(), {kube::access_to("list", pods, instance_.ns, ""), path},
+                   kube::ask(*context_.client(), {kube::access_to("list", pods, state_.ns, ""), path},
                              Deadline::after(asked_in)));
         TRY_ASSIGN(const auto found, kube::parse_pods(body));
         if (!found.items.empty()) helper_ip_ = found.items.front().ip;
@@ -158,19 +153,19 @@ Result<void> Isolation::await_reach(bool reaches, Millis in) {
         if (deadline.passed())
             return fail(ErrorCode::timeout, fmt::format("the helper pod {} cannot reach {}", name_, master_.name),
                         found.items.empty() ? "it was not created" : "its phase is " + found.items.front().phase,
-                        Hint::kubectl("describe job", name_, "-n", instance_.ns));
+                        Hint::kubectl("describe job", name_, "-n", state_.ns));
         TRY(context_.loop().pause(Deadline::after(asked_again_in).earlier(deadline)));
     }
 }
 
 Result<void> Isolation::begin(Millis lasts) {
     const auto end = std::chrono::ceil<std::chrono::seconds>(SteadyClock::now() - made_at_ + lasts).count();
-    TRY(kube::guarded_patch(*context_.client(), kube::helper_jobs, instance_.ns, name_,
+    TRY(kube::guarded_patch(*context_.client(), kube::helper_jobs, state_.ns, name_,
                             {{"test", "/metadata/uid", kube::json_text(job_)},
                              {"replace", "/spec/activeDeadlineSeconds", std::to_string(end)}},
                             Deadline::after(asked_in)));
     std::set<std::string> names, hashes, ips{helper_ip_};
-    for (const kube::Pod* pod : instance_.pods) {
+    for (const kube::Pod* pod : state_.pods) {
         if (pod->meta.name == master_.pod) continue;
         ips.insert(pod->ip);
         if (const auto name = pod->meta.labels.find(pod_name); name != pod->meta.labels.end())
@@ -182,7 +177,7 @@ Result<void> Isolation::begin(Millis lasts) {
     if (!names.empty()) kept_out.push_back(not_in(pod_name, names));
     if (!hashes.empty()) kept_out.push_back(not_in(template_hash, hashes));
     const json spec = isolation_spec(master_.pod, kept_out, ips);
-    TRY(kube::guarded_patch(*context_.client(), kube::resource::network_policies, instance_.ns, name_,
+    TRY(kube::guarded_patch(*context_.client(), kube::resource::network_policies, state_.ns, name_,
                             {{"test", "/metadata/uid", kube::json_text(policy_)},
                              {"replace", "/spec/ingress", spec["ingress"].dump()},
                              {"replace", "/spec/egress", spec["egress"].dump()}},
@@ -193,11 +188,10 @@ Result<void> Isolation::begin(Millis lasts) {
 void Isolation::cut() {
     std::set<std::string> others;
     std::vector<fleet::Call> calls;
-    for (const std::vector<fleet::Node>* nodes : {&instance_.nodes, &instance_.sentinels})
-        for (const fleet::Node& node : *nodes) {
-            if (node.pod != master_.pod) others.insert(node.address.host);
-            calls.push_back({&node, {{"CLIENT", "LIST"}}});
-        }
+    for (const ProcessState* node : state_.processes()) {
+        if (node->pod != master_.pod) others.insert(node->address.host);
+        calls.push_back({node, {{"CLIENT", "LIST"}}});
+    }
     const std::vector<fleet::Outcome> outcomes = context_.ask(calls);
     std::vector<fleet::Call> ends;
     for (size_t i = 0; i < calls.size(); i++) {
@@ -220,13 +214,13 @@ Isolation::~Isolation() {
     for (const auto& [resource, uid] :
          {std::pair{&kube::resource::network_policies, &policy_}, std::pair{&kube::helper_jobs, &job_}}) {
         if (uid->empty()) continue;
-        const Result<void> gone = kube::delete_object(client, *resource, instance_.ns, name_, std::exchange(*uid, {}),
+        const Result<void> gone = kube::delete_object(client, *resource, state_.ns, name_, std::exchange(*uid, {}),
                                                       Deadline::after(asked_in));
         if (!gone && gone.error().code != ErrorCode::not_found)
             context_.messages().error(
                 {ErrorCode::conflict,
                  fmt::format("cannot delete {} {}; Kubernetes will delete it within minutes", resource->plural, name_),
-                 gone.error().message, Hint::kubectl("delete", resource->plural, name_, "-n", instance_.ns), ""});
+                 gone.error().message, Hint::kubectl("delete", resource->plural, name_, "-n", state_.ns), ""});
     }
 }
 

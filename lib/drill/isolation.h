@@ -23,8 +23,7 @@ nlohmann::json isolation_spec(const std::string& pod, const nlohmann::json& kept
 class Isolation {
   public:
     // All arguments must outlive it.
-    Isolation(Context& context, const fleet::Instance& instance, const fleet::Node& master,
-              const std::string& operation);
+    Isolation(Context& context, const InstanceState& state, const fleet::Node& master, const std::string& operation);
     Isolation(const Isolation&) = delete;
     Isolation& operator=(const Isolation&) = delete;
     // Deletes the policy and the Job, and reports what could not be deleted.
@@ -46,7 +45,7 @@ class Isolation {
     Result<void> await_reach(bool reaches, Millis in);
 
     Context& context_;
-    const fleet::Instance& instance_;
+    const InstanceState& state_;
     const fleet::Node& master_;
     const std::string operation_, name_;
     std::string job_, policy_;  // their uids; empty: not made

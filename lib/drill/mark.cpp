@@ -19,11 +19,11 @@ constexpr Millis longest_allowed = std::chrono::days(7);
 // The identifiers of an instance; one match is enough. Run IDs are independent of the route, and the others survive a
 // restart of all nodes. Pod namespaces, names and addresses repeat across clusters, and Sentinels may monitor several
 // instances.
-std::set<std::string> known_by(const failover::Facts& system) {
+std::set<std::string> known_by(const InstanceState& system) {
     std::set<std::string> names;
-    for (const topology::NodePicture& node : system.picture.nodes)
+    for (const NodeState& node : system.nodes)
         if (node.view) names.insert(node.view->run_id);
-    for (const fleet::Node& node : system.instance.nodes)
+    for (const fleet::Node& node : system.nodes)
         if (node.pod.empty()) names.insert(changes::server_key(node.address));
     if (system.kubernetes && system.kubernetes->workloads)
         for (const kube::StatefulSet& set : *system.kubernetes->workloads) names.insert(set.meta.uid);
@@ -38,11 +38,11 @@ Result<changes::Ended> allow(Context& context, Millis time, changes::ChangeObser
         return fail(ErrorCode::usage, "--duration must be at most 7 days", {}, Hint::again("--duration", "8h"));
     changes::Change change(context, "drill allow", observer);
     TRY_ASSIGN(const Subject subject, find_subject(context, std::nullopt));
-    change.examined(subject.instance(), subject.picture());
+    change.examined(subject.state);
     const bool revokes = time == Millis(0);
     // The value is the creation time and the instance's identifiers, separated by spaces.
     std::string mark = rfc3339_now();
-    for (const std::string& name : known_by(subject.facts)) mark += ' ' + name;
+    for (const std::string& name : known_by(subject.state)) mark += ' ' + name;
     const redis::Request request = revokes ? redis::Request{"DEL", mark_key}
                                            : redis::Request{"SET", mark_key, mark, "PX", std::to_string(time.count())};
     const changes::Task task{
@@ -63,7 +63,7 @@ Result<std::string> mark_at(Context& context, const fleet::Node& node) {
     return std::move(mark.text);
 }
 
-Result<Allowance> allowance_of(Context& context, const failover::Facts& system, const fleet::Node& master,
+Result<Allowance> allowance_of(Context& context, const InstanceState& system, const fleet::Node& master,
                                const std::string& mark) {
     if (mark.empty()) return Allowance{Allowance::Is::none};
     const std::set<std::string> names = known_by(system);

@@ -7,7 +7,7 @@
 #include "changes/runner/change.h"
 #include "drill/guards.h"
 #include "fleet/node.h"
-#include "health/facts.h"
+#include "model/instance_state.h"
 #include "session/context.h"
 
 #include <string>
@@ -21,7 +21,7 @@ Result<changes::Ended> allow(Context& context, Millis time, changes::ChangeObser
 Result<std::string> mark_at(Context& context, const fleet::Node& node);
 
 // `mark`: as the master has it. Errors: those of the server.
-Result<Allowance> allowance_of(Context& context, const failover::Facts& system, const fleet::Node& master,
+Result<Allowance> allowance_of(Context& context, const InstanceState& system, const fleet::Node& master,
                                const std::string& mark);
 
 }  // namespace redisctl::drill

@@ -19,24 +19,24 @@ constexpr Millis as_before_in{60'000}, look_once_more_in{500};
 constexpr int64_t keys_at_once = 500;
 
 // The problems that remain after the drill, with the hints that `status` would print.
-std::vector<Error> troubles(const topology::Picture& before, const Result<Look>& now) {
+std::vector<Error> troubles(const InstanceState& before, const Result<Observation>& now) {
     if (!now)
         return {{ErrorCode::conflict, fmt::format("cannot determine whether {} has recovered", before.full_name()),
                  now.error().message, Hint("status"), std::string(now.error().name())}};
-    const topology::Picture& picture = now->pictures.front();
+    const InstanceState& state = now->state();
     std::vector<Error> found;
-    for (const Finding& finding : picture.findings)
+    for (const Finding& finding : state.findings)
         if (finding.severity != Severity::info &&
             std::ranges::find(before.findings, finding.code, &Finding::code) == before.findings.end())
             found.push_back({ErrorCode::conflict, finding.message, {}, finding.hint, finding.code});
-    if (found.empty() && master_of(*now) == nullptr) found.push_back(no_master(picture));
+    if (found.empty() && master_of(*now) == nullptr) found.push_back(no_master(state));
     return found;
 }
 
-Result<Look> await_as_before(Context& context, const topology::Picture& before) {
+Result<Observation> await_as_before(Context& context, const InstanceState& before) {
     for (const Deadline end = Deadline::after(as_before_in);;) {
         if (interrupt::wanted()) return fail(ErrorCode::interrupted, "the drill was interrupted twice");
-        Result<Look> now = look_at_subject(context);
+        Result<Observation> now = observe::roles_of_one(context);
         const std::vector<Error> left = troubles(before, now);
         if (left.empty() || end.passed()) return now;
         context.messages().progress("waiting for the instance to recover: " + left.front().message);
@@ -112,7 +112,7 @@ void judge(Context& context, const Suffered& suffered, Report& report) {
     const interrupt::Patience patience(2);
     for (const auto& client : suffered.clients) tell_times(suffered, *client, report);
     std::ranges::stable_sort(report.happened, {}, &Happened::after_ms);
-    const Result<Look> now = await_as_before(context, suffered.before);
+    const Result<Observation> now = await_as_before(context, suffered.before);
     context.messages().progress({});
     report.errors = troubles(suffered.before, now);
     const fleet::Node* master = now ? master_of(*now) : nullptr;

@@ -5,8 +5,8 @@
 #include "drill/client.h"
 #include "drill/record.h"
 #include "drill/verdict.h"
+#include "model/instance_state.h"
 #include "session/context.h"
-#include "topology/picture.h"
 
 #include <memory>
 #include <vector>
@@ -14,7 +14,7 @@
 namespace redisctl::drill {
 
 struct Suffered {
-    const topology::Picture& before;
+    const InstanceState& before;
     const std::vector<std::unique_ptr<Client>>& clients;
     TimePoint began, ended;  // start of the fault; end of the observation
 };

@@ -27,15 +27,15 @@ constexpr std::array<std::pair<std::string_view, const char*>, 5> event_texts{
 
 }  // namespace
 
-Phases::Phases(Context& context, const Whereabouts& whereabouts, const topology::Picture& picture)
+Phases::Phases(Context& context, const Whereabouts& whereabouts, const InstanceState& state)
     : whereabouts_(whereabouts) {
     for (const fleet::Node& node : whereabouts.nodes())
         nodes_.push_back({{context, node, {"INFO", "replication"}, between_questions}});
     for (const fleet::Node& node : whereabouts.sentinels()) sentinels_.push_back(context.fleet().subscribe(node));
-    for (const topology::ServicePicture& service : picture.services)
+    for (const ServiceState& service : state.routes)
         if (service.type == "master")
             services_.push_back({service.name, std::make_unique<kube::EndpointsWatch>(
-                                                   *context.client(), picture.ns, service.name, Deadline::never())});
+                                                   *context.client(), state.ns, service.name, Deadline::never())});
 }
 
 void Phases::tick(TimePoint now) {

@@ -9,8 +9,8 @@
 #include "fleet/node.h"
 #include "fleet/subscription.h"
 #include "kube/endpoints_watch.h"
+#include "model/instance_state.h"
 #include "session/context.h"
-#include "topology/picture.h"
 
 #include <memory>
 #include <optional>
@@ -28,7 +28,7 @@ struct Phase {
 class Phases {
   public:
     // `context` and `whereabouts` must outlive it.
-    Phases(Context& context, const Whereabouts& whereabouts, const topology::Picture& picture);
+    Phases(Context& context, const Whereabouts& whereabouts, const InstanceState& state);
 
     void tick(TimePoint now);
 

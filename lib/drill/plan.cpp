@@ -32,9 +32,9 @@ std::string command_of(const Options& options, const fleet::Node& master, Millis
 
 }  // namespace
 
-Result<Times> times_of(const Options& options, const topology::Picture& picture) {
+Result<Times> times_of(const Options& options, const InstanceState& state) {
     Millis down_after{0};
-    for (const topology::SentinelPicture& sentinel : picture.sentinels)
+    for (const SentinelState& sentinel : state.sentinels)
         if (sentinel.master) down_after = std::max(down_after, Millis(sentinel.master->down_after_ms.value_or(0)));
     const Millis hold = options.fault == Fault::switchover ? Millis(0) : down_after + held_longer;
     const Times times{options.baseline, options.hold.value_or(hold), options.settle,

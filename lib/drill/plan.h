@@ -6,7 +6,7 @@
 #include "changes/runner/documents.h"
 #include "drill/drill.h"
 #include "fleet/node.h"
-#include "topology/picture.h"
+#include "model/instance_state.h"
 
 #include <vector>
 
@@ -18,7 +18,7 @@ struct Times {
     Millis whole() const { return baseline + hold + settle; }
 };
 // Unspecified durations are derived from the Sentinel failover time. Errors: usage, if one is out of range.
-Result<Times> times_of(const Options& options, const topology::Picture& picture);
+Result<Times> times_of(const Options& options, const InstanceState& state);
 
 // Errors: usage, where a command of the user's is missing.
 Result<void> check_commands(const Options& options, bool in_kubernetes);

@@ -24,8 +24,8 @@ constexpr const char* pause_writes =
 
 // Names the instance even if the user did not: remedies are pasted on another day, or from the log of a Job.
 Hint with_target(const Subject& subject, const Hint& hint) {
-    const fleet::Instance& instance = subject.instance();
-    return instance.ns.empty() ? hint : hint.with("--namespace", instance.ns, "--instance", instance.name);
+    const InstanceState& state = subject.state;
+    return state.ns.empty() ? hint : hint.with("--namespace", state.ns, "--instance", state.name);
 }
 
 std::string setting(Context& context, const fleet::Node& node, const std::string& name) {
@@ -43,12 +43,12 @@ std::string set_lines(const Subject& subject, const SettingValues& settings, con
 // Where to configure the fence for new pods; empty if their configuration already has one.
 std::string lines_for_new_pods(Context& context, const Subject& subject, const SettingValues& settings) {
     const std::vector<ConfigSource> sources =
-        read_config_sources(context, subject.instance()).value_or(ConfigSources{}).by_node[subject.master.name];
+        read_config_sources(context, subject.state).value_or(ConfigSources{}).by_node[subject.master.name];
     for (const ConfigSource& source : sources)
         if (const auto set = source.directives.find("min-replicas-to-write");
             set != source.directives.end() && set->second != "0")
             return {};
-    if (std::string patch = operator_patch(context, subject.instance(), settings); !patch.empty()) return patch;
+    if (std::string patch = operator_patch(context, subject.state, settings); !patch.empty()) return patch;
     std::vector<std::string> lines;
     for (const auto& [name, value] : settings) lines.push_back(fmt::format("'{} {}'", name, value));
     const std::string add =
@@ -56,7 +56,7 @@ std::string lines_for_new_pods(Context& context, const Subject& subject, const S
     for (const ConfigSource& source : sources)
         if (source.kind == ConfigSource::Kind::file && !source.directives.empty())
             return fmt::format("{} to {}, and to the values of its chart\n{}", add, source.where,
-                               Hint::kubectl("edit configmap", source.config_map, "-n", subject.instance().ns));
+                               Hint::kubectl("edit configmap", source.config_map, "-n", subject.state.ns));
     return add + " to the chart's values or the ConfigMap";
 }
 
@@ -77,7 +77,7 @@ std::string fence(Context& context, const Subject& subject, const Options& optio
     std::string lines = set_lines(subject, missing, context.in_kubernetes() ? Hint::Words{} : Hint::Words{"--rewrite"});
     if (missing.empty())
         lines = "min-replicas-to-write is already set: a write is safe only after WAIT 1 has confirmed it";
-    else if (subject.instance().nodes.size() < 3)
+    else if (subject.state.nodes.size() < 3)
         lines += "\nwith only one replica, writes will be refused while either node is down";
     const std::string lasting = pod_goes ? lines_for_new_pods(context, subject, settings) : std::string();
     return lasting.empty() ? lines : lines + '\n' + lasting;

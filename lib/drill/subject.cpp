@@ -33,34 +33,27 @@ std::vector<kube::Access> access_needed(const Options& options, const fleet::Nod
 
 Result<Subject> find_subject(Context& context, const std::optional<Options>& options) {
     Subject subject;
-    TRY_ASSIGN(subject.look, look_at_subject(context));
-    subject.facts.instance = subject.look.found.inventory.instances.front();
-    subject.facts.picture = subject.look.pictures.front();
-    const fleet::Node* master = master_of(subject.look);
-    if (master == nullptr) return fail(no_master(subject.picture()));
+    TRY_ASSIGN(const Observation seen, observe::roles_of_one(context));
+    subject.state = seen.state();
+    const fleet::Node* master = master_of(seen);
+    if (master == nullptr) return fail(no_master(subject.state));
     subject.master = *master;
     if (context.client() == nullptr) return subject;
-    const auto needed = [&](const failover::Facts&) {
+    const auto needed = [&](const InstanceState&) {
         return options ? access_needed(*options, subject.master) : std::vector<kube::Access>();
     };
-    TRY(observe::read_kubernetes(*context.client(), subject.look.found.inventory.pods, needed, subject.facts,
+    TRY(observe::read_kubernetes(*context.client(), seen.found.inventory.pods->servers, needed, subject.state,
                                  Deadline::after(surveyed_in)));
     return subject;
 }
 
-Result<Look> look_at_subject(Context& context) {
-    return look_at_one(context);
+const fleet::Node* master_of(const Observation& seen) {
+    return seen.state().node(seen.state().masters.agreed);
 }
 
-const fleet::Node* master_of(const Look& seen) {
-    const std::vector<fleet::Node>& nodes = seen.found.inventory.instances.front().nodes;
-    const auto found = std::ranges::find(nodes, seen.pictures.front().master, &fleet::Node::name);
-    return found == nodes.end() ? nullptr : &*found;
-}
-
-Error no_master(const topology::Picture& picture) {
-    return {ErrorCode::refused, fmt::format("cannot determine the master of {}", picture.full_name()), "",
-            Hint("status"), "NO_MASTER"};
+Error no_master(const InstanceState& state) {
+    return {ErrorCode::refused, fmt::format("cannot determine the master of {}", state.full_name()), "", Hint("status"),
+            "NO_MASTER"};
 }
 
 Result<redis::Value> ask_node(Context& context, const fleet::Node& node, redis::Request request) {

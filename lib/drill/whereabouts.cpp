@@ -17,10 +17,10 @@ constexpr Millis between_first_reads{20}, between_reads{500}, read_in{2'000};
 
 // Whether the master name that Sentinel reports resolves to the master's pod from here. If so, the drill's clients use
 // cluster DNS, and wait for a new pod's record as applications do.
-bool can_go_as_told(Context& context, const fleet::Instance& instance, const topology::Picture& picture) {
-    for (const topology::SentinelPicture& sentinel : picture.sentinels) {
-        const auto node = std::ranges::find(instance.nodes, sentinel.master_node, &fleet::Node::name);
-        if (!sentinel.master || node == instance.nodes.end()) continue;
+bool can_go_as_told(Context& context, const InstanceState& state) {
+    for (const SentinelState& sentinel : state.sentinels) {
+        const auto node = std::ranges::find(state.nodes, sentinel.master_node, &fleet::Node::name);
+        if (!sentinel.master || node == state.nodes.end()) continue;
         if (node->pod.empty() || context.dialer().forwards(*node)) return false;
         const Result<net::Route> route = net::route_to({sentinel.master->host, node->address.port});
         return route && route->peer == node->address.host;
@@ -37,32 +37,31 @@ fleet::Node like_a_node(fleet::Node node, const net::HostPort& address) {
     return node;
 }
 
-Whereabouts::Whereabouts(Context& context, fleet::Instance instance, const topology::Picture& picture)
+Whereabouts::Whereabouts(Context& context, InstanceState state)
     : context_(context),
-      instance_(std::move(instance)),
-      picture_(picture),
-      before_(instance_, picture),
-      book_(instance_, picture),
-      goes_as_told_(can_go_as_told(context, instance_, picture)) {}
+      state_(std::move(state)),
+      before_(state_),
+      book_(state_),
+      goes_as_told_(can_go_as_told(context, state_)) {}
 
 fleet::Node Whereabouts::way_to(const net::HostPort& told, const fleet::Node& speaker) const {
     const std::optional<size_t> found = book_.find(told.host, told.port, speaker);
-    if (!found) return like_a_node(instance_.nodes.front(), told);
-    fleet::Node node = instance_.nodes[*found];
-    if (goes_as_told_ && !topology::is_loopback(told.host)) node.address.host = told.host;
+    if (!found) return like_a_node(state_.nodes.front(), told);
+    fleet::Node node = state_.nodes[*found];
+    if (goes_as_told_ && !model::is_loopback(told.host)) node.address.host = told.host;
     return node;
 }
 
 std::string Whereabouts::name_of(const std::string& host, int64_t port, const fleet::Node& speaker) const {
-    for (const topology::AddressBook* book : {&book_, &before_})
-        if (const std::optional<size_t> found = book->find(host, port, speaker)) return instance_.nodes[*found].name;
+    for (const model::AddressBook* book : {&book_, &before_})
+        if (const std::optional<size_t> found = book->find(host, port, speaker)) return state_.nodes[*found].name;
     return fmt::format("{}:{}", host, port);
 }
 
 void Whereabouts::tick(TimePoint now) {
     if (pod_.empty() || now < next_at_) return;
     if (!reading_) {
-        reading_ = kube::read_pod(*context_.client(), instance_.ns, pod_, Deadline::after(read_in));
+        reading_ = kube::read_pod(*context_.client(), state_.ns, pod_, Deadline::after(read_in));
         return;
     }
     if (!reading_->done()) return;
@@ -70,13 +69,14 @@ void Whereabouts::tick(TimePoint now) {
     reading_.reset();
     next_at_ = now + (moved_ ? between_reads : between_first_reads);
     if (!pod || pod->ip.empty()) return;
-    for (std::vector<fleet::Node>* nodes : {&instance_.nodes, &instance_.sentinels})
-        for (fleet::Node& node : *nodes)
-            if (node.pod == pod_ && node.address.host != pod->ip) {
-                node.address.host = pod->ip;
-                moved_ = true;
-                book_ = topology::AddressBook(instance_, picture_);
-            }
+    const auto update_address = [&](fleet::Node& node) {
+        if (node.pod != pod_ || node.address.host == pod->ip) return;
+        node.address.host = pod->ip;
+        moved_ = true;
+        book_ = model::AddressBook(state_);
+    };
+    std::ranges::for_each(state_.nodes, update_address);
+    std::ranges::for_each(state_.sentinels, update_address);
 }
 
 }  // namespace redisctl::drill

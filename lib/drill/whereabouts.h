@@ -5,9 +5,9 @@
 #include "base/time.h"
 #include "fleet/node.h"
 #include "kube/reads.h"
+#include "model/addresses.h"
 #include "net/endpoint.h"
 #include "session/context.h"
-#include "topology/addresses.h"
 
 #include <cstdint>
 #include <optional>
@@ -21,12 +21,12 @@ fleet::Node like_a_node(fleet::Node node, const net::HostPort& address);
 
 class Whereabouts {
   public:
-    // `context` and `picture`, the state of `instance`, must outlive the tracker.
-    Whereabouts(Context& context, fleet::Instance instance, const topology::Picture& picture);
+    // `context` must outlive the tracker.
+    Whereabouts(Context& context, InstanceState state);
 
     // References to the nodes stay valid; only their network addresses change.
-    const std::vector<fleet::Node>& nodes() const { return instance_.nodes; }
-    const std::vector<fleet::Node>& sentinels() const { return instance_.sentinels; }
+    const std::vector<NodeState>& nodes() const { return state_.nodes; }
+    const std::vector<SentinelState>& sentinels() const { return state_.sentinels; }
 
     // The node that a client connects to when `speaker` reports the address `told`.
     fleet::Node way_to(const net::HostPort& told, const fleet::Node& speaker) const;
@@ -39,9 +39,8 @@ class Whereabouts {
 
   private:
     Context& context_;
-    fleet::Instance instance_;
-    const topology::Picture& picture_;
-    topology::AddressBook before_, book_;
+    InstanceState state_;
+    model::AddressBook before_, book_;
     bool goes_as_told_;
     std::string pod_;  // empty: none is followed
     std::optional<kube::Reading<kube::Pod>> reading_;

@@ -10,21 +10,21 @@
 
 namespace redisctl::failover {
 
-std::vector<kube::Access> access_needed(const Facts& facts, const SwitchOptions& options) {
+std::vector<kube::Access> access_needed(const InstanceState& state, const SwitchOptions& options) {
     namespace resource = kube::resource;
-    const std::string& ns = facts.instance.ns;
-    const std::string lease = LeaseLock::lease_name(facts.instance.name);
+    const std::string& ns = state.ns;
+    const std::string lease = LeaseLock::lease_name(state.name);
     std::vector<kube::Access> needed = {kube::access_to("get", resource::leases, ns, lease),
                                         kube::access_to("create", resource::leases, ns, ""),
                                         kube::access_to("update", resource::leases, ns, lease)};
-    if (const auto master = facts.index_of(facts.master); master && options.delete_old_pod)
-        needed.push_back(kube::access_to("delete", resource::pods, ns, facts.instance.nodes[*master].pod));
+    if (const auto master = state.index_of(state.masters.current); master && options.delete_old_pod)
+        needed.push_back(kube::access_to("delete", resource::pods, ns, state.nodes[*master].pod));
     if (!options.move_services) return needed;
     std::set<std::string> services, pods;
     // Which node it will be is not known yet; what moves is the same for each.
-    for (const std::string& name : facts.names()) {
-        if (name == facts.master) continue;
-        const SwitchInput input = switch_input_for(facts, name);
+    for (const std::string& name : state.names()) {
+        if (name == state.masters.current) continue;
+        const SwitchInput input = switch_input_for(state, name);
         for (const MovedService& service : input.services) {
             services.insert(service.name);
             if (!service.pod_to_label.empty()) pods.insert(service.pod_to_label);
@@ -43,7 +43,7 @@ std::vector<kube::Access> access_needed(const Facts& facts, const SwitchOptions&
 }
 
 observe::AccessNeeded access_for(SwitchOptions options) {
-    return [options = std::move(options)](const Facts& facts) { return access_needed(facts, options); };
+    return [options = std::move(options)](const InstanceState& state) { return access_needed(state, options); };
 }
 
 }  // namespace redisctl::failover

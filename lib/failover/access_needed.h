@@ -2,15 +2,15 @@
 #pragma once
 
 #include "failover/switch_options.h"
-#include "health/facts.h"
 #include "kube/access_review.h"
+#include "model/instance_state.h"
 #include "observe/kubernetes.h"
 
 #include <vector>
 
 namespace redisctl::failover {
 
-std::vector<kube::Access> access_needed(const Facts& facts, const SwitchOptions& options);
+std::vector<kube::Access> access_needed(const InstanceState& state, const SwitchOptions& options);
 observe::AccessNeeded access_for(SwitchOptions options);  // as a survey wants it
 
 }  // namespace redisctl::failover

@@ -12,50 +12,49 @@ namespace redisctl {
 
 namespace {
 
-using failover::Facts;
-
 constexpr Millis look_every{250}, sentinel_look{2'000};
 
-Result<void> sentinel_looks_again(Context& context, Facts& facts) {
+Result<void> sentinel_looks_again(Context& context, InstanceState& state) {
     std::vector<fleet::Call> calls;
-    for (const fleet::Node& node : facts.instance.nodes) calls.push_back({&node, redis::node_view_requests()});
+    calls.reserve(state.nodes.size());
+    for (const NodeState& node : state.nodes) calls.push_back({&node, redis::node_view_requests()});
     std::vector<fleet::Outcome> outcomes = context.fleet().exec(calls, Deadline::after(sentinel_look));
     for (size_t i = 0; i < outcomes.size(); i++) {
         const auto& replies = outcomes[i].replies;
         if (!replies && replies.error().code == ErrorCode::interrupted) return fail(replies.error());
-        facts.nodes[i].view = replies ? redis::parse_node_view(*replies) : fail(replies.error());
+        state.nodes[i].view = replies ? redis::parse_node_view(*replies) : fail(replies.error());
     }
-    return observe::read_sentinels(context.fleet(), facts, Deadline::after(sentinel_look));
+    return observe::read_sentinels(context.fleet(), state, Deadline::after(sentinel_look));
 }
 
-std::string made_master(const Facts& facts) {
-    for (const std::string& name : facts.names())
-        if (const auto* view = facts.view_of(name); view && view->role == redis::Role::master)
-            if (failover::settled_on(facts, name)) return name;
+std::string made_master(const InstanceState& state) {
+    for (const std::string& name : state.names())
+        if (const auto* view = state.view_of(name); view && view->role == redis::Role::master)
+            if (failover::settled_on(state, name)) return name;
     return {};
 }
 
 }  // namespace
 
-Result<Waited> await_sentinels(Context& context, observe::OneInstance& one, const failover::Awaited& awaited) {
+Result<Waited> await_sentinels(Context& context, InstanceState& state, const failover::Awaited& awaited) {
     const TimePoint began = SteadyClock::now();
     TimePoint end = began + awaited.at_most;
     const auto tell = [&](const failover::Awaited& what) {
         context.messages().note(
-            fmt::format("{} {}; waiting up to {} s for the Sentinels to replace it ({})", one.facts.master,
-                        one.facts.lost_role ? "was restarted and is no longer the master" : "is down",
+            fmt::format("{} {}; waiting up to {} s for the Sentinels to replace it ({})", state.masters.current,
+                        state.masters.lost_role ? "was restarted and is no longer the master" : "is down",
                         what.at_most.count() / 1000, what.what));
     };
     tell(awaited);
     bool begun = false;
     for (;;) {
         TRY(context.loop().pause(Deadline::after(look_every)));
-        TRY(sentinel_looks_again(context, one.facts));
+        TRY(sentinel_looks_again(context, state));
         const Millis took = std::chrono::duration_cast<Millis>(SteadyClock::now() - began);
-        if (std::string master = made_master(one.facts); !master.empty()) return Waited{std::move(master), took};
-        const failover::Outlook seen = failover::outlook(one.facts);
-        const bool at_it = std::ranges::any_of(one.facts.sentinels, [](const auto& each) {
-            return each.word && redis::has_flag(each.word->master.flags, "failover_in_progress");
+        if (std::string master = made_master(state); !master.empty()) return Waited{std::move(master), took};
+        const failover::Outlook seen = failover::outlook(state);
+        const bool at_it = std::ranges::any_of(state.sentinels, [](const auto& each) {
+            return each.details && redis::is_failing_over(each.details->master);
         });
         if (at_it && !begun && seen.awaited) {
             begun = true;
@@ -63,8 +62,7 @@ Result<Waited> await_sentinels(Context& context, observe::OneInstance& one, cons
             tell(*seen.awaited);
         }
         // Between a promotion and the others' word of it there is neither a failover nor agreement.
-        const bool promoted = std::ranges::any_of(
-            one.facts.nodes, [](const auto& node) { return node.view && node.view->role == redis::Role::master; });
+        const bool promoted = std::ranges::any_of(state.nodes, [](const auto& node) { return node.is_master(); });
         if ((!seen.awaited && !promoted) || SteadyClock::now() >= end) return Waited{{}, took};
     }
 }

@@ -22,7 +22,7 @@ struct Waited {
 // Looks again and again, for awaited.at_most, longer when a failover of theirs begins meanwhile; ends early when they
 // have given up. Tells what is waited for, and for how long. one.facts is as of its last look, as far as that goes:
 // roles, and the Sentinels' words. Errors: interrupted.
-Result<Waited> await_sentinels(Context& context, observe::OneInstance& one, const failover::Awaited& awaited);
+Result<Waited> await_sentinels(Context& context, InstanceState& state, const failover::Awaited& awaited);
 
 // Right after a switch, and on a busy machine, a Sentinel has lost a node for a moment, or ends a failover.
 class Settling {

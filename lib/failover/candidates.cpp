@@ -4,9 +4,10 @@
 #include "failover/checks/check_names.h"
 #include "failover/checks/pre_checks.h"
 #include "failover/checks/pre_checks_parts.h"
-#include "health/comparison.h"
+#include "model/data_difference.h"
+#include "model/replication.h"
 #include "redis/keyspace.h"
-#include "topology/data_difference.h"
+#include "rules/comparison.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -30,7 +31,7 @@ bool listed(const std::vector<std::string>& names, std::string_view name) {
 }
 
 // INFO reports the start of the server as its last save until it has saved.
-std::string describe_candidate(const NodeFacts& node) {
+std::string describe_candidate(const NodeState& node) {
     const int64_t uptime = node.view->uptime_seconds.value_or(0);
     const int64_t now = redis::count_of(node.info, "server_time_usec").value_or(0) / 1'000'000;
     const int64_t age = now - redis::count_of(node.info, "rdb_last_save_time").value_or(0);
@@ -38,24 +39,24 @@ std::string describe_candidate(const NodeFacts& node) {
     const std::string save =
         has_saved ? fmt::format("last save {} s ago", age) : fmt::format("last save before its start {} s ago", uptime);
     const bool has_aof = redis::flag_of(node.info, "aof_enabled") == true;
-    return fmt::format("{}, {}, {}", topology::describe_data(*node.view), save, has_aof ? "AOF on" : "AOF off");
+    return fmt::format("{}, {}, {}", model::describe_data(*node.view), save, has_aof ? "AOF on" : "AOF off");
 }
 
 class Scores {
   public:
-    Scores(const Facts& facts, const SwitchOptions& options, Mode mode)
-        : facts_(facts), options_(options), mode_(mode), history_(history_of(facts)) {
+    Scores(const InstanceState& state, const SwitchOptions& options, Mode mode)
+        : state_(state), options_(options), mode_(mode), history_(history_of(state)) {
         // Where nobody else can tell, the user does.
-        if (const NodeView* named = facts.view_of(options.promote); history_.replid.empty() && named != nullptr)
+        if (const NodeView* named = state.view_of(options.promote); history_.replid.empty() && named != nullptr)
             history_.replid = mode == Mode::emergency ? named->replid : std::string();
-        for (const NodeFacts& node : facts.nodes)
+        for (const NodeState& node : state.nodes)
             if (node.view && on_history(*node.view))
                 furthest_ = std::max(furthest_, node.view->applied_offset.value_or(-1));
     }
 
     Score of(size_t i) const {
         Score score;
-        score.node = facts_.instance.nodes[i].name;
+        score.node = state_.nodes[i].name;
         score.reasons = hindrances(i);
         score.eligible = score.reasons.empty();
         if (!score.eligible) {
@@ -73,14 +74,14 @@ class Scores {
     // Best first. `read` breaks an emergency's tie: what was read will be applied without the master's help; then whom
     // a Service can lead to.
     bool before(const Score& x, const Score& y) const {
-        const size_t a = *facts_.index_of(x.node), b = *facts_.index_of(y.node);
+        const size_t a = *state_.index_of(x.node), b = *state_.index_of(y.node);
         if (x.eligible != y.eligible) return x.eligible;
         if (x.points != y.points) return x.points > y.points;
         if (x.eligible && mode_ == Mode::emergency) {
             if (is_chained(a) != is_chained(b)) return is_chained(b);
             if (read_of(a) != read_of(b)) return read_of(a) > read_of(b);
             if (reachable(a) != reachable(b)) return reachable(a);
-            if (!facts_.sentinels.empty()) return before_for_sentinels(view(a), view(b));
+            if (!state_.sentinels.empty()) return before_for_sentinels(view(a), view(b));
         }
         if (x.eligible && view(a).priority != view(b).priority) return priority_rank(view(a)) < priority_rank(view(b));
         return natural_less(x.node, y.node);
@@ -97,21 +98,21 @@ class Scores {
         return std::pair(priority_rank(a), a.run_id) < std::pair(priority_rank(b), b.run_id);
     }
 
-    const NodeView& view(size_t i) const { return *facts_.nodes[i].view; }
+    const NodeView& view(size_t i) const { return *state_.nodes[i].view; }
     bool is_chained(size_t i) const {
-        const std::string& followed = facts_.picture.nodes[i].master_node;
-        return !followed.empty() && followed != facts_.master;
+        const std::string& followed = state_.nodes[i].master_node;
+        return !followed.empty() && followed != state_.masters.current;
     }
     int64_t read_of(size_t i) const { return view(i).read_offset.value_or(-1); }
 
     // Services lead to no pod that is not Ready, and soon to none of a machine that is not.
     bool reachable(size_t i) const {
-        const fleet::Node& place = facts_.instance.nodes[i];
-        for (const kube::Pod* pod : facts_.instance.pods)
+        const NodeState& place = state_.nodes[i];
+        for (const kube::Pod* pod : state_.pods)
             if (pod->meta.name == place.pod && !pod->ready) return false;
-        if (!facts_.kubernetes) return true;
-        const auto machine = facts_.kubernetes->k8s_nodes.find(place.k8s_node);
-        return machine == facts_.kubernetes->k8s_nodes.end() || !machine->second || machine->second->ready == "True";
+        if (!state_.kubernetes) return true;
+        const auto machine = state_.kubernetes->k8s_nodes.find(place.k8s_node);
+        return machine == state_.kubernetes->k8s_nodes.end() || !machine->second || machine->second->ready == "True";
     }
 
     bool on_history(const NodeView& view) const {
@@ -120,8 +121,8 @@ class Scores {
 
     // The first one is shown; all are in the reasons.
     std::vector<std::string> hindrances(size_t i) const {
-        const NodeFacts& node = facts_.nodes[i];
-        const fleet::Node& place = facts_.instance.nodes[i];
+        const NodeState& node = state_.nodes[i];
+        const NodeState& place = state_.nodes[i];
         std::vector<std::string> list;
         if (listed(options_.avoid, place.name)) list.emplace_back("excluded by --avoid");
         if (!place.k8s_node.empty() && listed(options_.avoid, "k8s-node/" + place.k8s_node))
@@ -144,9 +145,8 @@ class Scores {
             !(mode_ == Mode::emergency && listed(options_.overrides, check_names::target_priority)))
             list.emplace_back("it has replica-priority 0, so it must not become the master");
         if (mode_ == Mode::planned && is_chained(i))
-            list.push_back(
-                fmt::format("it replicates from {}, not from the master", facts_.picture.nodes[i].master_node));
-        if (const fleet::Stranger* stranger = facts_.instance.stranger_over(place.name))
+            list.push_back(fmt::format("it replicates from {}, not from the master", state_.nodes[i].master_node));
+        if (const fleet::Stranger* stranger = state_.stranger_over(place.name))
             list.push_back(
                 fmt::format("it holds data from {}, which belongs to another instance", stranger->node.name));
         if (mode_ == Mode::planned)
@@ -160,29 +160,30 @@ class Scores {
     std::string why_not_its_data(size_t i) const {
         const NodeView& replica = view(i);
         if (accepts_no_data_) return {};
-        if (!topology::has_replication_history(replica) && redis::key_count(replica) == 0)
+        if (!model::has_replication_history(replica) && redis::key_count(replica) == 0)
             return "it has no data from the master";
-        if (is_master_emptied(facts_) && replica.replid == facts_.view_of(facts_.master)->replid)
+        if (is_master_emptied(state_) && replica.replid == state_.view_of(state_.masters.current)->replid)
             return "it has already copied the empty master";
-        if (on_history(replica) || facts_.instance.nodes[i].name == options_.promote) return {};
-        if (history_.replid.empty()) return describe_candidate(facts_.nodes[i]);
-        return fmt::format("another replica has newer data ({})", describe_candidate(facts_.nodes[i]));
+        if (on_history(replica) || state_.nodes[i].name == options_.promote) return {};
+        if (history_.replid.empty()) return describe_candidate(state_.nodes[i]);
+        return fmt::format("another replica has newer data ({})", describe_candidate(state_.nodes[i]));
     }
 
     void add_planned_hindrances(size_t i, std::vector<std::string>& list) const {
-        const NodeView& view = *facts_.nodes[i].view;
+        const NodeView& view = *state_.nodes[i].view;
         // First, as it is the cause where a replica has not copied its master's data yet.
         if (view.link_up != true) list.emplace_back("its link to the master is down");
         if (!on_history(view))
             list.push_back(history_.replid.empty() ? history_.why_not
                                                    : "its replication history differs from the master's");
-        const auto* line = line_of(facts_, facts_.instance.nodes[i].name);
+        const auto* line = line_of(state_, state_.nodes[i].name);
         if (line == nullptr)
             list.emplace_back("it cannot be identified in the master's replica list");
         else if (line->state != "online")
             list.push_back(fmt::format("the master lists it as {}", line->state));
-        const NodeView* master = facts_.view_of(facts_.master);
-        if (master != nullptr && master->server == view.server && at_least(view.version, master->version) == false)
+        const NodeView* master = state_.view_of(state_.masters.current);
+        if (master != nullptr && master->server == view.server &&
+            model::at_least(view.version, master->version) == false)
             list.push_back(fmt::format("its version ({}) is older than the master's", view.version));
     }
 
@@ -192,57 +193,58 @@ class Scores {
     }
 
     void count_planned(size_t i, Score& score) const {
-        const NodeView& view = *facts_.nodes[i].view;
+        const NodeView& view = *state_.nodes[i].view;
         const int64_t priority = view.priority.value_or(default_priority);
         give(score, 1000 - 10 * std::min(priority, default_priority), fmt::format("priority {}", priority));
-        if (const auto gap = gap_of(facts_, score.node))
+        if (const auto gap = gap_of(state_, score.node))
             give(score, 100 - std::min<int64_t>(100, gap->later >> 14), fmt::format("{} behind", bytes(gap->later)));
         else
             give(score, 0, "offset gap unknown");
-        const auto* line = line_of(facts_, score.node);
+        const auto* line = line_of(state_, score.node);
         const bool heard = line != nullptr && line->lag_seconds.value_or(60) <= 1;
         give(score, heard ? 20 : 0, heard ? "last ACK within 1 s" : "no ACK for more than 1 s");
-        const NodeView* master = facts_.view_of(facts_.master);
+        const NodeView* master = state_.view_of(state_.masters.current);
         const bool same_version = master != nullptr && master->version == view.version;
         give(score, same_version ? 50 : 0, same_version ? "same version" : fmt::format("version {}", view.version));
         count_place(i, score);
         // More than all other points together: such a replica is chosen last, and the checks then refuse it.
-        for (const health::Difference& difference : health::compare_with_master(facts_, facts_.master, score.node))
-            if (difference.harm != health::Difference::Harm::possible) return give(score, -2000, difference.what);
+        for (const rules::Difference& difference :
+             rules::compare_with_master(state_, state_.masters.current, score.node))
+            if (difference.harm != rules::Difference::Harm::possible) return give(score, -2000, difference.what);
     }
 
     // Without the master, the other replicas show which keys this one should have.
     bool lacks_keys_of_others(size_t i) const {
-        return view(i).data && std::ranges::any_of(facts_.nodes, [&](const NodeFacts& other) {
+        return view(i).data && std::ranges::any_of(state_.nodes, [&](const NodeState& other) {
                    if (!other.view || !other.view->data || !on_history(*other.view)) return false;
-                   const auto keys = topology::compare_keys(*other.view->data, *view(i).data);
+                   const auto keys = model::compare_keys(*other.view->data, *view(i).data);
                    return keys && keys->lacks_keys && other.view->read_only != false &&
                           other.view->data->failed_commands == 0;
                });
     }
 
     void count_place(size_t i, Score& score) const {
-        const std::string& name = facts_.instance.nodes[i].k8s_node;
+        const std::string& name = state_.nodes[i].k8s_node;
         if (name.empty()) return;
-        const auto master = facts_.index_of(facts_.master);
+        const auto master = state_.index_of(state_.masters.current);
         if (master) {
-            const bool apart = facts_.instance.nodes[*master].k8s_node != name;
+            const bool apart = state_.nodes[*master].k8s_node != name;
             give(score, apart ? 40 : 0,
                  apart ? "not on the master's Kubernetes node" : "on the master's Kubernetes node");
         }
-        if (!facts_.kubernetes) return;
-        const auto machine = facts_.kubernetes->k8s_nodes.find(name);
-        if (machine == facts_.kubernetes->k8s_nodes.end() || !machine->second) return;
+        if (!state_.kubernetes) return;
+        const auto machine = state_.kubernetes->k8s_nodes.find(name);
+        if (machine == state_.kubernetes->k8s_nodes.end() || !machine->second) return;
         const bool good = machine->second->ready == "True" && !machine->second->unschedulable;
         give(score, good ? 40 : -200,
              good ? fmt::format("{} is Ready", name) : fmt::format("{} is not Ready or is cordoned", name));
     }
 
     void count_emergency(size_t i, Score& score) const {
-        const NodeView& view = *facts_.nodes[i].view;
-        if (!on_history(view) || !topology::has_replication_history(view)) {
+        const NodeView& view = *state_.nodes[i].view;
+        if (!on_history(view) || !model::has_replication_history(view)) {
             score.points = -furthest_ - 1;
-            score.reasons.push_back(describe_candidate(facts_.nodes[i]));
+            score.reasons.push_back(describe_candidate(state_.nodes[i]));
             return;
         }
         const int64_t behind = furthest_ - *view.applied_offset;
@@ -255,7 +257,7 @@ class Scores {
                 "it has fewer keys than another replica, and their offsets do not explain the difference";
         } else if (view.data && view.data->failed_commands > 0) {
             score.points--;  // decides only between equal offsets
-            score.reasons.push_back(topology::replication_errors(*view.data));
+            score.reasons.push_back(model::replication_errors(*view.data));
         }
         if (const int64_t read = read_of(i) - *view.applied_offset; view.read_offset && read > 0)
             score.reasons.push_back(fmt::format("{} received but not yet applied", bytes(read)));
@@ -264,18 +266,18 @@ class Scores {
             score.reasons.emplace_back("Services do not route to it: its pod or its Kubernetes node is not Ready");
     }
 
-    const Facts& facts_;
+    const InstanceState& state_;
     const SwitchOptions& options_;
     Mode mode_;
-    topology::SurvivingHistory history_;
-    bool accepts_no_data_ = listed(options_.overrides, check_names::data) && has_no_data(facts_);
+    model::SurvivingHistory history_;
+    bool accepts_no_data_ = listed(options_.overrides, check_names::data) && has_no_data(state_);
     int64_t furthest_ = -1;
 };
 
-Result<void> know(const Facts& facts, const std::string& name, std::string_view flag) {
-    const std::vector<std::string> names = facts.names();
+Result<void> know(const InstanceState& state, const std::string& name, std::string_view flag) {
+    const std::vector<std::string> names = state.names();
     if (listed(names, name)) return {};
-    for (const fleet::Node& node : facts.instance.nodes)
+    for (const NodeState& node : state.nodes)
         if (flag == "--avoid" && !node.k8s_node.empty() && name == "k8s-node/" + node.k8s_node) return {};
     const auto near = nearest(name, names);
     // --avoid can be repeated, so the typed line with one more would keep the wrong name.
@@ -283,42 +285,42 @@ Result<void> know(const Facts& facts, const std::string& name, std::string_view 
                              : flag == "--avoid" ? fmt::format("use --avoid {} instead", *near)
                                                  : Hint::again(flag, *near).text();
     return fail(ErrorCode::not_found,
-                fmt::format("{} {}: {} has no such node", flag, printable(name), facts.instance.full_name()),
+                fmt::format("{} {}: {} has no such node", flag, printable(name), state.full_name()),
                 fmt::format("its nodes are {}", fmt::join(names, ", ")), hint);
 }
 
 // What to do about an emergency in which no replica is eligible.
-std::string way_to_a_candidate(const Facts& facts, const SwitchOptions& options, const std::vector<Score>& scores,
-                               Mode mode) {
+std::string way_to_a_candidate(const InstanceState& state, const SwitchOptions& options,
+                               const std::vector<Score>& scores, Mode mode) {
     if (mode != Mode::emergency) return {};
     const bool only_priority = std::ranges::any_of(scores, [&](const Score& score) {
-        const NodeView* view = facts.view_of(score.node);
+        const NodeView* view = state.view_of(score.node);
         return !score.eligible && score.reasons.size() == 1 && view != nullptr && view->priority == 0;
     });
-    const auto is_loading = [](const NodeFacts& node) { return node.view && node.view->loading == true; };
-    const auto is_replica = [](const NodeFacts& node) { return node.view && node.view->role == Role::replica; };
-    const std::string likeliest = history_of(facts).likeliest;
+    const auto is_loading = [](const NodeState& node) { return node.view && node.view->loading == true; };
+    const auto is_replica = [](const NodeState& node) { return node.is_replica(); };
+    const std::string likeliest = history_of(state).likeliest;
     if (!likeliest.empty() && options.promote.empty()) return Hint::again("--promote", likeliest);
     if (only_priority) return Hint::again("--override", check_names::target_priority);
-    if (std::ranges::any_of(facts.nodes, is_loading))
+    if (std::ranges::any_of(state.nodes, is_loading))
         return "wait until the data is loaded, and run the command again: " + Hint("info", "persistence");
-    if (!has_no_data(facts) || std::ranges::none_of(facts.nodes, is_replica)) return {};
-    return fmt::format("start {} again if its disk has the data; to continue without any data: {}", facts.master,
-                       Hint::again("--override", check_names::data));
+    if (!has_no_data(state) || std::ranges::none_of(state.nodes, is_replica)) return {};
+    return fmt::format("start {} again if its disk has the data; to continue without any data: {}",
+                       state.masters.current, Hint::again("--override", check_names::data));
 }
 
-Result<std::string> pick(const Facts& facts, const SwitchOptions& options, const std::vector<Score>& scores,
+Result<std::string> pick(const InstanceState& state, const SwitchOptions& options, const std::vector<Score>& scores,
                          Mode mode) {
-    for (const std::string& name : options.avoid) TRY(know(facts, name, "--avoid"));
+    for (const std::string& name : options.avoid) TRY(know(state, name, "--avoid"));
     if (!options.promote.empty()) {
-        TRY(know(facts, options.promote, "--promote"));
-        if (options.promote == facts.master) return options.promote;
+        TRY(know(state, options.promote, "--promote"));
+        if (options.promote == state.masters.current) return options.promote;
         for (const Score& score : scores) {
             if (score.node != options.promote || score.eligible) continue;
             return fail(ErrorCode::refused, fmt::format("{} cannot become the master", score.node),
                         fmt::format("{}", fmt::join(score.reasons, "; ")),
                         scores.front().eligible ? Hint::again("--promote", scores.front().node).text()
-                                                : way_to_a_candidate(facts, options, scores, mode));
+                                                : way_to_a_candidate(state, options, scores, mode));
         }
         return options.promote;
     }
@@ -326,10 +328,10 @@ Result<std::string> pick(const Facts& facts, const SwitchOptions& options, const
     std::vector<std::string> reasons;
     reasons.reserve(scores.size());
     for (const Score& score : scores) reasons.push_back(fmt::format("{}: {}", score.node, score.why));
-    if (const topology::SurvivingHistory history = history_of(facts); !history.likeliest.empty())
+    if (const model::SurvivingHistory history = history_of(state); !history.likeliest.empty())
         reasons.insert(reasons.begin(), history.why_not + ", so choose one with --promote");
-    return fail(ErrorCode::refused, fmt::format("no node of {} can become the master", facts.instance.full_name()),
-                join_or(reasons, "it has no replica", "; "), way_to_a_candidate(facts, options, scores, mode));
+    return fail(ErrorCode::refused, fmt::format("no node of {} can become the master", state.full_name()),
+                join_or(reasons, "it has no replica", "; "), way_to_a_candidate(state, options, scores, mode));
 }
 
 // The check that speaks against a candidate most; nullptr if none does. Other durability or eviction settings refuse no
@@ -346,56 +348,56 @@ const Check* objection_among(const std::vector<Check>& checks, const SwitchOptio
 
 }  // namespace
 
-topology::SurvivingHistory history_of(const Facts& facts) {
-    const NodeView* master = facts.view_of(facts.master);
-    if (mode_of(facts) == Mode::planned)
+model::SurvivingHistory history_of(const InstanceState& state) {
+    const NodeView* master = state.view_of(state.masters.current);
+    if (mode_of(state) == Mode::planned)
         return {master->replid, master->replid.empty() ? "the master did not report its replication history" : ""};
-    const bool is_emptied = is_master_emptied(facts);
-    std::vector<topology::NamedReplica> replicas;
-    for (size_t i = 0; i < facts.nodes.size(); i++) {
-        const Result<NodeView>& view = facts.nodes[i].view;
-        const std::string& name = facts.instance.nodes[i].name;
-        if (!view || view->role != Role::replica || facts.instance.stranger_over(name)) continue;
+    const bool is_emptied = is_master_emptied(state);
+    std::vector<model::NamedReplica> replicas;
+    for (const NodeState& node : state.nodes) {
+        const Result<NodeView>& view = node.view;
+        const std::string& name = node.name;
+        if (!view || view->role != Role::replica || state.stranger_over(name)) continue;
         // Restarted and its role lost: what it has is of its last RDB, whose history may be an older one.
-        if (name == facts.master || (is_emptied && view->replid == master->replid)) continue;
+        if (name == state.masters.current || (is_emptied && view->replid == master->replid)) continue;
         replicas.push_back({name, &*view});
     }
-    return topology::surviving_history(replicas);
+    return model::surviving_history(replicas);
 }
 
-bool has_no_data(const Facts& facts) {
-    return std::ranges::none_of(facts.nodes, [](const NodeFacts& node) {
+bool has_no_data(const InstanceState& state) {
+    return std::ranges::none_of(state.nodes, [](const NodeState& node) {
         return node.view && (!node.view->data || node.view->loading == true || redis::key_count(*node.view) > 0);
     });
 }
 
-std::vector<Score> candidates(const Facts& facts, const SwitchOptions& options, Mode mode) {
-    const Scores scores(facts, options, mode);
+std::vector<Score> candidates(const InstanceState& state, const SwitchOptions& options, Mode mode) {
+    const Scores scores(state, options, mode);
     std::vector<Score> list;
-    for (size_t i = 0; i < facts.nodes.size(); i++)
-        if (facts.instance.nodes[i].name != facts.master) list.push_back(scores.of(i));
+    for (size_t i = 0; i < state.nodes.size(); i++)
+        if (state.nodes[i].name != state.masters.current) list.push_back(scores.of(i));
     std::ranges::sort(list, [&](const Score& x, const Score& y) { return scores.before(x, y); });
     return list;
 }
 
-Choice choose(const Facts& facts, const SwitchOptions& options, Mode mode) {
-    Choice choice{candidates(facts, options, mode), {}};
-    choice.node = pick(facts, options, choice.scores, mode);
+Choice choose(const InstanceState& state, const SwitchOptions& options, Mode mode) {
+    Choice choice{candidates(state, options, mode), {}};
+    choice.node = pick(state, options, choice.scores, mode);
     return choice;
 }
 
-Result<CheckedChoice> choose_passing(const Facts& facts, const SwitchOptions& options) {
-    CheckedChoice result{choose(facts, options, Mode::planned)};
+Result<CheckedChoice> choose_passing(const InstanceState& state, const SwitchOptions& options) {
+    CheckedChoice result{choose(state, options, Mode::planned)};
     if (!result.choice.node) return result;
     const std::string best = *result.choice.node;
-    TRY_ASSIGN(result.checks, pre_checks(facts, options, best));
+    TRY_ASSIGN(result.checks, pre_checks(state, options, best));
     const Check* objection = objection_among(result.checks, options);
     if (objection == nullptr || !options.promote.empty()) return result;
     const std::string note =
         fmt::format("{} is not chosen, because of the check {}: {}", best, objection->name, objection->value);
     for (const Score& score : result.choice.scores) {
         if (!score.eligible || score.node == best) continue;
-        TRY_ASSIGN(std::vector<Check> checks, pre_checks(facts, options, score.node));
+        TRY_ASSIGN(std::vector<Check> checks, pre_checks(state, options, score.node));
         const bool is_flawless = objection_among(checks, options) == nullptr;
         const bool is_first_to_pass =
             std::ranges::any_of(result.checks, refuses) && std::ranges::none_of(checks, refuses);
@@ -408,23 +410,25 @@ Result<CheckedChoice> choose_passing(const Facts& facts, const SwitchOptions& op
     return result;
 }
 
-Result<std::vector<Check>> readiness_checks(const Facts& facts, const SwitchOptions& options) {
-    TRY_ASSIGN(CheckedChoice checked, choose_passing(facts, options));
+Result<std::vector<Check>> readiness_checks(const InstanceState& state, const SwitchOptions& options) {
+    TRY_ASSIGN(CheckedChoice checked, choose_passing(state, options));
     if (checked.choice.node) return std::move(checked.checks);
     const Error& why = checked.choice.node.error();
-    return std::vector<Check>{{"switch", Verdict::block, facts.master, fmt::format("{} ({})", why.message, why.cause),
-                               "a replica that can become the master", why.hint}};
+    return std::vector<Check>{{"switch", Verdict::block, state.masters.current,
+                               fmt::format("{} ({})", why.message, why.cause), "a replica that can become the master",
+                               why.hint}};
 }
 
-Mode mode_of(const Facts& facts) {
-    const NodeView* master = facts.view_of(facts.master);
+Mode mode_of(const InstanceState& state) {
+    const NodeView* master = state.view_of(state.masters.current);
     const bool serves = master != nullptr && master->role == Role::master && master->loading != true;
-    return serves && !is_master_emptied(facts) ? Mode::planned : Mode::emergency;
+    return serves && !is_master_emptied(state) ? Mode::planned : Mode::emergency;
 }
 
-bool is_master_emptied(const Facts& facts) {
-    const topology::NodePicture* emptied = topology::find_emptied_master(facts.picture).master;
-    return emptied != nullptr && emptied->name == facts.master && facts.view_of(facts.master) != nullptr;
+bool is_master_emptied(const InstanceState& state) {
+    const NodeState* emptied = model::find_emptied_master(state).master;
+    return emptied != nullptr && emptied->name == state.masters.current &&
+           state.view_of(state.masters.current) != nullptr;
 }
 
 }  // namespace redisctl::failover

@@ -4,8 +4,8 @@
 #include "base/result.h"
 #include "changes/plan/plan.h"
 #include "failover/switch_options.h"
-#include "health/facts.h"
-#include "topology/surviving_data.h"
+#include "model/instance_state.h"
+#include "model/surviving_data.h"
 
 #include <string>
 #include <vector>
@@ -17,7 +17,7 @@ namespace redisctl::failover {
 //             where in Kubernetes it runs
 //  emergency  what has been applied of the master's history, then what has been read: points are the bytes behind the
 //             best one, so 0 for it and negative for the others; equal ones as a Sentinel would choose
-std::vector<Score> candidates(const Facts& facts, const SwitchOptions& options, Mode mode);
+std::vector<Score> candidates(const InstanceState& state, const SwitchOptions& options, Mode mode);
 
 struct Choice {
     std::vector<Score> scores;
@@ -25,7 +25,7 @@ struct Choice {
     // Errors: not_found for a name in --promote or --avoid that no node has; refused, with every node's reason.
     Result<std::string> node;
 };
-Choice choose(const Facts& facts, const SwitchOptions& options, Mode mode);
+Choice choose(const InstanceState& state, const SwitchOptions& options, Mode mode);
 
 struct CheckedChoice {
     Choice choice;
@@ -33,20 +33,20 @@ struct CheckedChoice {
     std::string note = {};           // why the node with the most points was passed over
 };
 // For a planned switch: the best node that passes the checks, or else the best one. Errors: usage (--override).
-Result<CheckedChoice> choose_passing(const Facts& facts, const SwitchOptions& options);
+Result<CheckedChoice> choose_passing(const InstanceState& state, const SwitchOptions& options);
 
 // What a planned switch would find now. If no node is eligible, the only check is `switch`. Errors: as above.
-Result<std::vector<Check>> readiness_checks(const Facts& facts, const SwitchOptions& options);
+Result<std::vector<Check>> readiness_checks(const InstanceState& state, const SwitchOptions& options);
 
 // Planned while the master serves clients. One that is loading or came back empty does not, and its replicas would copy
 // its older data.
-Mode mode_of(const Facts& facts);
-bool is_master_emptied(const Facts& facts);
+Mode mode_of(const InstanceState& state);
+bool is_master_emptied(const InstanceState& state);
 
 // The history that a replica must have to be promoted: a working master's own, else that of the best surviving data.
-topology::SurvivingHistory history_of(const Facts& facts);
+model::SurvivingHistory history_of(const InstanceState& state);
 
 // No node that answers has a key, or is loading any.
-bool has_no_data(const Facts& facts);
+bool has_no_data(const InstanceState& state);
 
 }  // namespace redisctl::failover

@@ -5,9 +5,10 @@
 #include "failover/checks/emergency_checks.h"
 #include "failover/node_selection.h"
 #include "failover/script_steps.h"
-#include "topology/emergency_findings.h"
-#include "topology/surviving_data.h"
-#include "topology/system.h"
+#include "model/masters.h"
+#include "model/surviving_data.h"
+#include "model/system.h"
+#include "rules/emergency_findings.h"
 
 #include <fmt/core.h>
 
@@ -35,18 +36,14 @@ bool may_retry(const SwitchProgress& progress, Retry::Reason reason, Millis limi
     return first == progress.first_retry.end() || progress.elapsed - first->second < limit;
 }
 
-bool leads_failover(const topology::SentinelPicture& sentinel) {
-    return sentinel.master && redis::has_flag(sentinel.master->flags, "failover_in_progress");
+bool sentinels_have_replaced(const std::string& failed_master, const InstanceState& state) {
+    const bool has_other_master = !failed_master.empty() && state.masters.current != failed_master;
+    return has_other_master && mode_of(state) == Mode::planned && watched_by_sentinels(state);
 }
 
-bool sentinels_have_replaced(const std::string& failed_master, const Facts& facts) {
-    const bool has_other_master = !failed_master.empty() && facts.master != failed_master;
-    return has_other_master && mode_of(facts) == Mode::planned && watched_by_sentinels(facts);
-}
-
-Refuse refuse_bootstrap(const Facts& facts) {
+Refuse refuse_bootstrap(const InstanceState& state) {
     return refuse_switch(
-        "BOOTSTRAP", fmt::format("{} is in bootstrap mode: its master is external", facts.picture.name),
+        "BOOTSTRAP", fmt::format("{} is in bootstrap mode: its master is external", state.name),
         "the operator makes every node replicate from spec.bootstrapNode of the RedisFailover, so none can be promoted",
         "remove bootstrapNode from the RedisFailover: the operator then makes the oldest pod the master");
 }
@@ -66,54 +63,54 @@ Decision without_running_replica(const SwitchOptions& options, const SwitchProgr
 }
 
 // During a Sentinel's failover, some replicas still follow the old master although a new one exists.
-Decision without_master(const Facts& facts, const SwitchOptions& options, const SwitchProgress& progress) {
+Decision without_master(const InstanceState& state, const SwitchOptions& options, const SwitchProgress& progress) {
     const bool is_being_replaced =
-        !progress.failed_master.empty() && std::ranges::any_of(facts.picture.sentinels, leads_failover);
+        !progress.failed_master.empty() && std::ranges::any_of(state.sentinels, &SentinelState::leads_failover);
     if (is_being_replaced && !options.only_plan && may_retry(progress, Retry::Reason::election, election_limit))
         return Retry{Retry::Reason::election, fmt::format("the Sentinels are replacing {}; waiting up to {} s",
                                                           progress.failed_master, election_limit.count() / 1'000)};
-    if (no_node_read(facts) && has_replica_killed_by_probe(facts)) return without_running_replica(options, progress);
-    if (const std::optional<Error> unread = no_node_read(facts)) return Refuse{*unread};
-    std::string hint = topology::way_to_one_master(facts.picture.system);
-    if (const std::optional<size_t> denying = keeps_us_out(facts)) hint = facts.nodes[*denying].view.error().hint;
-    return refuse_switch("NO_MASTER",
-                         fmt::format("cannot determine which node of {} is the master", facts.picture.name),
-                         facts.why_no_master, hint);
+    if (no_node_read(state) && has_replica_killed_by_probe(state)) return without_running_replica(options, progress);
+    if (const std::optional<Error> unread = no_node_read(state)) return Refuse{*unread};
+    std::string hint = model::way_to_one_master(state.system);
+    if (const NodeState* denying = denying_node(state)) hint = denying->error()->hint;
+    return refuse_switch("NO_MASTER", fmt::format("cannot determine which node of {} is the master", state.name),
+                         state.masters.why_unknown, hint);
 }
 
 // The master may be the cause: it can be busy with a script, or require another password.
-Result<Decision> without_candidate(const Facts& facts, Error why) {
+Result<Decision> without_candidate(const InstanceState& state, Error why) {
     if (why.code == ErrorCode::not_found) return fail(why);
-    const NodeFacts* master = facts.find(facts.master);
+    const NodeState* master = state.node(state.masters.current);
     if (master != nullptr && !master->view && master->view.error().code != ErrorCode::unreachable) {
         const Error& error = master->view.error();
-        why.cause = fmt::format("{}: {}; {}", facts.master, error.message, why.cause);
+        why.cause = fmt::format("{}: {}; {}", state.masters.current, error.message, why.cause);
         if (why.hint.empty()) why.hint = error.hint;
     }
     if (why.hint.empty()) why.hint = Hint("doctor");
     return Refuse{why};
 }
 
-Result<Decision> with_live_master(const Facts& facts, const SwitchRequest& request, const SwitchProgress& progress) {
+Result<Decision> with_live_master(const InstanceState& state, const SwitchRequest& request,
+                                  const SwitchProgress& progress) {
     const SwitchOptions& options = request.options;
-    if (options.failed == facts.master)
-        return decision::NothingToDo{fmt::format("{} is running as the master again", facts.master)};
+    if (options.failed == state.masters.current)
+        return decision::NothingToDo{fmt::format("{} is running as the master again", state.masters.current)};
     if (!options.failed.empty())
-        return decision::NothingToDo{fmt::format("{} has already replaced {}", facts.master, options.failed)};
-    if (options.promote == facts.master || options.emergency_only) return decision::NothingToDo{};
+        return decision::NothingToDo{fmt::format("{} has already replaced {}", state.masters.current, options.failed)};
+    if (options.promote == state.masters.current || options.emergency_only) return decision::NothingToDo{};
     // Two people who start a failover at the same time want one switch.
-    if (progress.first_master != facts.master && facts.find(progress.first_master) != nullptr)
+    if (progress.first_master != state.masters.current && state.node(progress.first_master) != nullptr)
         return refuse_switch("OTHER_MASTER",
-                             fmt::format("the master is {}, not {}", facts.master, progress.first_master),
+                             fmt::format("the master is {}, not {}", state.masters.current, progress.first_master),
                              "another failover happened while this command was running", Hint("status"));
-    TRY_ASSIGN(CheckedChoice checked, choose_passing(facts, options));
-    if (!checked.choice.node) return without_candidate(facts, checked.choice.node.error());
+    TRY_ASSIGN(CheckedChoice checked, choose_passing(state, options));
+    if (!checked.choice.node) return without_candidate(state, checked.choice.node.error());
 
     const bool may_converge = !options.only_plan && Settling::is_only_obstacle(checked.checks);
     if (may_converge && may_retry(progress, Retry::Reason::sentinels_converge, Settling::limit))
         return Retry{Retry::Reason::sentinels_converge, Settling::note()};
 
-    Plan plan = plan_switch(facts, request, *checked.choice.node);
+    Plan plan = plan_switch(state, request, *checked.choice.node);
     plan.checks = std::move(checked.checks);
     plan.candidates = std::move(checked.choice.scores);
     if (!checked.note.empty()) plan.notes.push_back(checked.note);
@@ -121,18 +118,18 @@ Result<Decision> with_live_master(const Facts& facts, const SwitchRequest& reque
 }
 
 // Waits for evidence that the master is down, or for the Sentinels.
-std::optional<Decision> wait_before_emergency(const Facts& facts, const SwitchOptions& options,
+std::optional<Decision> wait_before_emergency(const InstanceState& state, const SwitchOptions& options,
                                               const SwitchProgress& progress) {
-    if (is_master_emptied(facts)) return std::nullopt;
+    if (is_master_emptied(state)) return std::nullopt;
     // The kubelet kills and restarts all replicas at about the same time, and any of them may have the most data.
     constexpr Millis restart_spread{15'000};
     const bool has_waited = progress.first_retry.contains(Retry::Reason::replica_restart);
-    if (has_waited && has_replica_killed_by_probe(facts) &&
+    if (has_waited && has_replica_killed_by_probe(state) &&
         may_retry(progress, Retry::Reason::other_restarts, restart_spread))
         return Retry{Retry::Reason::other_restarts,
                      fmt::format("waiting up to {} s for the other replicas to start", restart_spread.count() / 1'000)};
 
-    std::vector<Evidence> alive = hear_evidence(facts);
+    std::vector<Evidence> alive = hear_evidence(state);
     std::erase_if(alive, [](const Evidence& one) { return one.says_dead != SaysDead::no; });
     const bool seen_only_by_others = !alive.empty() && std::ranges::count(alive, "redisctl", &Evidence::witness) == 0;
     if (seen_only_by_others && may_retry(progress, Retry::Reason::recent_contact, recent_contact_limit))
@@ -140,28 +137,28 @@ std::optional<Decision> wait_before_emergency(const Facts& facts, const SwitchOp
             Retry::Reason::recent_contact,
             fmt::format(
                 "{} does not respond, but {} was in contact with it a moment ago; checking again for up to {} s",
-                facts.master, alive.back().witness, recent_contact_limit.count() / 1'000)};
+                state.masters.current, alive.back().witness, recent_contact_limit.count() / 1'000)};
     // A dry run repeats only that check: a Sentinel drops the flag `disconnected` during each attempt to reconnect.
     if (options.only_plan) return std::nullopt;
 
-    if (alive.empty() && !options.waited && watched_by_sentinels(facts))
-        if (const std::optional<Awaited> awaited = outlook(facts).awaited) return decision::AwaitSentinels{*awaited};
+    if (alive.empty() && !options.waited && watched_by_sentinels(state))
+        if (const std::optional<Awaited> awaited = outlook(state).awaited) return decision::AwaitSentinels{*awaited};
 
     // An idle master sends its replicas only a PING every repl-ping-replica-period. A replica that has heard from it
     // since this command began proves that it runs, so there is nothing to wait for.
-    const std::optional<OpenLink> link = open_link(facts);
+    const std::optional<OpenLink> link = open_link(state);
     if (!link || link->silent_for + Millis(2'000) < progress.elapsed) return std::nullopt;
     return Retry{
         Retry::Reason::replication_ping,
         fmt::format("{} does not respond, but the link of {} is up; waiting up to {} s for its next replication ping",
-                    facts.master, link->replica, (link->limit - link->silent_for).count() / 1'000)};
+                    state.masters.current, link->replica, (link->limit - link->silent_for).count() / 1'000)};
 }
 
 // The replica with the most data, even if a check refuses it: only the user may decide to lose more. Among equal ones,
 // the one that a Sentinel would promote.
-std::string emergency_target(const Facts& facts, const SwitchOptions& options, const Choice& choice) {
+std::string emergency_target(const InstanceState& state, const SwitchOptions& options, const Choice& choice) {
     if (!options.promote.empty()) return options.promote;
-    for (const Election& election : elections(facts))
+    for (const Election& election : elections(state))
         for (const Score& score : choice.scores) {
             const bool is_among_best = score.eligible && score.points == choice.scores.front().points;
             if (is_among_best && score.node == election.choice) return score.node;
@@ -169,107 +166,110 @@ std::string emergency_target(const Facts& facts, const SwitchOptions& options, c
     return *choice.node;
 }
 
-Result<Decision> with_failed_master(const Facts& facts, const SwitchRequest& request, const SwitchProgress& progress) {
+Result<Decision> with_failed_master(const InstanceState& state, const SwitchRequest& request,
+                                    const SwitchProgress& progress) {
     const SwitchOptions& options = request.options;
     constexpr const char* condition = "is unreachable, is loading its data, or is no longer a master";
-    const Hint replace("failover", topology::replace_master_arguments(facts.master));
-    if (!options.failed.empty() && options.failed != facts.master)
+    const Hint replace("failover", rules::replace_master_arguments(state.masters.current));
+    if (!options.failed.empty() && options.failed != state.masters.current)
         return refuse_switch("OTHER_MASTER",
-                             fmt::format("the failed master is {}, not {}", facts.master, options.failed), "", replace);
-    if (is_master_emptied(facts) && (options.planned_only || options.promote == facts.master))
-        return refuse_switch("MASTER_DEAD", fmt::format("{} came back empty", facts.master),
+                             fmt::format("the failed master is {}, not {}", state.masters.current, options.failed), "",
+                             replace);
+    if (is_master_emptied(state) && (options.planned_only || options.promote == state.masters.current))
+        return refuse_switch("MASTER_DEAD", fmt::format("{} came back empty", state.masters.current),
                              "a replica still has the data, until its next resync", replace);
     if (options.planned_only)
-        return refuse_switch("MASTER_DEAD", fmt::format("{} {}", facts.master, condition),
+        return refuse_switch("MASTER_DEAD", fmt::format("{} {}", state.masters.current, condition),
                              "a planned failover needs a running master", "if it is really down: " + replace);
-    if (facts.lost_role && options.promote == facts.master)
+    if (state.masters.lost_role && options.promote == state.masters.current)
         return refuse_switch(
             "OLD_MASTER",
             fmt::format("{} was restarted and is no longer the master, and other nodes may have more data",
-                        facts.master),
+                        state.masters.current),
             "", Hint("failover", "--dry-run"));
-    if (std::optional<Decision> wait = wait_before_emergency(facts, options, progress)) return std::move(*wait);
+    if (std::optional<Decision> wait = wait_before_emergency(state, options, progress)) return std::move(*wait);
 
-    Choice choice = choose(facts, options, Mode::emergency);
-    if (!choice.node) return without_candidate(facts, choice.node.error());
+    Choice choice = choose(state, options, Mode::emergency);
+    if (!choice.node) return without_candidate(state, choice.node.error());
     if (options.hold)
         return refuse_switch("HOLD", "--hold needs a running master",
-                             fmt::format("{} cannot pause writes: it {}", facts.master, condition), "omit --hold");
+                             fmt::format("{} cannot pause writes: it {}", state.masters.current, condition),
+                             "omit --hold");
 
-    const std::string target = emergency_target(facts, options, choice);
-    Plan plan = plan_switch(facts, request, target);
-    TRY_ASSIGN(plan.checks, emergency_checks(facts, options, target));
+    const std::string target = emergency_target(state, options, choice);
+    Plan plan = plan_switch(state, request, target);
+    TRY_ASSIGN(plan.checks, emergency_checks(state, options, target));
     plan.candidates = std::move(choice.scores);
     return decision::Execute{std::move(plan)};
 }
 
 }  // namespace
 
-void find_failed_master(Facts& facts, const SwitchOptions& options) {
-    find_lost_master(facts);
-    if (!facts.master.empty()) return;
-    const topology::Picture& picture = facts.picture;
-    if (const topology::NodePicture* emptied = topology::find_emptied_master(picture).master) {
-        facts.master = emptied->name;
+void find_failed_master(InstanceState& state, const SwitchOptions& options) {
+    find_lost_master(state);
+    if (!state.masters.current.empty()) return;
+    if (const NodeState* emptied = model::find_emptied_master(state).master) {
+        state.masters.current = emptied->name;
         return;
     }
-    const auto is_master = [](const NodeFacts& node) { return node.view && node.view->role == redis::Role::master; };
-    if (std::ranges::any_of(facts.nodes, is_master)) return;
-    facts.master = topology::find_silent_master(picture);
-    if (facts.master.empty() || options.failed.empty() || facts.view_of(options.failed) != nullptr) return;
+    if (state.has_master()) return;
+    state.masters.current = model::find_silent_master(state);
+    if (state.masters.current.empty() || options.failed.empty() || state.view_of(options.failed) != nullptr) return;
     // Neither equal offsets in a chain nor detached replicas show which of several silent nodes was the master.
     const auto is_followed = [&](const std::string& node) {
-        return std::ranges::count(picture.nodes, node, &topology::NodePicture::master_node) > 0;
+        return std::ranges::count(state.nodes, node, &NodeState::master_node) > 0;
     };
-    const bool is_guess = facts.find(facts.master) != nullptr && !is_followed(facts.master);
-    if (is_followed(options.failed) || (is_guess && facts.find(options.failed) != nullptr))
-        facts.master = options.failed;
+    const bool is_guess = state.node(state.masters.current) != nullptr && !is_followed(state.masters.current);
+    if (is_followed(options.failed) || (is_guess && state.node(options.failed) != nullptr))
+        state.masters.current = options.failed;
 }
 
-const char* failure_of_master(const Facts& facts) {
-    if (facts.lost_role) return "was restarted and is no longer the master";
-    if (is_master_emptied(facts)) return "came back without its data";
-    return facts.view_of(facts.master) != nullptr ? "is loading its data" : "is down";
+const char* failure_of_master(const InstanceState& state) {
+    if (state.masters.lost_role) return "was restarted and is no longer the master";
+    if (is_master_emptied(state)) return "came back without its data";
+    return state.view_of(state.masters.current) != nullptr ? "is loading its data" : "is down";
 }
 
-std::string failed_master_in(const topology::Picture& picture, const SwitchOptions& options) {
-    const bool has_master = std::ranges::any_of(picture.nodes, &topology::NodePicture::is_master);
-    for (const topology::SentinelPicture& sentinel : picture.sentinels) {
-        const topology::NodePicture* monitored = picture.node(sentinel.master_node);
+std::string failed_master_in(const InstanceState& state, const SwitchOptions& options) {
+    const bool has_master = state.has_master();
+    for (const SentinelState& sentinel : state.sentinels) {
+        const NodeState* monitored = state.node(sentinel.master_node);
         if (monitored == nullptr || monitored->view) continue;
         // Once the successor is promoted, only an emergency command can still refer to the old master.
-        if (!has_master || (options.accept_data_loss && leads_failover(sentinel))) return monitored->name;
+        if (!has_master || (options.accept_data_loss && sentinel.leads_failover())) return monitored->name;
     }
     if (has_master) return {};
-    for (const topology::NodePicture& replica : picture.nodes) {
-        const topology::NodePicture* followed = picture.node(replica.master_node);
+    for (const NodeState& replica : state.nodes) {
+        const NodeState* followed = state.node(replica.master_node);
         if (followed != nullptr && !followed->view) return followed->name;
     }
     return {};
 }
 
-Result<Decision> decide(const Facts& facts, const SwitchRequest& request, const SwitchProgress& progress) {
+Result<Decision> decide(const InstanceState& state, const SwitchRequest& request, const SwitchProgress& progress) {
     const SwitchOptions& options = request.options;
-    if (sentinels_have_replaced(progress.failed_master, facts)) return decision::AlreadyReplaced{};
-    if (const Error* denied = denied_everywhere(facts)) return fail(*denied);
-    if (facts.picture.traits().master_outside) return refuse_bootstrap(facts);
-    if (facts.master.empty()) return without_master(facts, options, progress);
-    const bool has_other_master = !options.from.empty() && !selects_master(facts, options.from);
-    const bool is_wanted_master = options.promote.empty() || options.promote == facts.master;
-    if (has_other_master && is_wanted_master && mode_of(facts) == Mode::planned) return decision::NothingToDo{};
+    if (sentinels_have_replaced(progress.failed_master, state)) return decision::AlreadyReplaced{};
+    if (const Error* denied = denied_everywhere(state)) return fail(*denied);
+    if (state.traits().master_outside) return refuse_bootstrap(state);
+    if (state.masters.current.empty()) return without_master(state, options, progress);
+    const bool has_other_master = !options.from.empty() && !selects_master(state, options.from);
+    const bool is_wanted_master = options.promote.empty() || options.promote == state.masters.current;
+    if (has_other_master && is_wanted_master && mode_of(state) == Mode::planned) return decision::NothingToDo{};
     if (has_other_master)
-        return refuse_switch("OTHER_MASTER", fmt::format("the master is {}, not {}", facts.master, options.from), "",
+        return refuse_switch("OTHER_MASTER",
+                             fmt::format("the master is {}, not {}", state.masters.current, options.from), "",
                              Hint("status"));
-    const bool has_home = facts.picture.traits().home != topology::Home::none && facts.sentinels.empty();
+    const bool has_home = state.traits().home != model::Home::none && state.sentinels.empty();
     if (options.to_home && options.promote.empty() && has_home)
-        return refuse_switch("HOME_MISSING", fmt::format("the initial master pod of {} is missing", facts.picture.name),
-                             fmt::format("{} remains the master until that pod is back and in sync", facts.master),
-                             Hint::kubectl("get statefulsets,deployments,pods", "-n", facts.picture.ns));
+        return refuse_switch(
+            "HOME_MISSING", fmt::format("the initial master pod of {} is missing", state.name),
+            fmt::format("{} remains the master until that pod is back and in sync", state.masters.current),
+            Hint::kubectl("get statefulsets,deployments,pods", "-n", state.ns));
     if (options.to_home && options.promote.empty())
-        return fail(ErrorCode::refused, fmt::format("{} has no pod that always starts as master", facts.picture.name),
-                    fmt::format("its deployment type is {}, which has no fixed master pod", facts.picture.system));
-    if (mode_of(facts) == Mode::planned) return with_live_master(facts, request, progress);
-    return with_failed_master(facts, request, progress);
+        return fail(ErrorCode::refused, fmt::format("{} has no pod that always starts as master", state.name),
+                    fmt::format("its deployment type is {}, which has no fixed master pod", state.system));
+    if (mode_of(state) == Mode::planned) return with_live_master(state, request, progress);
+    return with_failed_master(state, request, progress);
 }
 
 }  // namespace redisctl::failover

@@ -5,7 +5,7 @@
 #include "base/time.h"
 #include "failover/election.h"
 #include "failover/switch_plan.h"
-#include "health/facts.h"
+#include "model/instance_state.h"
 
 #include <map>
 #include <string>
@@ -23,7 +23,7 @@ struct Refuse {
     Error why;
 };
 
-// The Sentinels have replaced the failed master by facts.master since the command started.
+// The Sentinels have replaced the failed master by masters.current since the command started.
 struct AlreadyReplaced {};
 
 // Pause, and observe again.
@@ -61,17 +61,17 @@ struct SwitchProgress {
     std::map<decision::Retry::Reason, Millis> first_retry = {};  // `elapsed` at that time
 };
 
-// Sets facts.master where the roles alone do not show it: the master lost its role, came back empty under a new
+// Sets masters.current where the roles alone do not show it: the master lost its role, came back empty under a new
 // address, or failed together with a replica that had replicas of its own.
-void find_failed_master(Facts& facts, const SwitchOptions& options);
+void find_failed_master(InstanceState& state, const SwitchOptions& options);
 
 // What has happened to the failed master: "is down".
-const char* failure_of_master(const Facts& facts);
+const char* failure_of_master(const InstanceState& state);
 
-// The silent master that the picture shows to be in need of a successor; empty if there is none.
-std::string failed_master_in(const topology::Picture& picture, const SwitchOptions& options);
+// The silent master that the state shows to be in need of a successor; empty if there is none.
+std::string failed_master_in(const InstanceState& state, const SwitchOptions& options);
 
 // Errors: usage and not_found for the options; the nodes' error if all of them deny access.
-Result<Decision> decide(const Facts& facts, const SwitchRequest& request, const SwitchProgress& progress);
+Result<Decision> decide(const InstanceState& state, const SwitchRequest& request, const SwitchProgress& progress);
 
 }  // namespace redisctl::failover

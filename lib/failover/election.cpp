@@ -1,7 +1,7 @@
 #include "failover/election.h"
 
-#include "topology/addresses.h"
-#include "topology/candidacy.h"
+#include "model/addresses.h"
+#include "model/candidacy.h"
 
 #include <fmt/format.h>
 
@@ -31,27 +31,27 @@ std::string seconds(int64_t ms) {
 
 class Sentinels {
   public:
-    explicit Sentinels(const Facts& facts) : facts_(facts), book_(facts.instance, answers_of(facts)) {}
+    explicit Sentinels(const InstanceState& state) : state_(state), book_(state) {}
 
     Election election(size_t i) const {
-        const SentinelFacts& sentinel = facts_.sentinels[i];
+        const SentinelState& sentinel = state_.sentinels[i];
         Election result;
         result.sentinel = sentinel.name;
-        if (!sentinel.word) {
-            result.obstacle = sentinel.word.error().message;
+        if (!sentinel.details) {
+            result.obstacle = sentinel.details.error().message;
             return result;
         }
-        const SentinelMaster& master = sentinel.word->master;
+        const SentinelMaster& master = sentinel.details->master;
         if (!names_the_dead(i)) {
             result.obstacle = fmt::format("it reports {}:{} as the master", master.host, master.port.value_or(0));
             return result;
         }
-        if (sentinel.word->tilt == true) result.obstacle = "it is in TILT mode and takes no action for 30 s";
+        if (sentinel.details->tilt == true) result.obstacle = "it is in TILT mode and takes no action for 30 s";
         const Remembered* best = nullptr;
         std::optional<Remembered> fresh_best;
-        for (size_t n = 0; n < facts_.nodes.size(); n++) {
-            const std::string& node = facts_.instance.nodes[n].name;
-            if (node == facts_.master || book_.first_of(n) != n) continue;
+        for (size_t n = 0; n < state_.nodes.size(); n++) {
+            const std::string& node = state_.nodes[n].name;
+            if (node == state_.masters.current || book_.first_of(n) != n) continue;
             const Remembered* known = line_of(i, n);
             std::string why = known == nullptr ? "it has not discovered this replica" : why_not_promoted(i, n, *known);
             if (!why.empty()) {
@@ -77,42 +77,43 @@ class Sentinels {
     // How long until it holds the master for down; negative: for so long it has. A process that answers and is no
     // master any more is held for down by its role. nullopt: nothing points to it.
     std::optional<int64_t> notices_in(size_t i) const {
-        const SentinelMaster& master = facts_.sentinels[i].word->master;
+        const SentinelMaster& master = state_.sentinels[i].details->master;
         if (has_flag(master.flags, "s_down")) return -master.s_down_ms.value_or(0);
         const int64_t down_after = master.down_after_ms.value_or(default_down_after_ms);
         if (master.reported_role == "slave")
             return std::max<int64_t>(0, down_after + 2 * info_period_ms - master.reported_role_ms.value_or(0));
-        if (facts_.view_of(facts_.master) != nullptr) return std::nullopt;  // it still takes it for the master
+        if (state_.view_of(state_.masters.current) != nullptr) return std::nullopt;  // it still takes it for the master
         return std::max<int64_t>(0, down_after - master.ping_age_ms.value_or(0));
     }
 
     // The node that it reports as the master; nullopt if the address is no node's.
     std::optional<std::string> named_node(size_t i) const {
-        const SentinelMaster& master = facts_.sentinels[i].word->master;
-        const auto named = book_.find(master.host, master.port.value_or(0), facts_.instance.sentinels[i]);
-        return named ? std::optional(facts_.instance.nodes[*named].name) : std::nullopt;
+        const SentinelMaster& master = state_.sentinels[i].details->master;
+        const auto named = book_.find(master.host, master.port.value_or(0), state_.sentinels[i]);
+        return named ? std::optional(state_.nodes[*named].name) : std::nullopt;
     }
 
     bool names_the_dead(size_t i) const {
-        const SentinelMaster& master = facts_.sentinels[i].word->master;
-        return named_node(i).value_or(fmt::format("{}:{}", master.host, master.port.value_or(0))) == facts_.master;
+        const SentinelMaster& master = state_.sentinels[i].details->master;
+        return named_node(i).value_or(fmt::format("{}:{}", master.host, master.port.value_or(0))) ==
+               state_.masters.current;
     }
 
   private:
     const Remembered* line_of(size_t sentinel, size_t node) const {
-        for (const Remembered& one : facts_.sentinels[sentinel].word->replicas)
-            if (book_.find(one.host, one.port.value_or(0), facts_.instance.sentinels[sentinel]) == node) return &one;
+        for (const Remembered& one : state_.sentinels[sentinel].details->replicas)
+            if (book_.find(one.host, one.port.value_or(0), state_.sentinels[sentinel]) == node) return &one;
         return nullptr;
     }
 
     std::string why_not_promoted(size_t sentinel, size_t node, const Remembered& known) const {
-        std::string why = topology::why_not_promoted(facts_.sentinels[sentinel].word->master, known);
-        return why.empty() ? why_no_orders(facts_.nodes[node]) : why;
+        std::string why = model::why_not_promoted(state_.sentinels[sentinel].details->master, known);
+        return why.empty() ? why_refuses_sentinels(state_.nodes[node]) : why;
     }
 
     // What it will remember when the node tells it what it told us.
     Remembered asked_anew(Remembered known, size_t node) const {
-        if (const Result<redis::NodeView>& view = facts_.nodes[node].view) {
+        if (const Result<redis::NodeView>& view = state_.nodes[node].view) {
             known.id = view->run_id;
             known.offset = view->applied_offset;
             known.priority = view->priority;
@@ -128,19 +129,19 @@ class Sentinels {
         return a.id < b.id;
     }
 
-    const Facts& facts_;
-    topology::AddressBook book_;
+    const InstanceState& state_;
+    model::AddressBook book_;
 };
 
 // When enough of them have noticed to agree on it; nullopt: not by anything that can be seen.
-std::optional<int64_t> agree_in(const Facts& facts, const Sentinels& sentinels) {
+std::optional<int64_t> agree_in(const InstanceState& state, const Sentinels& sentinels) {
     std::vector<int64_t> times;
     int64_t needed = 1;
-    for (size_t i = 0; i < facts.sentinels.size(); i++) {
-        if (!facts.sentinels[i].word || !sentinels.names_the_dead(i)) continue;
-        const SentinelMaster& master = facts.sentinels[i].word->master;
+    for (size_t i = 0; i < state.sentinels.size(); i++) {
+        if (!state.sentinels[i].details || !sentinels.names_the_dead(i)) continue;
+        const SentinelMaster& master = state.sentinels[i].details->master;
         needed = std::max({needed, master.quorum.value_or(1), (master.known_sentinels.value_or(0) + 1) / 2 + 1});
-        if (facts.sentinels[i].word->tilt == true) continue;
+        if (state.sentinels[i].details->tilt == true) continue;
         if (const auto time = sentinels.notices_in(i)) times.push_back(*time);
     }
     if (static_cast<int64_t>(times.size()) < needed) return std::nullopt;
@@ -148,47 +149,47 @@ std::optional<int64_t> agree_in(const Facts& facts, const Sentinels& sentinels) 
     return times[static_cast<size_t>(needed - 1)];
 }
 
-std::string why_no_quorum(const Facts& facts) {
-    for (const SentinelFacts& sentinel : facts.sentinels)
-        if (sentinel.word && !sentinel.word->quorum) return sentinel.word->quorum.error().message;
+std::string why_no_quorum(const InstanceState& state) {
+    for (const SentinelState& sentinel : state.sentinels)
+        if (sentinel.details && !sentinel.details->quorum) return sentinel.details->quorum.error().message;
     return "no Sentinel responds";
 }
 
 }  // namespace
 
-std::vector<Election> elections(const Facts& facts) {
-    const Sentinels sentinels(facts);
+std::vector<Election> elections(const InstanceState& state) {
+    const Sentinels sentinels(state);
     std::vector<Election> all;
-    for (size_t i = 0; i < facts.sentinels.size(); i++) all.push_back(sentinels.election(i));
+    for (size_t i = 0; i < state.sentinels.size(); i++) all.push_back(sentinels.election(i));
     return all;
 }
 
-Outlook outlook(const Facts& facts) {
-    const Sentinels sentinels(facts);
+Outlook outlook(const InstanceState& state) {
+    const Sentinels sentinels(state);
     Outlook result;
-    result.elections = elections(facts);
+    result.elections = elections(state);
     bool somebody = false;
-    for (size_t i = 0; i < facts.sentinels.size(); i++) {
-        const SentinelFacts& sentinel = facts.sentinels[i];
-        if (!sentinel.word) continue;
-        const SentinelMaster& master = sentinel.word->master;
-        result.quorum = result.quorum || sentinel.word->quorum.has_value();
+    for (size_t i = 0; i < state.sentinels.size(); i++) {
+        const SentinelState& sentinel = state.sentinels[i];
+        if (!sentinel.details) continue;
+        const SentinelMaster& master = sentinel.details->master;
+        result.quorum = result.quorum || sentinel.details->quorum.has_value();
         result.restless = result.restless || has_flag(master.flags, "s_down");
         somebody = somebody || !result.elections[i].choice.empty();
-        if (!has_flag(master.flags, "failover_in_progress") || sentinel.word->tilt == true) continue;
+        if (!redis::is_failing_over(master) || sentinel.details->tilt == true) continue;
         result.awaited = Awaited{Millis(master.failover_timeout_ms.value_or(default_failover_timeout_ms) + grace_ms),
                                  fmt::format("{} is running a failover of {}", sentinel.name, master.name), true};
     }
     if (result.awaited) return result;
     if (!result.quorum) {
-        result.idle = fmt::format("the Sentinels cannot agree on a failover: {}", why_no_quorum(facts));
+        result.idle = fmt::format("the Sentinels cannot agree on a failover: {}", why_no_quorum(state));
         return result;
     }
     if (!somebody) {
         result.idle = "no Sentinel has an eligible replica";
         return result;
     }
-    const std::optional<int64_t> time = agree_in(facts, sentinels);
+    const std::optional<int64_t> time = agree_in(state, sentinels);
     if (!time) {
         result.idle = "too few Sentinels mark the master as down";
     } else if (*time > imminent_ms) {
@@ -213,14 +214,13 @@ std::string promoter_of(const Outlook& outlook, const std::string& node) {
     return found == all.end() ? std::string() : found->sentinel;
 }
 
-bool settled_on(const Facts& facts, const std::string& node) {
-    const Sentinels sentinels(facts);
+bool settled_on(const InstanceState& state, const std::string& node) {
+    const Sentinels sentinels(state);
     size_t answer = 0, name = 0;
-    for (size_t i = 0; i < facts.sentinels.size(); i++) {
-        if (!facts.sentinels[i].word) continue;
+    for (size_t i = 0; i < state.sentinels.size(); i++) {
+        if (!state.sentinels[i].details) continue;
         answer++;
-        name +=
-            sentinels.named_node(i) == node && !has_flag(facts.sentinels[i].word->master.flags, "failover_in_progress");
+        name += sentinels.named_node(i) == node && !redis::is_failing_over(state.sentinels[i].details->master);
     }
     return name * 2 > answer;
 }

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "base/time.h"
-#include "health/facts.h"
+#include "model/instance_state.h"
 
 #include <map>
 #include <optional>
@@ -23,8 +23,8 @@ struct Election {
     bool could_promote(const std::string& node) const { return obstacle.empty() && !passed_over.contains(node); }
 };
 
-// facts.master is the dead one. In the order of facts.sentinels.
-std::vector<Election> elections(const Facts& facts);
+// masters.current is the dead one. In the order of state.sentinels.
+std::vector<Election> elections(const InstanceState& state);
 
 // What can be waited for: a failover of theirs that is under way, or that begins when enough of them have noticed.
 struct Awaited {
@@ -39,13 +39,13 @@ struct Outlook {
     std::string idle;                // why they have begun nothing; empty when they have
     bool restless = false;           // one of them holds the master for down: it may begin a failover at any time
 };
-Outlook outlook(const Facts& facts);
+Outlook outlook(const InstanceState& state);
 
 // The Sentinel that can be told to promote this node: one that would anyway, else one that could when the others are
 // kept from it. Empty: none.
 std::string promoter_of(const Outlook& outlook, const std::string& node);
 
 // Does most of the Sentinels that answer name this node, none of them still at it?
-bool settled_on(const Facts& facts, const std::string& node);
+bool settled_on(const InstanceState& state, const std::string& node);
 
 }  // namespace redisctl::failover

@@ -25,11 +25,11 @@ void add_return_to_replica(Plan& plan, const SwitchNode& replica) {
     step.already = step.after = {RoleIs{replica.name, "replica"}};
 }
 
-std::vector<Step> saving_steps(const Facts& facts, const std::string& file_prefix, const std::string& name,
+std::vector<Step> saving_steps(const InstanceState& state, const std::string& file_prefix, const std::string& name,
                                const std::string& target) {
-    const SwitchNode replica = switch_node_for(facts, *facts.index_of(name));
+    const SwitchNode replica = switch_node_for(state, *state.index_of(name));
     Plan saving;
-    add_saving_of_replica(saving, replica, *facts.view_of(name), *facts.view_of(target),
+    add_saving_of_replica(saving, replica, *state.view_of(name), *state.view_of(target),
                           {name, target, fmt::format("{}-lost-{}.resp", file_prefix, name)});
     for (Step& step : saving.steps) {
         step.already = {Follows{name, target, false}};
@@ -57,13 +57,13 @@ std::optional<Step> repoint_replicas_first(const Plan& plan) {
 
 }  // namespace
 
-void save_newer_replicas(const Facts& facts, const std::string& file_prefix, Plan& plan) {
-    const redis::NodeView* target = facts.view_of(plan.to);
+void save_newer_replicas(const InstanceState& state, const std::string& file_prefix, Plan& plan) {
+    const redis::NodeView* target = state.view_of(plan.to);
     if (target == nullptr) return;
     std::vector<std::string> replicas = plan.others;
-    if (facts.lost_role) replicas.push_back(plan.from);
+    if (state.masters.lost_role) replicas.push_back(plan.from);
     for (const std::string& name : replicas) {
-        const redis::NodeView& view = *facts.view_of(name);
+        const redis::NodeView& view = *state.view_of(name);
         const std::optional<int64_t> ahead = redis::compare(view, *target).only_first;
         if (view.role != redis::Role::replica || redis::is_known_empty(view) || ahead == 0) continue;
         // A Sentinel attaches the replicas as a part of its failover, so their newer writes are read before it. A node
@@ -72,7 +72,7 @@ void save_newer_replicas(const Facts& facts, const std::string& file_prefix, Pla
         const auto attaches_it = [&](const Step& step) {
             return step.id == "repoint" || (precedes_sentinel && std::holds_alternative<SentinelFailover>(step.action));
         };
-        std::vector<Step> steps = saving_steps(facts, file_prefix, name, plan.to);
+        std::vector<Step> steps = saving_steps(state, file_prefix, name, plan.to);
         if (name == plan.from)
             if (std::optional<Step> first = repoint_replicas_first(plan)) steps.insert(steps.begin(), *first);
         plan.steps.insert(std::ranges::find_if(plan.steps, attaches_it), steps.begin(), steps.end());

@@ -2,13 +2,14 @@
 #pragma once
 
 #include "changes/plan/plan.h"
-#include "health/facts.h"
+#include "failover/switch_options.h"
+#include "model/instance_state.h"
 
 #include <string>
 
 namespace redisctl::failover {
 
 // Adds steps to an emergency plan that save the writes of each replica that is ahead of the target.
-void save_newer_replicas(const Facts& facts, const std::string& file_prefix, Plan& plan);
+void save_newer_replicas(const InstanceState& state, const std::string& file_prefix, Plan& plan);
 
 }  // namespace redisctl::failover

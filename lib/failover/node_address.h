@@ -2,7 +2,7 @@
 // stand: a loopback address, or the near end of a tunnel.
 #pragma once
 
-#include "health/facts.h"
+#include "model/instance_state.h"
 
 #include <cstddef>
 #include <optional>
@@ -10,6 +10,6 @@
 namespace redisctl::failover {
 
 // `known`, unless it is a loopback address in a system that spans machines. nullopt: no usable address is known.
-std::optional<net::HostPort> address_for_others(const Facts& facts, size_t node, const net::HostPort& known);
+std::optional<net::HostPort> address_for_others(const InstanceState& state, size_t node, const net::HostPort& known);
 
 }  // namespace redisctl::failover

@@ -14,36 +14,36 @@ namespace redisctl::failover {
 
 namespace {
 
-bool hosts_a_node(const Facts& facts, const std::string& k8s_node) {
-    return !k8s_node.empty() && std::ranges::count(facts.instance.nodes, k8s_node, &fleet::Node::k8s_node) > 0;
+bool hosts_a_node(const InstanceState& state, const std::string& k8s_node) {
+    return !k8s_node.empty() && std::ranges::count(state.nodes, k8s_node, &fleet::Node::k8s_node) > 0;
 }
 
-bool is_node_name(const Facts& facts, const std::string& name) {
-    const bool is_terminating = std::ranges::count(facts.instance.leaving, name, &fleet::Node::name) > 0;
-    return facts.index_of(name).has_value() || name == facts.master || is_terminating;
+bool is_node_name(const InstanceState& state, const std::string& name) {
+    const bool is_terminating = std::ranges::count(state.leaving, name, &fleet::Node::name) > 0;
+    return state.index_of(name).has_value() || name == state.masters.current || is_terminating;
 }
 
-Error no_such_node(const Facts& facts, std::string_view flag, const std::string& name) {
-    const std::vector<std::string> names = facts.names();
+Error no_such_node(const InstanceState& state, std::string_view flag, const std::string& name) {
+    const std::vector<std::string> names = state.names();
     const auto near = nearest(name, names);
     return {ErrorCode::not_found,
-            fmt::format("{} {}: {} has no such node", flag, printable(name), facts.instance.full_name()),
+            fmt::format("{} {}: {} has no such node", flag, printable(name), state.full_name()),
             fmt::format("its nodes are {}", fmt::join(names, ", ")),
             near ? fmt::format("use {} {} instead", flag, *near) : std::string(),
             {}};
 }
 
-Result<std::string> resolve_node_name(Context& context, const Facts& facts, std::string_view flag,
+Result<std::string> resolve_node_name(Context& context, const InstanceState& state, std::string_view flag,
                                       const std::string& typed) {
-    if (is_node_name(facts, typed)) return typed;
+    if (is_node_name(state, typed)) return typed;
     const std::string k8s_node = k8s_node_name(typed);
-    if (hosts_a_node(facts, k8s_node)) return k8s_node_selector(k8s_node);
-    if (!context.in_kubernetes()) return fail(no_such_node(facts, flag, typed));
+    if (hosts_a_node(state, k8s_node)) return k8s_node_selector(k8s_node);
+    if (!context.in_kubernetes()) return fail(no_such_node(state, flag, typed));
 
     const Result<bool> verified = verify_k8s_node(context, k8s_node);
     const bool has_prefix = k8s_node != typed;
     const bool is_unconfirmed = verified ? !*verified : verified.error().code == ErrorCode::not_found;
-    if (!has_prefix && is_unconfirmed) return fail(no_such_node(facts, flag, typed));
+    if (!has_prefix && is_unconfirmed) return fail(no_such_node(state, flag, typed));
     TRY(verified);
     return k8s_node_selector(k8s_node);
 }
@@ -60,22 +60,22 @@ std::string k8s_node_selector(std::string_view name) {
     return fmt::format("k8s-node/{}", name);
 }
 
-bool selects_master(const Facts& facts, const std::string& selector) {
-    if (selector == facts.master) return true;
-    const auto master = facts.index_of(facts.master);
-    return master && selector == k8s_node_selector(facts.instance.nodes[*master].k8s_node);
+bool selects_master(const InstanceState& state, const std::string& selector) {
+    if (selector == state.masters.current) return true;
+    const auto master = state.index_of(state.masters.current);
+    return master && selector == k8s_node_selector(state.nodes[*master].k8s_node);
 }
 
-Result<void> resolve_node_names(Context& context, const Facts& facts, SwitchOptions& options) {
+Result<void> resolve_node_names(Context& context, const InstanceState& state, SwitchOptions& options) {
     if (!options.from.empty()) {
-        TRY_ASSIGN(options.from, resolve_node_name(context, facts, "--from", options.from));
-        const bool is_k8s_node = !is_node_name(facts, options.from);
+        TRY_ASSIGN(options.from, resolve_node_name(context, state, "--from", options.from));
+        const bool is_k8s_node = !is_node_name(state, options.from);
         if (is_k8s_node && std::ranges::count(options.avoid, options.from) == 0) options.avoid.push_back(options.from);
     }
     std::vector<std::string> avoided;
     for (const std::string& typed : options.avoid) {
-        TRY_ASSIGN(std::string name, resolve_node_name(context, facts, "--avoid", typed));
-        if (facts.index_of(name) || hosts_a_node(facts, k8s_node_name(name))) avoided.push_back(std::move(name));
+        TRY_ASSIGN(std::string name, resolve_node_name(context, state, "--avoid", typed));
+        if (state.index_of(name) || hosts_a_node(state, k8s_node_name(name))) avoided.push_back(std::move(name));
     }
     options.avoid = std::move(avoided);
     return {};

@@ -3,7 +3,7 @@
 
 #include "base/result.h"
 #include "failover/switch_options.h"
-#include "health/facts.h"
+#include "model/instance_state.h"
 #include "session/context.h"
 
 #include <string>
@@ -18,11 +18,11 @@ std::string k8s_node_name(std::string_view typed);
 std::string k8s_node_selector(std::string_view name);
 
 // Whether `selector`, as resolve_node_names() leaves it, includes the master.
-bool selects_master(const Facts& facts, const std::string& selector);
+bool selects_master(const InstanceState& state, const std::string& selector);
 
 // Rewrites options.from and options.avoid to node names and k8s-node/NAME. A Kubernetes node in --from is also avoided,
 // and one without a pod of the instance is dropped from --avoid. Errors: not_found; those of the API.
-Result<void> resolve_node_names(Context& context, const Facts& facts, SwitchOptions& options);
+Result<void> resolve_node_names(Context& context, const InstanceState& state, SwitchOptions& options);
 
 // False if the user may not read Kubernetes nodes. Errors: not_found; those of the API.
 Result<bool> verify_k8s_node(Context& context, const std::string& name);

@@ -46,7 +46,7 @@ struct MovedLabel {
 struct SwitchInput {
     std::string command = "failover", instance, ns, system;
     SwitchNode old, target;
-    bool config_stays = true;        // topology::Picture::config_stays()
+    bool config_stays = true;        // InstanceState::config_stays()
     std::vector<SwitchNode> others;  // those that answered
     std::vector<MovedService> services;
     std::vector<MovedLabel> labels;

@@ -5,7 +5,7 @@
 #include "failover/checks/check_names.h"
 #include "failover/checks/pre_checks_parts.h"
 #include "kube/api_error.h"
-#include "topology/pod_scripts.h"
+#include "rules/pod_scripts.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -18,21 +18,21 @@ namespace redisctl::failover {
 
 namespace {
 
-using topology::DependentProbe;
-using topology::ScriptFile;
+using rules::DependentProbe;
+using rules::ScriptFile;
 
 // After a pod has changed, the kubelet updates its mounted files within about a second.
 constexpr int64_t kubelet_update_ms = 1'500;
 
-const kube::Pod* pod_of_node(const Facts& facts, const std::string& node) {
-    const std::optional<size_t> index = facts.index_of(node);
-    return index ? kube::pod_named(facts.instance.pods, facts.instance.nodes[*index].pod) : nullptr;
+const kube::Pod* pod_of_node(const InstanceState& state, const std::string& node) {
+    const std::optional<size_t> index = state.index_of(node);
+    return index ? kube::pod_named(state.pods, state.nodes[*index].pod) : nullptr;
 }
 
 // The RBAC rules that patching this ConfigMap lacks.
-std::set<std::string> missing_script_rules(const Facts& facts, const std::string& config_map) {
+std::set<std::string> missing_script_rules(const InstanceState& state, const std::string& config_map) {
     std::set<std::string> rules;
-    for (const kube::Review& review : facts.kubernetes->script_reviews) {
+    for (const kube::Review& review : state.kubernetes->script_reviews) {
         const bool is_needed = review.access.resource == "pods" || review.access.name == config_map;
         if (is_needed && review.permission == kube::Permission::denied) rules.insert(kube::rbac_rule(review.access));
     }
@@ -40,12 +40,13 @@ std::set<std::string> missing_script_rules(const Facts& facts, const std::string
 }
 
 // Adds the file to the patch of its ConfigMap.
-void add_script_file(const Facts& facts, std::vector<PatchScripts>& patches, const ScriptFile& file, PatchScripts how) {
+void add_script_file(const InstanceState& state, std::vector<PatchScripts>& patches, const ScriptFile& file,
+                     PatchScripts how) {
     auto patch = std::ranges::find(patches, file.config_map, &PatchScripts::config_map);
     if (patch == patches.end()) {
-        how.ns = facts.instance.ns;
+        how.ns = state.ns;
         how.config_map = file.config_map;
-        for (const kube::Pod* pod : facts.instance.pods)
+        for (const kube::Pod* pod : state.pods)
             if (std::ranges::count(pod->volumes, file.config_map, &kube::Volume::config_map) > 0)
                 how.pods.push_back(pod->meta.name);
         patch = patches.insert(patches.end(), std::move(how));
@@ -61,8 +62,8 @@ PatchScripts script_change(std::string line, std::string annotation, std::string
     return patch;
 }
 
-std::string present_line(const Facts& facts, const ScriptFile& file) {
-    return added_line(facts.instance.scripts.at(file.config_map)->at(file.name));
+std::string present_line(const InstanceState& state, const ScriptFile& file) {
+    return added_line(state.scripts.at(file.config_map)->at(file.name));
 }
 
 Step& add_script_step(Plan& plan, const std::string& id, std::string why, const PatchScripts& patch) {
@@ -73,14 +74,14 @@ Step& add_script_step(Plan& plan, const std::string& id, std::string why, const 
 
 }  // namespace
 
-ScriptPatches script_patches(const Facts& facts, const std::string& master) {
+ScriptPatches script_patches(const InstanceState& state, const std::string& master) {
     ScriptPatches patches;
-    const kube::Pod* pod = pod_of_node(facts, master);
-    if (pod == nullptr || !facts.kubernetes) return patches;
+    const kube::Pod* pod = pod_of_node(state, master);
+    if (pod == nullptr || !state.kubernetes) return patches;
     const auto is_permitted = [&](const ScriptFile& file) {
-        return missing_script_rules(facts, file.config_map).empty();
+        return missing_script_rules(state, file.config_map).empty();
     };
-    const std::vector<DependentProbe> probes = topology::dependent_probes(facts.instance, *pod);
+    const std::vector<DependentProbe> probes = rules::dependent_probes(state, *pod);
     for (const DependentProbe& probe : probes) {
         if (probe.is_suspended) continue;
         if (!probe.obstacle.empty() || !is_permitted(probe.script)) {
@@ -89,24 +90,24 @@ ScriptPatches script_patches(const Facts& facts, const std::string& master) {
             continue;
         }
         // The value must differ from an earlier one, which stays when Helm resets the ConfigMap.
-        add_script_file(facts, patches.suspend, probe.script,
-                        script_change(topology::suspend_line, topology::probes_annotation, pod->meta.resource_version));
+        add_script_file(state, patches.suspend, probe.script,
+                        script_change(rules::suspend_line, rules::probes_annotation, pod->meta.resource_version));
         patches.probe_timeout_ms = std::max(patches.probe_timeout_ms, 1'000 * probe.timeout_seconds);
     }
-    if (const redis::NodeView* view = facts.view_of(master)) {
+    if (const redis::NodeView* view = state.view_of(master)) {
         patches.unchanged = {SameProcess{master, view->run_id}};
         if (view->link_up == false) patches.unchanged.emplace_back(LinkIsDown{master});
     }
 
     // A restarted master then follows itself, and so keeps its data until it is promoted again.
-    const std::string& host = facts.instance.nodes[*facts.index_of(master)].dns_name;
-    const std::vector<topology::StartScript> starts = topology::start_scripts(facts.instance, *pod);
-    for (const topology::StartScript& start : starts) {
+    const std::string& host = state.nodes[*state.index_of(master)].dns_name;
+    const std::vector<rules::StartScript> starts = rules::start_scripts(state, *pod);
+    for (const rules::StartScript& start : starts) {
         const std::string line = fmt::format("export {}={}", start.variable, host);
-        if (host.empty() || present_line(facts, start.script) == line) continue;
+        if (host.empty() || present_line(state, start.script) == line) continue;
         if (is_permitted(start.script))
-            add_script_file(facts, patches.redirect, start.script,
-                            script_change(line, topology::start_annotation, pod->meta.name));
+            add_script_file(state, patches.redirect, start.script,
+                            script_change(line, rules::start_annotation, pod->meta.name));
         else
             patches.notes.push_back(
                 fmt::format("you may not patch ConfigMap {}: if {} restarts, it resyncs from the initial master and "
@@ -115,20 +116,20 @@ ScriptPatches script_patches(const Facts& facts, const std::string& master) {
     }
 
     if (!probes.empty() || !starts.empty()) return patches;
-    for (const ScriptFile& file : topology::patched_scripts(facts.instance)) {
-        const bool is_probe = present_line(facts, file) == topology::suspend_line;
-        add_script_file(facts, patches.restore, file,
-                        script_change("", is_probe ? topology::probes_annotation : topology::start_annotation, ""));
+    for (const ScriptFile& file : rules::patched_scripts(state)) {
+        const bool is_probe = present_line(state, file) == rules::suspend_line;
+        add_script_file(state, patches.restore, file,
+                        script_change("", is_probe ? rules::probes_annotation : rules::start_annotation, ""));
     }
     return patches;
 }
 
-bool has_replica_killed_by_probe(const Facts& facts) {
+bool has_replica_killed_by_probe(const InstanceState& state) {
     const auto was_restarted = [](const kube::ContainerStatus& status) { return status.restarts > 0; };
-    return std::ranges::any_of(facts.names(), [&](const std::string& name) {
-        const kube::Pod* pod = pod_of_node(facts, name);
-        if (pod == nullptr || name == facts.master || facts.view_of(name) != nullptr) return false;
-        const std::vector<DependentProbe> probes = topology::dependent_probes(facts.instance, *pod);
+    return std::ranges::any_of(state.names(), [&](const std::string& name) {
+        const kube::Pod* pod = pod_of_node(state, name);
+        if (pod == nullptr || name == state.masters.current || state.view_of(name) != nullptr) return false;
+        const std::vector<DependentProbe> probes = rules::dependent_probes(state, *pod);
         return std::ranges::any_of(pod->statuses, was_restarted) &&
                std::ranges::count(probes, "liveness", &DependentProbe::kind) > 0;
     });
@@ -173,21 +174,21 @@ void add_script_updates(Plan& plan, const ScriptPatches& patches) {
 }
 
 void check_probes(const Pair& pair, Checks& out) {
-    const Facts& facts = pair.facts;
-    const kube::Pod* pod = pod_of_node(facts, pair.target_name);
+    const InstanceState& state = pair.state;
+    const kube::Pod* pod = pod_of_node(state, pair.target_name);
     if (pod == nullptr) return;
-    const std::vector<DependentProbe> probes = topology::dependent_probes(facts.instance, *pod);
+    const std::vector<DependentProbe> probes = rules::dependent_probes(state, *pod);
     if (probes.empty()) return;
     Verdicts verdict(out, check_names::probes, pair.target_name, "no probe that fails while another pod is away");
     for (const DependentProbe& probe : probes) {
-        const std::set<std::string> rules = missing_script_rules(facts, probe.script.config_map);
+        const std::set<std::string> rules = missing_script_rules(state, probe.script.config_map);
         if (probe.is_suspended || (probe.obstacle.empty() && rules.empty())) continue;
-        std::string obstacle = probe.obstacle, hint = topology::probe_remedy(facts.instance, facts.picture);
+        std::string obstacle = probe.obstacle, hint = rules::probe_remedy(state);
         if (obstacle.empty()) {
             obstacle = "you may not patch ConfigMap " + probe.script.config_map + " and the pods";
             hint = fmt::format("add to the Role: {}\nor {}", fmt::join(rules, ", "), hint);
         } else if (!probe.script.config_map.empty() && probe.script.name.empty()) {
-            hint = facts.instance.scripts.at(probe.script.config_map).error().hint;
+            hint = state.scripts.at(probe.script.config_map).error().hint;
         }
         const char* effect = probe.kind == "liveness" ? "the kubelet would kill" : "the Services would drop";
         verdict.hint(hint).block(

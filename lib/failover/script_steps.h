@@ -1,9 +1,10 @@
 // The steps that keep Kubernetes from undoing a promotion, by patching the scripts that tie pods to the initial master
-// (topology/pod_scripts.h). The patches stay until a pod without such ties is the master again.
+// (rules/pod_scripts.h). The patches stay until a pod without such ties is the master again.
 #pragma once
 
 #include "changes/plan/plan.h"
-#include "health/facts.h"
+#include "failover/switch_options.h"
+#include "model/instance_state.h"
 
 #include <cstdint>
 #include <string>
@@ -22,10 +23,10 @@ struct ScriptPatches {
 
 // What is to be patched if this node is the master. Patches that are not permitted are left out; check_probes()
 // refuses.
-ScriptPatches script_patches(const Facts& facts, const std::string& master);
+ScriptPatches script_patches(const InstanceState& state, const std::string& master);
 
 // Whether a node does not respond that the kubelet keeps killing, for a probe that pings the missing master.
-bool has_replica_killed_by_probe(const Facts& facts);
+bool has_replica_killed_by_probe(const InstanceState& state);
 
 // Call it after Plan::mode is set.
 void add_probe_suspension(Plan& plan, const ScriptPatches& patches);

@@ -2,7 +2,8 @@
 #include "changes/plan/steps.h"
 #include "failover/planner.h"
 #include "failover/switch_steps.h"
-#include "health/facts.h"
+#include "model/instance_state.h"
+#include "model/replication.h"
 
 #include <fmt/core.h>
 
@@ -31,7 +32,8 @@ class SentinelPlanner : SwitchSteps {
         known_as_replica();
         verify();
         // Without a pause only a demotion stops PUBLISH, and on old servers scripts too.
-        const bool stays_master = options_.hold || (cast_.old.can_pause && !writes_pass_fence(cast_.old.version));
+        const bool stays_master =
+            options_.hold || (cast_.old.can_pause && !model::writes_pass_fence(cast_.old.version));
         if (options_.hold) {
             hold();
             plan_.notes.push_back(

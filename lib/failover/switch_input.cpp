@@ -4,11 +4,12 @@
 #include "failover/node_address.h"
 #include "fleet/grouping.h"
 #include "kube/managed_by.h"
-#include "topology/addresses.h"
-#include "topology/home.h"
-#include "topology/role_labels.h"
-#include "topology/routes.h"
-#include "topology/services.h"
+#include "model/addresses.h"
+#include "model/home.h"
+#include "model/replication.h"
+#include "model/role_labels.h"
+#include "model/routes.h"
+#include "model/services.h"
 
 #include <fmt/core.h>
 
@@ -26,35 +27,35 @@ void add_once(std::vector<std::string>& list, std::string text) {
     if (std::find(list.begin(), list.end(), text) == list.end()) list.push_back(std::move(text));
 }
 
-std::string setting_text(const NodeFacts& node, std::string_view name) {
-    const std::string* value = setting(node, name);
+std::string setting_text(const NodeState& node, std::string_view name) {
+    const std::string* value = node.find_setting(name);
     return value == nullptr ? "" : *value;
 }
 
 // Every address by which a server calls this node: its own, the master's line of it, what its replicas follow.
-std::vector<std::string> addresses_of(const Facts& facts, size_t index) {
-    const fleet::Node& node = facts.instance.nodes[index];
+std::vector<std::string> addresses_of(const InstanceState& state, size_t index) {
+    const NodeState& node = state.nodes[index];
     std::vector<std::string> all;
     add_once(all, joined(node.address.host, node.address.port));
     for (const net::HostPort& alias : node.aliases) add_once(all, joined(alias.host, alias.port));
     if (!node.dns_name.empty())
         for (const char* domain : {"", ".cluster.local"})
             add_once(all, joined(node.dns_name + domain, node.address.port));
-    if ((!facts.picture.nodes[index].view || node.name != facts.master) && !is_listed_via_sidecar(facts, node.name))
-        if (const redis::AttachedReplica* line = line_of(facts, node.name))
+    if ((!state.nodes[index].view || node.name != state.masters.current) && !is_listed_via_sidecar(state, node.name))
+        if (const redis::AttachedReplica* line = line_of(state, node.name))
             add_once(all, joined(line->host, line->port));
-    for (const topology::NodePicture& other : facts.picture.nodes)
+    for (const NodeState& other : state.nodes)
         if (other.view && other.master_node == node.name && other.view->master_port)
             add_once(all, joined(other.view->master_host, *other.view->master_port));
     return all;
 }
 
 // All but the history that is compared with.
-Baseline baseline_of(const Facts& facts, const std::string& to) {
+Baseline baseline_of(const InstanceState& state, const std::string& to) {
     Baseline baseline;
-    for (size_t i = 0; i < facts.nodes.size(); i++)
-        if (facts.nodes[i].view) baseline.run_ids[facts.instance.nodes[i].name] = facts.nodes[i].view->run_id;
-    if (const NodeFacts* target = facts.find(to)) {
+    for (const NodeState& node : state.nodes)
+        if (node.view) baseline.run_ids[node.name] = node.view->run_id;
+    if (const NodeState* target = state.node(to)) {
         baseline.keys = redis::keys_by_database(target->info);
         baseline.sync_full = redis::count_of(target->info, "sync_full").value_or(0);
         baseline.sync_partial_ok = redis::count_of(target->info, "sync_partial_ok").value_or(0);
@@ -63,12 +64,12 @@ Baseline baseline_of(const Facts& facts, const std::string& to) {
 }
 
 // Where replicas follow a pod by its name they go on doing so: an IP is gone with the pod's next restart.
-void follow_by_name(const Facts& facts, const SwitchNode& old, SwitchNode& target) {
-    if (target.pod.empty() || !facts.instance.other_system.empty()) return;
-    const std::string& own_name = facts.instance.nodes[*facts.index_of(target.name)].dns_name;
+void follow_by_name(const InstanceState& state, const SwitchNode& old, SwitchNode& target) {
+    if (target.pod.empty() || !state.other_system.empty()) return;
+    const std::string& own_name = state.nodes[*state.index_of(target.name)].dns_name;
     const std::string own_domain = own_name.empty() ? "" : own_name.substr(target.pod.size());
     const std::string subdomain = own_domain.substr(0, own_domain.find('.', 1));
-    for (const topology::NodePicture& node : facts.picture.nodes) {
+    for (const NodeState& node : state.nodes) {
         if (!node.is_replica()) continue;
         const std::string& host = node.view->master_host;
         const std::string domain = host.substr(std::min(host.find('.'), host.size()));
@@ -85,11 +86,9 @@ void follow_by_name(const Facts& facts, const SwitchNode& old, SwitchNode& targe
 
 // Plain hosts whose replicas follow the master by a name. That the user calls the master by the same name shows that
 // the user's names are also valid on the servers.
-void keep_host_name(const Facts& facts, size_t old, size_t target, SwitchNode& node) {
-    const auto is_name = [](const std::string& host) {
-        return topology::is_host_name(host) && !topology::is_loopback(host);
-    };
-    const fleet::Node &master = facts.instance.nodes[old], &replica = facts.instance.nodes[target];
+void keep_host_name(const InstanceState& state, size_t old, size_t target, SwitchNode& node) {
+    const auto is_name = [](const std::string& host) { return model::is_host_name(host) && !model::is_loopback(host); };
+    const fleet::Node &master = state.nodes[old], &replica = state.nodes[target];
     if (!replica.pod.empty() || is_name(node.host) || !is_name(replica.address.host) || !is_name(node.followed_host) ||
         lower(node.followed_host) != lower(master.address.host))
         return;
@@ -98,61 +97,59 @@ void keep_host_name(const Facts& facts, size_t old, size_t target, SwitchNode& n
 }
 
 // The one that is told to promote needs nobody's vote for it, so any that is not in tilt will do.
-std::optional<SentinelWatch> watch_of(const Facts& facts, size_t target) {
+std::optional<SentinelWatch> watch_of(const InstanceState& state, size_t target) {
     SentinelWatch watch;
-    const topology::AddressBook book(facts.instance, answers_of(facts));
-    for (size_t i = 0; i < facts.sentinels.size(); i++) {
-        const SentinelFacts& sentinel = facts.sentinels[i];
-        if (!sentinel.word) continue;
-        const redis::SentinelMaster& said = sentinel.word->master;
+    const model::AddressBook book(state);
+    for (const SentinelState& sentinel : state.sentinels) {
+        if (!sentinel.details) continue;
+        const redis::SentinelMaster& said = sentinel.details->master;
         watch.epoch = std::max(watch.epoch, said.config_epoch.value_or(0));
         const int64_t down_after = said.down_after_ms.value_or(0);
         if (watch.sentinels.empty() || down_after < watch.down_after_ms) watch.down_after_ms = down_after;
-        const auto& memory = sentinel.word->memory;
+        const auto& memory = sentinel.details->memory;
         NotifySentinels::Hello& word = watch.words.emplace_back(
             hello_for(sentinel.name, said, memory ? memory->sentinels : std::vector<redis::Remembered>()));
-        for (const redis::Remembered& replica : sentinel.word->replicas) {
-            if (book.find(replica.host, replica.port.value_or(0), facts.instance.sentinels[i]) != target) continue;
+        for (const redis::Remembered& replica : sentinel.details->replicas) {
+            if (book.find(replica.host, replica.port.value_or(0), sentinel) != target) continue;
             word.host = replica.host;
             word.port = replica.port.value_or(0);
             if (replica.reported_role == "master") watch.mistaken.push_back(sentinel.name);
         }
         watch.sentinels.push_back(sentinel.name);
-        watch.master = sentinel.word->master.name;
-        if (watch.leader.empty() && sentinel.word->tilt != true) watch.leader = sentinel.name;
+        watch.master = sentinel.details->master.name;
+        if (watch.leader.empty() && sentinel.details->tilt != true) watch.leader = sentinel.name;
     }
     if (watch.sentinels.empty()) return std::nullopt;
     return watch;
 }
 
-std::vector<const kube::Service*> master_services(const Facts& facts) {
+std::vector<const kube::Service*> master_services(const InstanceState& state) {
     std::vector<const kube::Service*> services;
-    for (const kube::Service& service : facts.instance.services) {
-        const auto seen = std::ranges::find(facts.picture.services, service.meta.name, &topology::ServicePicture::name);
-        if (seen != facts.picture.services.end() && seen->type == "master") services.push_back(&service);
+    for (const kube::Service& service : state.services) {
+        const auto seen = std::ranges::find(state.routes, service.meta.name, &ServiceState::name);
+        if (seen != state.routes.end() && seen->type == "master") services.push_back(&service);
     }
     return services;
 }
 
 // The role label, and whatever else the master's Services select the old master by.
-kube::Labels labels_of_master(const Facts& facts, size_t old, size_t target) {
-    const std::vector<fleet::Node>& nodes = facts.instance.nodes;
+kube::Labels labels_of_master(const InstanceState& state, size_t old, size_t target) {
+    const std::vector<NodeState>& nodes = state.nodes;
     kube::Labels labels;
-    if (const std::string& says = facts.picture.nodes[old].role_label; topology::says_master(says) == true)
+    if (const std::string& says = state.nodes[old].role_label; model::says_master(says) == true)
         labels.emplace(says.substr(0, says.find('=')), says.substr(says.find('=') + 1));
-    for (const kube::Service* service : master_services(facts)) {
-        const bool keeps_selector =
-            topology::selector_for(facts.instance, *service, nodes[target]) == service->selector;
+    for (const kube::Service* service : master_services(state)) {
+        const bool keeps_selector = model::selector_for(state, *service, nodes[target]) == service->selector;
         if (!keeps_selector || !fleet::selects(service->selector, nodes[old].labels)) continue;
-        for (const std::string& key : topology::unmatched_keys(service->selector, nodes[target].labels))
+        for (const std::string& key : model::unmatched_keys(service->selector, nodes[target].labels))
             labels.emplace(key, service->selector.at(key));
     }
     return labels;
 }
 
-MovedLabel moved_label(const Facts& facts, size_t old, size_t target, const std::string& key,
+MovedLabel moved_label(const InstanceState& state, size_t old, size_t target, const std::string& key,
                        const std::string& value) {
-    const std::vector<fleet::Node>& nodes = facts.instance.nodes;
+    const std::vector<NodeState>& nodes = state.nodes;
     MovedLabel label;
     label.key = key;
     label.master = label.old_value = value;
@@ -162,69 +159,70 @@ MovedLabel moved_label(const Facts& facts, size_t old, size_t target, const std:
     for (size_t i = 0; i < nodes.size(); i++)
         if (i != old && i != target && fleet::selects({{key, value}}, nodes[i].labels))
             label.wrongly.push_back(nodes[i].pod);
-    for (const kube::Service& service : facts.instance.services) {
+    for (const kube::Service& service : state.services) {
         if (!fleet::selects({{key, value}}, service.selector)) continue;
         label.services.push_back(service.meta.name);
         if (std::ranges::any_of(service.meta.owners, &kube::OwnerReference::controller))
-            label.is_reconciled = !facts.picture.traits().has_operator();
+            label.is_reconciled = !state.traits().has_operator();
     }
     return label;
 }
 
-net::HostPort customary_address(const Facts& facts, size_t index) {
-    const fleet::Node& self = facts.instance.nodes[index];
+net::HostPort customary_address(const InstanceState& state, size_t index) {
+    const NodeState& self = state.nodes[index];
     const std::string& pod = self.pod;
     // What its own replicas call it may mean nothing in the other system's namespace, and no name of a
     // cluster means anything to a plain host.
-    if (!facts.instance.other_system.empty() && !pod.empty()) {
+    if (!state.other_system.empty() && !pod.empty()) {
         const auto name = std::ranges::find(self.aliases, self.dns_name, &net::HostPort::host);
-        return name != self.aliases.end() && !facts.instance.ns.empty() ? *name : self.address;
+        return name != self.aliases.end() && !state.ns.empty() ? *name : self.address;
     }
     std::optional<net::HostPort> by_custom;
-    for (size_t i = 0; i < facts.nodes.size(); i++) {
-        const auto& view = facts.nodes[i].view;
+    for (size_t i = 0; i < state.nodes.size(); i++) {
+        const auto& view = state.nodes[i].view;
         if (i == index || !view || view->role != redis::Role::replica || !view->master_port) continue;
-        const std::string& followed = facts.picture.nodes[i].master_node;
+        const std::string& followed = state.nodes[i].master_node;
         if (followed == self.name) return {view->master_host, static_cast<uint16_t>(*view->master_port)};
-        const std::optional<size_t> other = facts.index_of(followed);
+        const std::optional<size_t> other = state.index_of(followed);
         if (!other || pod.empty()) continue;
-        const std::string head = facts.instance.nodes[*other].pod + ".";
+        const std::string head = state.nodes[*other].pod + ".";
         if (view->master_host.starts_with(head))
             by_custom = net::HostPort{pod + view->master_host.substr(head.size() - 1),
                                       static_cast<uint16_t>(*view->master_port)};
     }
     if (by_custom) return *by_custom;
     // An IP is gone with the pod's next restart; this chart's pods have names.
-    if (facts.picture.traits().follows_names && !self.dns_name.empty()) return {self.dns_name, self.address.port};
+    if (state.traits().follows_names && !self.dns_name.empty()) return {self.dns_name, self.address.port};
     return self.address;
 }
 
 }  // namespace
 
-SwitchNode switch_node_for(const Facts& facts, size_t index) {
-    const fleet::Node& node = facts.instance.nodes[index];
-    const NodeFacts& known = facts.nodes[index];
+SwitchNode switch_node_for(const InstanceState& state, size_t index) {
+    const NodeState& node = state.nodes[index];
+    const NodeState& known = state.nodes[index];
     SwitchNode player;
     player.name = node.name;
     player.pod = node.pod;
     player.uid = node.uid;
     player.host = node.address.host;
     player.port = node.address.port;
-    player.addresses = addresses_of(facts, index);
-    if (node.name != facts.master && !is_listed_via_sidecar(facts, node.name))
+    player.addresses = addresses_of(state, index);
+    if (node.name != state.masters.current && !is_listed_via_sidecar(state, node.name))
         // What the servers themselves call it: an address that only we can use (NAT, a tunnel) is no use to them.
-        if (const redis::AttachedReplica* line = line_of(facts, node.name)) {
+        if (const redis::AttachedReplica* line = line_of(state, node.name)) {
             player.host = player.listed_host = line->host;
             player.port = player.listed_port = line->port;
         }
     if (!known.view) return player;
-    if (const auto usable = address_for_others(facts, index, {player.host, static_cast<uint16_t>(player.port)})) {
+    if (const auto usable = address_for_others(state, index, {player.host, static_cast<uint16_t>(player.port)})) {
         player.host = usable->host, player.port = usable->port;
         add_once(player.addresses, joined(player.host, player.port));
     }
     player.online_replicas = std::ranges::count(known.view->replicas, "online", &redis::AttachedReplica::state);
-    player.can_pause = at_least(known.view->version, "6.2") == true && ability(known, "client|pause") == Ability::yes &&
-                       known.modules && known.modules->empty();
+    player.can_pause = model::at_least(known.view->version, "6.2") == true &&
+                       ability(known, "client|pause") == model::Ability::yes && known.writing_modules &&
+                       known.writing_modules->empty();
     player.run_id = known.view->run_id;
     player.version = known.view->version;
     player.followed_host = known.view->master_host;
@@ -237,24 +235,24 @@ SwitchNode switch_node_for(const Facts& facts, size_t index) {
     return player;
 }
 
-std::vector<MovedLabel> labels_to_move(const Facts& facts, size_t old, size_t target) {
+std::vector<MovedLabel> labels_to_move(const InstanceState& state, size_t old, size_t target) {
     std::vector<MovedLabel> labels;
-    for (const auto& [key, value] : labels_of_master(facts, old, target))
-        labels.push_back(moved_label(facts, old, target, key, value));
+    for (const auto& [key, value] : labels_of_master(state, old, target))
+        labels.push_back(moved_label(state, old, target, key, value));
     return labels;
 }
 
-std::vector<MovedService> services_to_move(const Facts& facts, const std::string& new_pod,
+std::vector<MovedService> services_to_move(const InstanceState& state, const std::string& new_pod,
                                            std::vector<std::string>& notes) {
     std::vector<MovedService> moved;
-    const auto node = std::ranges::find(facts.instance.nodes, new_pod, &fleet::Node::pod);
-    if (node == facts.instance.nodes.end()) return moved;
-    for (const kube::Service* service : master_services(facts)) {
+    const auto node = std::ranges::find(state.nodes, new_pod, &fleet::Node::pod);
+    if (node == state.nodes.end()) return moved;
+    for (const kube::Service* service : master_services(state)) {
         const std::string& name = service->meta.name;
-        const kube::Labels to = topology::selector_for(facts.instance, *service, *node);
+        const kube::Labels to = model::selector_for(state, *service, *node);
         if (to == service->selector) continue;
         MovedService move{name, {service->selector.begin(), service->selector.end()}, {to.begin(), to.end()}};
-        if (topology::pinned_pod(*service).empty()) move.original = topology::selector_text(service->selector);
+        if (model::pinned_pod(*service).empty()) move.original = model::selector_text(service->selector);
         // Only a StatefulSet gives its pods that label.
         if (to.contains(kube::pod_name_label) && !node->labels.contains(kube::pod_name_label))
             move.pod_to_label = new_pod;
@@ -273,60 +271,60 @@ std::vector<MovedService> services_to_move(const Facts& facts, const std::string
     return moved;
 }
 
-SwitchInput switch_input_for(const Facts& facts, const std::string& target_name) {
+SwitchInput switch_input_for(const InstanceState& state, const std::string& target_name) {
     SwitchInput input;
-    input.instance = facts.picture.name;
-    input.ns = facts.picture.ns;
-    input.system = facts.picture.system;
-    input.config_stays = facts.picture.config_stays();
-    const std::optional<size_t> old = facts.index_of(facts.master), target = facts.index_of(target_name);
-    for (size_t i = 0; i < facts.instance.nodes.size(); i++) {
+    input.instance = state.name;
+    input.ns = state.ns;
+    input.system = state.system;
+    input.config_stays = state.config_stays();
+    const std::optional<size_t> old = state.index_of(state.masters.current), target = state.index_of(target_name);
+    for (size_t i = 0; i < state.nodes.size(); i++) {
         if (i == old)
-            input.old = switch_node_for(facts, i);
+            input.old = switch_node_for(state, i);
         else if (i == target)
-            input.target = switch_node_for(facts, i);
-        else if (facts.nodes[i].view)
-            input.others.push_back(switch_node_for(facts, i));
+            input.target = switch_node_for(state, i);
+        else if (state.nodes[i].view)
+            input.others.push_back(switch_node_for(state, i));
         else
-            input.notes.push_back(
-                fmt::format("{} does not respond and will not be reconfigured", facts.instance.nodes[i].name));
+            input.notes.push_back(fmt::format("{} does not respond and will not be reconfigured", state.nodes[i].name));
     }
-    input.baseline = baseline_of(facts, target_name);
-    if (const redis::NodeView* view = facts.view_of(target_name)) input.baseline.replid = view->replid;
-    if (target) input.watch = watch_of(facts, *target);
-    input.old_lost_role = facts.lost_role;
-    input.has_operator = facts.picture.traits().has_operator();
+    input.baseline = baseline_of(state, target_name);
+    if (const redis::NodeView* view = state.view_of(target_name)) input.baseline.replid = view->replid;
+    if (target) input.watch = watch_of(state, *target);
+    input.old_lost_role = state.masters.lost_role;
+    input.has_operator = state.traits().has_operator();
     // Sentinels send the others to the address that they know.
-    if (target && !input.watch) follow_by_name(facts, input.old, input.target);
+    if (target && !input.watch) follow_by_name(state, input.old, input.target);
     if (old && target) {
-        input.old.lacks_tls_to_follow = lacks_tls_to_follow(facts.nodes[*old], facts.nodes[*target]);
-        if (!input.watch) keep_host_name(facts, *old, *target, input.target);
-        for (const NodeFacts* node : {&facts.nodes[*old], &facts.nodes[*target]})
+        input.old.lacks_tls_to_follow = lacks_tls_to_follow(state.nodes[*old], state.nodes[*target]);
+        if (!input.watch) keep_host_name(state, *old, *target, input.target);
+        for (const NodeState* node : {&state.nodes[*old], &state.nodes[*target]})
             if (node->latency)
                 input.round_trip_ms =
                     std::max(input.round_trip_ms, std::chrono::floor<Millis>(node->latency->fastest).count());
         // A proxy checks every node; applications that end with QUIT rarely do.
-        if (facts.nodes[*old].health_check_interval)
-            input.proxy_interval_ms = facts.nodes[*target].health_check_interval.value_or(Millis(0)).count();
-        if (const auto& view = facts.nodes[*old].view; view && !facts.lost_role) input.baseline.replid = view->replid;
-        input.labels = labels_to_move(facts, *old, *target);
+        if (state.nodes[*old].health_check_interval)
+            input.proxy_interval_ms = state.nodes[*target].health_check_interval.value_or(Millis(0)).count();
+        if (const auto& view = state.nodes[*old].view; view && !state.masters.lost_role)
+            input.baseline.replid = view->replid;
+        input.labels = labels_to_move(state, *old, *target);
     }
     // Also where the old master's pod is gone, or on its way: the one that comes after it has the same name.
-    if (target) input.services = services_to_move(facts, input.target.pod, input.notes);
-    for (const kube::Service& service : facts.instance.services)
-        if (const auto port = topology::redis_port(service, facts.instance); port && service.cluster_ip != "None")
+    if (target) input.services = services_to_move(state, input.target.pod, input.notes);
+    for (const kube::Service& service : state.services)
+        if (const auto port = model::redis_port(service, state); port && service.cluster_ip != "None")
             input.service_addresses[service.meta.name] = net::to_string(net::HostPort{service.cluster_ip, *port});
     for (const MovedService& service : input.services)
         if (!service.to.contains(std::string(kube::pod_name_label))) input.restored.push_back(service.name);
-    if (!facts.instance.proxies.empty() && input.proxy_interval_ms == 0)
+    if (!state.proxies.empty() && input.proxy_interval_ms == 0)
         input.notes.push_back(fmt::format(
             "clients of Service {} also wait until its proxy notices the new master, which can take several of its "
             "health checks; the reported time does not include that",
-            facts.instance.proxies.front().service));
-    input.scripts = script_patches(facts, target_name);
-    input.home = topology::home_pod(facts.instance, facts.picture.system);
+            state.proxies.front().service));
+    input.scripts = script_patches(state, target_name);
+    input.home = model::home_pod(state, state.system);
     if (input.home.empty()) return input;
-    for (const kube::Service& service : facts.instance.services)
+    for (const kube::Service& service : state.services)
         if (service.meta.annotations.contains(drift_annotation)) input.annotated.push_back(service.meta.name);
     if (input.home != input.target.pod)
         input.notes.push_back(fmt::format(
@@ -334,7 +332,7 @@ SwitchInput switch_input_for(const Facts& facts, const std::string& target_name)
             "pod replicates from {}. Before any restart, drain or helm upgrade, run: {}; in the meantime, run: {}",
             input.home, input.home, Hint("return-home"), Hint("guard")));
     if (!input.services.empty())
-        input.notes.push_back(facts.picture.traits().home == topology::Home::master_component
+        input.notes.push_back(state.traits().home == model::Home::master_component
                                   ? "helm upgrade merges the chart's selector with the one set by redisctl: the "
                                     "Services then have no endpoints until you run " +
                                         Hint("return-home")
@@ -342,23 +340,23 @@ SwitchInput switch_input_for(const Facts& facts, const std::string& target_name)
     return input;
 }
 
-net::HostPort address_to_follow(const Facts& facts, const std::string& node) {
-    const size_t index = *facts.index_of(node);
-    const net::HostPort address = customary_address(facts, index);
-    return address_for_others(facts, index, address).value_or(address);
+net::HostPort address_to_follow(const InstanceState& state, const std::string& node) {
+    const size_t index = *state.index_of(node);
+    const net::HostPort address = customary_address(state, index);
+    return address_for_others(state, index, address).value_or(address);
 }
 
-Plan begin_plan(const Facts& facts, std::string command, const std::string& to) {
-    Plan plan = plan_about(facts.picture, std::move(command));
+Plan begin_plan(const InstanceState& state, std::string command, const std::string& to) {
+    Plan plan = plan_about(state, std::move(command));
     plan.to = to;
-    for (size_t i = 0; i < facts.nodes.size(); i++) {
-        const std::string& name = facts.instance.nodes[i].name;
-        plan.addresses[name] = switch_node_for(facts, i).addresses;
+    for (size_t i = 0; i < state.nodes.size(); i++) {
+        const std::string& name = state.nodes[i].name;
+        plan.addresses[name] = switch_node_for(state, i).addresses;
         if (name != to) plan.others.push_back(name);
     }
-    plan.baseline = baseline_of(facts, to);
-    if (facts.find(to) == nullptr) return plan;
-    const net::HostPort address = address_to_follow(facts, to);
+    plan.baseline = baseline_of(state, to);
+    if (state.node(to) == nullptr) return plan;
+    const net::HostPort address = address_to_follow(state, to);
     add_once(plan.addresses[to], joined(address.host, address.port));
     return plan;
 }

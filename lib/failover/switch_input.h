@@ -2,7 +2,7 @@
 #pragma once
 
 #include "failover/planner.h"
-#include "health/facts.h"
+#include "model/instance_state.h"
 
 #include <cstddef>
 #include <string>
@@ -11,26 +11,26 @@
 namespace redisctl::failover {
 
 // `target` is a node of the facts; the old master may have no view (an emergency).
-SwitchInput switch_input_for(const Facts& facts, const std::string& target);
+SwitchInput switch_input_for(const InstanceState& state, const std::string& target);
 
 // A plan that leaves `to` the master that it is, or makes it one: instance, addresses, run ids and counters are there.
 // An empty `to`: nobody is chosen yet.
-Plan begin_plan(const Facts& facts, std::string command, const std::string& to);
+Plan begin_plan(const InstanceState& state, std::string command, const std::string& to);
 
 // The address by which the others are to follow this node: that by which they follow it already, or would by the
 // custom of the system, else its own.
-net::HostPort address_to_follow(const Facts& facts, const std::string& node);
+net::HostPort address_to_follow(const InstanceState& state, const std::string& node);
 
-// One node, as the others know it: facts.master is the one that lists it.
-SwitchNode switch_node_for(const Facts& facts, size_t index);
+// One node, as the others know it: masters.current is the one that lists it.
+SwitchNode switch_node_for(const InstanceState& state, size_t index);
 
 // The labels by which the pod of `old` is called master, as they are to be when `target` is the one. None of them is
 // in an owner's selector.
-std::vector<MovedLabel> labels_to_move(const Facts& facts, size_t old, size_t target);
+std::vector<MovedLabel> labels_to_move(const InstanceState& state, size_t old, size_t target);
 
 // Services that lead to the master by their selector: to what they must select for the new master's pod. Those that a
 // controller owns are left alone; a sentence in `notes` says so.
-std::vector<MovedService> services_to_move(const Facts& facts, const std::string& new_pod,
+std::vector<MovedService> services_to_move(const InstanceState& state, const std::string& new_pod,
                                            std::vector<std::string>& notes);
 
 }  // namespace redisctl::failover

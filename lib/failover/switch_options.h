@@ -10,6 +10,9 @@
 
 namespace redisctl::failover {
 
+// Checks and plans are written in the terms of the change engine.
+using namespace changes;
+
 struct SwitchOptions {
     static constexpr Millis default_timeout{3'000};  // the planner adds the network's share to it
 

@@ -9,7 +9,7 @@
 #include "failover/newer_replicas.h"
 #include "failover/planner.h"
 #include "failover/switch_input.h"
-#include "topology/addresses.h"
+#include "model/addresses.h"
 
 #include <fmt/core.h>
 
@@ -20,37 +20,37 @@ namespace redisctl::failover {
 
 namespace {
 
-bool is_listed_by_sentinels(const Facts& facts, size_t node) {
-    const topology::AddressBook book(facts.instance, answers_of(facts));
-    for (size_t i = 0; i < facts.sentinels.size(); i++) {
-        if (!facts.sentinels[i].word) continue;
-        for (const redis::Remembered& replica : facts.sentinels[i].word->replicas)
-            if (book.find(replica.host, replica.port.value_or(0), facts.instance.sentinels[i]) == node) return true;
+bool is_listed_by_sentinels(const InstanceState& state, size_t node) {
+    const model::AddressBook book(state);
+    for (const SentinelState& sentinel : state.sentinels) {
+        if (!sentinel.details) continue;
+        for (const redis::Remembered& replica : sentinel.details->replicas)
+            if (book.find(replica.host, replica.port.value_or(0), sentinel) == node) return true;
     }
     return false;
 }
 
 // The replica that this one keeps replicating from; empty if it must follow the new master. Sentinels allow no chain
 // among the replicas that they list.
-std::string kept_upstream(const Facts& facts, const std::string& replica, const std::string& target) {
-    const size_t index = *facts.index_of(replica);
-    const std::string& upstream = facts.picture.nodes[index].master_node;
-    if (upstream == facts.master || facts.view_of(upstream) == nullptr) return {};
+std::string kept_upstream(const InstanceState& state, const std::string& replica, const std::string& target) {
+    const size_t index = *state.index_of(replica);
+    const std::string& upstream = state.nodes[index].master_node;
+    if (upstream == state.masters.current || state.view_of(upstream) == nullptr) return {};
     // Sentinels discover the target's own replicas only after the promotion, so their steps must not wait for those.
-    if (upstream == target && facts.sentinels.empty()) return {};
-    if (is_listed_by_sentinels(facts, index)) return {};
+    if (upstream == target && state.sentinels.empty()) return {};
+    if (is_listed_by_sentinels(state, index)) return {};
     std::string above = upstream;
-    for (size_t depth = 0; depth < facts.nodes.size(); depth++) {
-        if (above == facts.master || above == target || facts.view_of(above) == nullptr) return upstream;
-        above = facts.picture.node(above)->master_node;
+    for (size_t depth = 0; depth < state.nodes.size(); depth++) {
+        if (above == state.masters.current || above == target || state.view_of(above) == nullptr) return upstream;
+        above = state.node(above)->master_node;
     }
     return {};  // a cycle
 }
 
-void keep_chains(const Facts& facts, SwitchInput& input) {
+void keep_chains(const InstanceState& state, SwitchInput& input) {
     std::vector<SwitchNode> direct;
     for (SwitchNode& other : input.others) {
-        const std::string upstream = kept_upstream(facts, other.name, input.target.name);
+        const std::string upstream = kept_upstream(state, other.name, input.target.name);
         if (upstream.empty())
             direct.push_back(std::move(other));
         else
@@ -59,12 +59,13 @@ void keep_chains(const Facts& facts, SwitchInput& input) {
     input.others = std::move(direct);
 }
 
-void skip_rewrite_without_config(const Facts& facts, SwitchInput& input) {
+void skip_rewrite_without_config(const InstanceState& state, SwitchInput& input) {
     std::vector<SwitchNode*> nodes{&input.old, &input.target};
     for (SwitchNode& other : input.others) nodes.push_back(&other);
     for (SwitchNode* node : nodes) {
-        const NodeFacts* known = facts.find(node->name);
-        if (known == nullptr || !node->has_config_file || ability(*known, "config|set") != Ability::missing) continue;
+        const NodeState* known = state.node(node->name);
+        if (known == nullptr || !node->has_config_file || ability(*known, "config|set") != model::Ability::missing)
+            continue;
         node->has_config_file = false;
         if (input.config_stays)
             input.notes.push_back(fmt::format(
@@ -72,13 +73,13 @@ void skip_rewrite_without_config(const Facts& facts, SwitchInput& input) {
     }
 }
 
-SwitchInput requested_input(const Facts& facts, const SwitchRequest& request, const std::string& target) {
-    SwitchInput input = switch_input_for(facts, target);
+SwitchInput requested_input(const InstanceState& state, const SwitchRequest& request, const std::string& target) {
+    SwitchInput input = switch_input_for(state, target);
     input.command = request.command;
     input.operation = request.operation;
-    if (input.watch) input.watch->has_reconfig_script = has_reconfig_script(facts);
-    keep_chains(facts, input);
-    skip_rewrite_without_config(facts, input);
+    if (input.watch) input.watch->has_reconfig_script = has_reconfig_script(state);
+    keep_chains(state, input);
+    skip_rewrite_without_config(state, input);
     if (!request.options.move_services) {
         input.services.clear();
         input.labels.clear();
@@ -95,17 +96,17 @@ Plan plan_with_engine(const std::string& engine, const SwitchInput& input, const
     return plan_failover_command(input, options);
 }
 
-Plan plan_for_live_master(const Facts& facts, const SwitchRequest& request, const std::string& target) {
-    SwitchInput input = requested_input(facts, request, target);
-    const EngineChoice choice = choose_engine(facts, request.options, target);
+Plan plan_for_live_master(const InstanceState& state, const SwitchRequest& request, const std::string& target) {
+    SwitchInput input = requested_input(state, request, target);
+    const EngineChoice choice = choose_engine(state, request.options, target);
     input.notes.insert(input.notes.end(), choice.notes.begin(), choice.notes.end());
     return plan_with_engine(choice.engine, input, request.options);
 }
 
-bool may_set_priorities(const Facts& facts) {
-    return std::ranges::all_of(facts.nodes, [](const NodeFacts& node) {
-        const Ability can = ability(node, "config|set");
-        return !node.view || (can != Ability::missing && can != Ability::denied);
+bool may_set_priorities(const InstanceState& state) {
+    return std::ranges::all_of(state.nodes, [](const NodeState& node) {
+        const model::Ability can = ability(node, "config|set");
+        return !node.view || (can != model::Ability::missing && can != model::Ability::denied);
     });
 }
 
@@ -116,23 +117,23 @@ bool may_promote_another(const Outlook& sentinels, const std::string& leader, co
     return election->choice != target || election->fresh_choice != target || may_start_own_failover;
 }
 
-Plan plan_for_failed_master(const Facts& facts, const SwitchRequest& request, const std::string& target) {
-    SwitchInput input = requested_input(facts, request, target);
-    if (is_master_emptied(facts)) {
-        input.baseline.replid = facts.view_of(target)->replid;
+Plan plan_for_failed_master(const InstanceState& state, const SwitchRequest& request, const std::string& target) {
+    SwitchInput input = requested_input(state, request, target);
+    if (is_master_emptied(state)) {
+        input.baseline.replid = state.view_of(target)->replid;
         return plan_for_emptied_master(input, request.options, request.file_prefix);
     }
     if (!input.watch) return plan_emergency(input, request.options);
 
-    const Outlook sentinels = outlook(facts);
+    const Outlook sentinels = outlook(state);
     SentinelWatch& watch = *input.watch;
     watch.leader = promoter_of(sentinels, target);
     watch.keep_others_out = may_promote_another(sentinels, watch.leader, target);
     // Until a hung master is marked as down, Sentinels read new priorities only every 10 s.
-    const NodeFacts* master = facts.find(facts.master);
+    const NodeState* master = state.node(state.masters.current);
     const bool is_hung = master != nullptr && !master->view && master->view.error().code == ErrorCode::timeout;
     const bool polls_slowly = is_hung && !sentinels.restless;
-    if (watch.keep_others_out && (polls_slowly || !may_set_priorities(facts))) watch.leader.clear();
+    if (watch.keep_others_out && (polls_slowly || !may_set_priorities(state))) watch.leader.clear();
     if (!watch.leader.empty()) {
         input.notes.push_back(sentinels.idle + "; the failover starts now");
         return plan_emergency_by_sentinel(input, request.options);
@@ -140,8 +141,8 @@ Plan plan_for_failed_master(const Facts& facts, const SwitchRequest& request, co
 
     input.notes.push_back(
         fmt::format("no Sentinel can promote {}, so redisctl promotes it and notifies the Sentinels", target));
-    for (const SentinelFacts& sentinel : facts.sentinels)
-        if (!sentinel.word)
+    for (const SentinelState& sentinel : state.sentinels)
+        if (!sentinel.details)
             input.notes.push_back(
                 fmt::format("{} does not respond: if it comes back with stale state, it can change the master "
                             "again; in that case run: {}",
@@ -150,12 +151,12 @@ Plan plan_for_failed_master(const Facts& facts, const SwitchRequest& request, co
 }
 
 // A Sentinel makes its own choice, so the plan says how to go on with each other replica.
-void add_alternatives(const Facts& facts, const SwitchRequest& request, Plan& plan) {
+void add_alternatives(const InstanceState& state, const SwitchRequest& request, Plan& plan) {
     const SentinelFailover* by_sentinel = sentinel_failover_of(plan);
     if (by_sentinel == nullptr) return;
     std::vector<Plan> alternatives;
     for (const std::string& other : plan.others) {
-        SwitchInput input = requested_input(facts, request, other);
+        SwitchInput input = requested_input(state, request, other);
         if (!input.watch) continue;
         input.watch->leader = by_sentinel->sentinel;
         if (plan.mode == Mode::emergency)
@@ -169,15 +170,15 @@ void add_alternatives(const Facts& facts, const SwitchRequest& request, Plan& pl
 
 }  // namespace
 
-Plan plan_switch(const Facts& facts, const SwitchRequest& request, const std::string& target) {
-    const auto planner = mode_of(facts) == Mode::planned ? plan_for_live_master : plan_for_failed_master;
-    Plan plan = planner(facts, request, target);
-    if (plan.mode == Mode::emergency) save_newer_replicas(facts, request.file_prefix, plan);
-    if (has_reconfig_script(facts) && sentinel_failover_of(plan) == nullptr)
+Plan plan_switch(const InstanceState& state, const SwitchRequest& request, const std::string& target) {
+    const auto planner = mode_of(state) == Mode::planned ? plan_for_live_master : plan_for_failed_master;
+    Plan plan = planner(state, request, target);
+    if (plan.mode == Mode::emergency) save_newer_replicas(state, request.file_prefix, plan);
+    if (has_reconfig_script(state) && sentinel_failover_of(plan) == nullptr)
         plan.notes.emplace_back(
             "no Sentinel leads this failover, so each runs its client-reconfig-script with the role observer, and none "
             "with the role leader");
-    add_alternatives(facts, request, plan);
+    add_alternatives(state, request, plan);
     return plan;
 }
 

@@ -3,7 +3,7 @@
 
 #include "changes/plan/plan.h"
 #include "failover/switch_options.h"
-#include "health/facts.h"
+#include "model/instance_state.h"
 
 #include <string>
 
@@ -16,6 +16,6 @@ struct SwitchRequest {
 };
 
 // Without the checks and the candidates.
-Plan plan_switch(const Facts& facts, const SwitchRequest& request, const std::string& target);
+Plan plan_switch(const InstanceState& state, const SwitchRequest& request, const std::string& target);
 
 }  // namespace redisctl::failover

@@ -2,9 +2,10 @@
 
 #include "changes/plan/engines.h"
 #include "changes/plan/steps.h"
-#include "health/facts.h"
-#include "topology/routes.h"
-#include "topology/system_traits.h"
+#include "model/instance_state.h"
+#include "model/replication.h"
+#include "model/routes.h"
+#include "model/system_traits.h"
 
 #include <fmt/core.h>
 
@@ -41,7 +42,7 @@ NotifySentinels sentinel_notice(const SentinelWatch& watch, const SwitchNode& ma
 }
 
 bool drops_expiring_keys(std::string_view replica_version, std::string_view master_version) {
-    return at_least(replica_version, "6.2") == false && at_least(master_version, "7.0") == true;
+    return model::at_least(replica_version, "6.2") == false && model::at_least(master_version, "7.0") == true;
 }
 
 SwitchSteps::SwitchSteps(const SwitchInput& input, const SwitchOptions& options) : cast_(input), options_(options) {
@@ -171,11 +172,12 @@ void SwitchSteps::mark_rerouting(size_t first) {
         step.undo.emplace_back(CloseClients{cast_.target.name, options_.settle.count() + late_clients_ms});
     }
     if (!is_marked) return;
-    plan_.expected_outage += fmt::format(
-        "; new connections through Services get READONLY from their arrival at {} until its promotion, {}",
-        cast_.target.name,
-        at_least(cast_.target.version, "6.2") == false ? fmt::format("up to {} ms later", options_.settle.count())
-                                                       : "which the first of them triggers");
+    plan_.expected_outage +=
+        fmt::format("; new connections through Services get READONLY from their arrival at {} until its promotion, {}",
+                    cast_.target.name,
+                    model::at_least(cast_.target.version, "6.2") == false
+                        ? fmt::format("up to {} ms later", options_.settle.count())
+                        : "which the first of them triggers");
 }
 
 void SwitchSteps::await_endpoints(int64_t settle_ms) {
@@ -333,7 +335,7 @@ void SwitchSteps::notify_sentinels() {
 Send SwitchSteps::repoint_before_close() const {
     Send send;
     for (const SwitchNode& other : cast_.others)
-        if (at_least(other.version, "7.0.1") == false)
+        if (model::at_least(other.version, "7.0.1") == false)
             send.to.push_back({other.name, {replicaof(cast_.target.host, cast_.target.port)}});
     return send;
 }
@@ -445,7 +447,7 @@ void SwitchSteps::probe_after() {
 void SwitchSteps::annotate() {
     for (const std::string& service : cast_.restored)
         add_step(plan_, "forget-" + service, "Remove the record of the Service's selector, which is restored.", "",
-                 Annotate{service, {{topology::original_selector_annotation, ""}}})
+                 Annotate{service, {{model::original_selector_annotation, ""}}})
             .essential = false;
     const bool at_home = cast_.home.empty() || cast_.home == cast_.target.pod;
     const size_t first = plan_.steps.size();
@@ -530,7 +532,7 @@ std::vector<Words> SwitchSteps::refuse_writes(bool pause) const {
 }
 
 bool SwitchSteps::fenced_engine_pauses() const {
-    return cast_.old.can_pause && at_least(cast_.old.version, "7.0") == false;
+    return cast_.old.can_pause && model::at_least(cast_.old.version, "7.0") == false;
 }
 
 void SwitchSteps::detach_old_master() {
@@ -543,7 +545,7 @@ void SwitchSteps::detach_old_master() {
     // them. From 6.2 on the fence's pause prevents that. Before, the clients are closed, and WAIT lets the server send
     // what is queued: a replica acknowledges it sooner than a client can reconnect and write.
     std::vector<Words> commands;
-    if (at_least(cast_.old.version, "6.2") == false) commands = {close_clients().front(), {"WAIT", "1", "100"}};
+    if (model::at_least(cast_.old.version, "6.2") == false) commands = {close_clients().front(), {"WAIT", "1", "100"}};
     commands.push_back(replicaof(redis::parking_host, redis::parking_port));
     Step& park = add_step(
         plan_, "park", fmt::format("Demote {}: point it at an unused address until the new master is promoted.", old),

@@ -11,12 +11,12 @@
 #include "failover/node_selection.h"
 #include "failover/script_steps.h"
 #include "kube/ownership.h"
+#include "model/home.h"
 #include "observe/observe.h"
 #include "observe/sentinels.h"
 #include "session/identity.h"
 #include "session/journal_directory.h"
 #include "session/node_container.h"
-#include "topology/home.h"
 
 #include <fmt/core.h>
 
@@ -30,7 +30,6 @@ namespace {
 
 using changes::Mode;
 using changes::Plan;
-using failover::Facts;
 using failover::SwitchOptions;
 
 namespace decision = failover::decision;
@@ -56,109 +55,108 @@ class Switch {
 
     Result<changes::Ended> run() {
         for (;;) {
-            TRY_ASSIGN(observe::OneInstance one, observe_instance());
-            if (const Result<void> clear = check_journals(one.facts); !clear) return change_.refuse(clear.error());
-            TRY_ASSIGN(failover::Decision next, failover::decide(one.facts, request_, progress_));
+            TRY_ASSIGN(InstanceState state, observe_instance());
+            if (const Result<void> clear = check_journals(state); !clear) return change_.refuse(clear.error());
+            TRY_ASSIGN(failover::Decision next, failover::decide(state, request_, progress_));
 
             if (const auto* nothing = std::get_if<decision::NothingToDo>(&next)) {
                 if (!nothing->note.empty()) context_.messages().note(nothing->note);
-                return restore_scripts(one.facts);
+                return restore_scripts(state);
             }
             if (std::holds_alternative<decision::AlreadyReplaced>(next))
-                return replaced_by_sentinels({one.facts.master, progress_.elapsed});
+                return replaced_by_sentinels({state.masters.current, progress_.elapsed});
             if (const auto* refuse = std::get_if<decision::Refuse>(&next)) return change_.refuse(refuse->why);
-            if (auto* execute = std::get_if<decision::Execute>(&next))
-                return run_plan(one.facts, std::move(execute->plan));
+            if (auto* execute = std::get_if<decision::Execute>(&next)) return run_plan(state, std::move(execute->plan));
             if (const auto* retry = std::get_if<decision::Retry>(&next)) {
                 TRY(pause_before(*retry));
                 continue;
             }
-            TRY_ASSIGN(const Waited waited, wait_for_sentinels(one, std::get<decision::AwaitSentinels>(next)));
+            TRY_ASSIGN(const Waited waited, wait_for_sentinels(state, std::get<decision::AwaitSentinels>(next)));
             if (!waited.master.empty()) return replaced_by_sentinels(waited);
         }
     }
 
   private:
-    Result<observe::OneInstance> read_facts() {
+    Result<Observation> read_facts() {
         const observe::AccessNeeded access = failover::access_for(options_);
         if (responders_ > 0) {
             context_.look_until(Deadline::after(repeated_observation_timeout));
-            Result<observe::OneInstance> quick = observe::for_change(context_, access);
+            Result<Observation> quick =
+                observe::observe(context_, {observe::Depth::preflight, observe::Scope::one, access});
             context_.look_until(std::nullopt);
-            if (quick ? count_responders(quick->facts) >= responders_ : quick.error().code == ErrorCode::interrupted)
+            if (quick ? count_responders(quick->state()) >= responders_ : quick.error().code == ErrorCode::interrupted)
                 return quick;
         }
-        return observe::for_change(context_, access);
+        return observe::observe(context_, {observe::Depth::preflight, observe::Scope::one, access});
     }
 
-    static int64_t count_responders(const Facts& facts) {
+    static int64_t count_responders(const InstanceState& state) {
         const auto responds = [](const auto& server) { return server.view.has_value(); };
-        return std::ranges::count_if(facts.picture.nodes, responds) +
-               std::ranges::count_if(facts.picture.sentinels, responds);
+        return std::ranges::count_if(state.nodes, responds) + std::ranges::count_if(state.sentinels, responds);
     }
 
-    Result<observe::OneInstance> observe_instance() {
-        TRY_ASSIGN(observe::OneInstance one, read_facts());
-        Facts& facts = one.facts;
+    Result<InstanceState> observe_instance() {
+        TRY_ASSIGN(Observation one, read_facts());
+        InstanceState& state = one.state();
         // The parent operation holds the lock.
-        if (is_part_ && facts.kubernetes) facts.kubernetes->lock_holder = std::string();
-        failover::find_failed_master(facts, options_);
-        responders_ = mode_of(facts) == Mode::emergency ? count_responders(facts) : 0;
-        TRY(failover::resolve_node_names(context_, facts, options_));
-        if (mode_of(facts) == Mode::planned)
-            observe::probe_hellos(context_.fleet(), facts, Deadline::after(Millis(3'000)));
+        if (is_part_ && state.kubernetes) state.kubernetes->lock_holder = std::string();
+        failover::find_failed_master(state, options_);
+        responders_ = failover::mode_of(state) == Mode::emergency ? count_responders(state) : 0;
+        TRY(failover::resolve_node_names(context_, state, options_));
+        if (failover::mode_of(state) == Mode::planned)
+            observe::probe_hellos(context_.fleet(), state, Deadline::after(Millis(3'000)));
 
         request_.kube_context = context_.kube_context();
-        if (options_.to_home) options_.promote = topology::home_pod(facts.instance, facts.picture.system);
+        if (options_.to_home) options_.promote = model::home_pod(state, state.system);
         options_.through_services = context_.route() == "direct";
         options_.one_host = context_.globals().hosts.size() == 1 && context_.globals().sentinels.empty();
         record_progress(one);
-        return one;
+        return std::move(state);
     }
 
-    void record_progress(const observe::OneInstance& one) {
-        const Facts& facts = one.facts;
+    void record_progress(const Observation& one) {
+        const InstanceState& state = one.state();
         progress_.elapsed = std::chrono::floor<Millis>(SteadyClock::now() - began_);
-        for (const auto* pictures : {&one.roles.outdated, &one.roles.pictures})
-            for (const topology::Picture& picture : *pictures) {
-                if (progress_.first_master.empty()) progress_.first_master = picture.master;
+        for (const auto* states : {&one.outdated, &one.instances})
+            for (const InstanceState& earlier : *states) {
+                if (progress_.first_master.empty()) progress_.first_master = earlier.masters.agreed;
                 if (progress_.failed_master.empty())
-                    progress_.failed_master = failover::failed_master_in(picture, options_);
+                    progress_.failed_master = failover::failed_master_in(earlier, options_);
                 if (progress_.first_master.empty()) progress_.first_master = progress_.failed_master;
             }
 
-        change_.examined(facts.instance, facts.picture);
-        result_.from = facts.master;
-        if (facts.master.empty()) return;
+        change_.examined(state);
+        result_.from = state.masters.current;
+        if (state.masters.current.empty()) return;
         result_.to = options_.promote;
-        result_.mode = mode_of(facts);
-        if (result_.mode == Mode::emergency) progress_.failed_master = facts.master;
+        result_.mode = failover::mode_of(state);
+        if (result_.mode == Mode::emergency) progress_.failed_master = state.masters.current;
     }
 
-    static bool has_promoted_silent_node(const changes::Recorded& recorded, const Facts& facts) {
+    static bool has_promoted_silent_node(const changes::Recorded& recorded, const InstanceState& state) {
         const std::string& promoted = recorded.plan.to;
-        const bool has_master = std::ranges::any_of(facts.picture.nodes, &topology::NodePicture::is_master);
-        const bool is_silent = facts.find(promoted) != nullptr && facts.view_of(promoted) == nullptr;
+        const bool has_master = state.has_master();
+        const bool is_silent = state.node(promoted) != nullptr && state.view_of(promoted) == nullptr;
         return !has_master && is_silent && changes::made_master(recorded, promoted);
     }
 
     // An interrupted switch can look like a failed master, and must be ended first. The exception is a switch whose new
     // master has failed: this one takes over its remaining work, which its watchdog cannot finish.
-    Result<void> check_journals(Facts& facts) {
+    Result<void> check_journals(InstanceState& state) {
         superseded_.clear();
-        if (is_part_ || mode_of(facts) == Mode::planned) return {};
-        const changes::SystemId system = identify(context_, facts.instance, facts.picture);
+        if (is_part_ || failover::mode_of(state) == Mode::planned) return {};
+        const changes::SystemId system = identify(context_, state);
         std::set<std::string> operations;
         for (changes::Recorded& recorded : changes::read_open_journals(context_.environment())) {
             if (!changes::concerns(recorded, system)) continue;
             // While the old master is still detached, only the journal shows which node had become the master.
-            if (facts.master.empty() && has_promoted_silent_node(recorded, facts)) {
-                facts.master = result_.from = recorded.plan.to;
+            if (state.masters.current.empty() && has_promoted_silent_node(recorded, state)) {
+                state.masters.current = result_.from = recorded.plan.to;
                 result_.mode = Mode::emergency;
             }
-            if (!changes::made_master(recorded, facts.master)) continue;
-            for (failover::NodeFacts& node : facts.nodes)
-                if (node.company) std::erase(node.company->operations, "redisctl:" + recorded.operation);
+            if (!changes::made_master(recorded, state.masters.current)) continue;
+            for (NodeState& node : state.nodes)
+                if (node.connections) std::erase(node.connections->operations, "redisctl:" + recorded.operation);
             operations.insert(recorded.operation);
             superseded_.push_back(std::move(recorded));
         }
@@ -166,10 +164,11 @@ class Switch {
     }
 
     // The master may have come home without a switch.
-    Result<changes::Ended> restore_scripts(const Facts& facts) {
-        Plan plan = changes::plan_about(facts.picture, request_.command);
-        plan.master = facts.master;
-        if (options_.to_home) failover::add_script_updates(plan, failover::script_patches(facts, facts.master));
+    Result<changes::Ended> restore_scripts(const InstanceState& state) {
+        Plan plan = changes::plan_about(state, request_.command);
+        plan.master = state.masters.current;
+        if (options_.to_home)
+            failover::add_script_updates(plan, failover::script_patches(state, state.masters.current));
         if (plan.steps.empty()) return change_.nothing_to_do();
         for (changes::Step& step : plan.steps) step.essential = true;
         return change_.run(std::move(plan), {});
@@ -181,13 +180,13 @@ class Switch {
         return context_.loop().pause(Deadline::after(Millis(300)));
     }
 
-    Result<Waited> wait_for_sentinels(observe::OneInstance& one, const decision::AwaitSentinels& wait) {
-        TRY_ASSIGN(Waited waited, await_sentinels(context_, one, wait.awaited));
+    Result<Waited> wait_for_sentinels(InstanceState& state, const decision::AwaitSentinels& wait) {
+        TRY_ASSIGN(Waited waited, await_sentinels(context_, state, wait.awaited));
         options_.waited = true;
         if (waited.master.empty())
             context_.messages().note(fmt::format("the Sentinels took no action for {:.1f} s: {}",
                                                  static_cast<double>(waited.took.count()) / 1000.0,
-                                                 failover::outlook(one.facts).idle));
+                                                 failover::outlook(state).idle));
         return waited;
     }
 
@@ -210,33 +209,33 @@ class Switch {
         return result_;
     }
 
-    Result<changes::Ended> run_plan(const Facts& facts, Plan plan) {
-        add_owner_notes(facts, plan);
+    Result<changes::Ended> run_plan(const InstanceState& state, Plan plan) {
+        add_owner_notes(state, plan);
         changes::Proposal proposal{.what = "the failover", .supersedes = std::move(superseded_)};
         if (!options_.move_services)
             proposal.expected_findings = {"MASTER_DISAGREEMENT", "ROLE_LABEL_MISMATCH", "SERVICE_ROUTES_TO_REPLICA"};
         if (plan.mode == Mode::emergency) {
             proposal.consent.warning = "Recent writes can be lost. ";
             // The key would be a write that has to be saved.
-            if (failover::is_master_emptied(facts)) proposal.writes_lock_key = false;
-            if (!options_.accept_data_loss) proposal.refusal = data_loss_refusal(facts, plan);
+            if (failover::is_master_emptied(state)) proposal.writes_lock_key = false;
+            if (!options_.accept_data_loss) proposal.refusal = data_loss_refusal(state, plan);
         }
         return change_.run(std::move(plan), proposal);
     }
 
-    Error data_loss_refusal(const Facts& facts, const Plan& plan) const {
+    Error data_loss_refusal(const InstanceState& state, const Plan& plan) const {
         std::vector<std::string> flags{"--accept-data-loss"};
-        if (options_.failed.empty()) flags.insert(flags.end(), {"--failed", facts.master});
+        if (options_.failed.empty()) flags.insert(flags.end(), {"--failed", state.masters.current});
         return {ErrorCode::refused,
-                fmt::format("{} {}, and a failover can lose its most recent writes", facts.master,
-                            failover::failure_of_master(facts)),
+                fmt::format("{} {}, and a failover can lose its most recent writes", state.masters.current,
+                            failover::failure_of_master(state)),
                 plan.loss_reason, context_.line_with(flags), "DATA_LOSS"};
     }
 
     // GitOps controllers assign no roles. An API server that has just failed to answer is not waited for again.
-    void add_owner_notes(const Facts& facts, Plan& plan) const {
-        if (!facts.kubernetes || !facts.kubernetes->workloads) return;
-        const auto pods = pods_running(facts.instance, facts.instance.nodes);
+    void add_owner_notes(const InstanceState& state, Plan& plan) const {
+        if (!state.kubernetes || !state.kubernetes->workloads) return;
+        const auto pods = pods_running(state, state.nodes);
         for (const kube::Owner& owner : kube::read_ownership(*context_.client(), pods).owners)
             if (!owner.is_gitops)
                 plan.notes.push_back(fmt::format(

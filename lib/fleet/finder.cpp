@@ -61,7 +61,8 @@ Result<void> select_instance(Inventory& inventory, const Selection& selection,
     for (const Instance& instance : inventory.instances) names.push_back(instance.full_name());
     const std::string place = selection.ns.empty() ? "any namespace" : fmt::format("namespace {}", selection.ns);
     const auto is_leaving = [](const kube::Pod& pod) { return pod.meta.terminating && !processes(pod).empty(); };
-    if (const auto pod = std::ranges::find_if(inventory.pods, is_leaving); names.empty() && pod != inventory.pods.end())
+    if (const auto pod = std::ranges::find_if(inventory.pods->servers, is_leaving);
+        names.empty() && pod != inventory.pods->servers.end())
         return fail(ErrorCode::not_found, fmt::format("no Redis is running in {}", place),
                     fmt::format("pod {} is terminating", pod->meta.name),
                     Hint::kubectl("get pods", "-n", pod->meta.ns, "--watch"));

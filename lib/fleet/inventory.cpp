@@ -189,21 +189,22 @@ void narrow_to(Instance& instance, const std::set<std::string>& selected) {
 
 Inventory make_inventory(Listed listed) {
     Inventory inventory;
-    inventory.pods = std::move(listed.pods);
-    std::erase_if(inventory.pods, [](const kube::Pod& pod) { return !counts(pod) && !pod.meta.terminating; });
-    const auto others =
-        std::ranges::stable_partition(inventory.pods, [](const kube::Pod& pod) { return !processes(pod).empty(); });
+    inventory.pods->servers = std::move(listed.pods);
+    std::erase_if(inventory.pods->servers, [](const kube::Pod& pod) { return !counts(pod) && !pod.meta.terminating; });
+    const auto others = std::ranges::stable_partition(inventory.pods->servers,
+                                                      [](const kube::Pod& pod) { return !processes(pod).empty(); });
     std::copy_if(std::make_move_iterator(others.begin()), std::make_move_iterator(others.end()),
-                 std::back_inserter(inventory.other_pods), may_be_helper);
-    inventory.pods.erase(others.begin(), others.end());
+                 std::back_inserter(inventory.pods->others), may_be_helper);
+    inventory.pods->servers.erase(others.begin(), others.end());
 
     std::vector<Member> members;
-    for (const auto& pod : inventory.pods)
+    for (const auto& pod : inventory.pods->servers)
         if (counts(pod)) members.push_back({&pod, processes(pod)});
     for (auto& group : group_members(std::move(members), listed.services)) {
         auto& instance = inventory.instances.emplace_back();
         instance.ns = group.ns;
         instance.name = group.name;
+        instance.listed_pods = inventory.pods;
         instance.nodes.reserve(group.members.size());
         for (const auto& member : group.members) {
             instance.pods.push_back(member.pod);
@@ -213,9 +214,9 @@ Inventory make_inventory(Listed listed) {
         sort_nodes(instance.sentinels);
     }
     add_services(inventory.instances, listed);
-    add_helpers(inventory.instances, inventory.other_pods, listed);
+    add_helpers(inventory.instances, inventory.pods->others, listed);
     for (Instance& instance : inventory.instances) sort_services(instance);
-    for (const auto& pod : inventory.pods)
+    for (const auto& pod : inventory.pods->servers)
         if (!counts(pod)) add_leaving(inventory.instances, {&pod, processes(pod)});
     return inventory;
 }

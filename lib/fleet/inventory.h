@@ -13,14 +13,7 @@
 namespace redisctl::fleet {
 
 struct Inventory {
-    Inventory() = default;
-    Inventory(Inventory&&) = default;
-    Inventory& operator=(Inventory&&) = default;
-
-    // Owns what Instance::pods points to: moving is fine, copying would leave them behind. Those that are being deleted
-    // are here too, and belong to no instance.
-    std::vector<kube::Pod> pods;
-    std::vector<kube::Pod> other_pods;  // those without Redis, for Instance::helpers
+    std::shared_ptr<ListedPods> pods = std::make_shared<ListedPods>();
     std::vector<Instance> instances;   // natural order by namespace and name
     std::vector<Instance> unselected;  // found beside them, and left out by --instance: never asked, only known
 };

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -82,21 +83,27 @@ struct Proxy {
     bool can_be_probed = false;
 };
 
-struct Instance {
+// The pods of one listing, shared by all instances that point to them.
+struct ListedPods {
+    std::vector<kube::Pod> servers;  // with Redis or Sentinel; also terminating ones, which belong to no instance
+    std::vector<kube::Pod> others;
+};
+
+// What was found of an instance besides its own processes.
+struct InstanceResources {
     std::string name, ns;                 // ns is empty without Kubernetes
-    std::vector<Node> nodes;              // Redis, natural order
-    std::vector<Node> sentinels;          // natural order
     std::vector<kube::Service> services;  // those that select any of its pods
     std::vector<kube::EndpointSlice> slices;
-    std::vector<const kube::Pod*> pods;  // of the inventory that made this; they live as long as it
+    std::shared_ptr<const ListedPods> listed_pods;  // owns `pods` and `helpers`
+    std::vector<const kube::Pod*> pods;
     std::vector<Node> leaving;   // Redis in pods of the namespace that are being deleted: no nodes, yet whom others
                                  // follow and who may still serve
     std::vector<Node> unselected;           // its servers that the label selector excludes; they are never asked
     size_t leaving_sentinels = 0;           // in pods of its workloads that are being deleted
-    std::vector<const kube::Pod*> helpers;  // its pods without Redis or Sentinel (helpers.h); they live as `pods` do
+    std::vector<const kube::Pod*> helpers;  // its pods without Redis or Sentinel (helpers.h)
     std::vector<Proxy> proxies;
     std::vector<std::string> mounted_files;  // the texts of its pods' ConfigMaps, where they were read
-    // The files of the ConfigMaps with its probe and start scripts, where they were read (topology/pod_scripts.h).
+    // The files of the ConfigMaps with its probe and start scripts, where they were read (rules/pod_scripts.h).
     std::map<std::string, Result<std::map<std::string, std::string, std::less<>>>> scripts = {};
     std::map<std::string, kube::LabelSelector> owner_selectors = {};  // by StatefulSet, where they were read
     std::vector<Stranger> strangers;  // plain hosts; nobody changes them
@@ -116,6 +123,11 @@ struct Instance {
 
     // "default/redis", or the bare name without Kubernetes.
     std::string full_name() const { return ns.empty() ? name : ns + "/" + name; }
+};
+
+// The result of discovery. model::InstanceState is the same instance after its processes were asked.
+struct Instance : InstanceResources {
+    std::vector<Node> nodes, sentinels;  // in natural order
 };
 
 }  // namespace redisctl::fleet

@@ -16,21 +16,21 @@ namespace {
 constexpr Millis request_timeout{2'000};
 constexpr const char* write_pause_ms = "2000";  // covers the last check of a second master
 
-const fleet::Node* find_node(const fleet::Instance& instance, const std::string& name) {
-    const auto found = std::ranges::find(instance.nodes, name, &fleet::Node::name);
-    return found == instance.nodes.end() ? nullptr : &*found;
+const fleet::Node* find_node(const InstanceState& state, const std::string& name) {
+    const auto found = std::ranges::find(state.nodes, name, &fleet::Node::name);
+    return found == state.nodes.end() ? nullptr : &*found;
 }
 
 }  // namespace
 
-std::map<std::string, Result<OwnWrites>> ask_own_writes(fleet::Fleet& fleet, const fleet::Instance& instance,
+std::map<std::string, Result<OwnWrites>> ask_own_writes(fleet::Fleet& fleet, const InstanceState& state,
                                                         const std::vector<std::string>& nodes, bool pause) {
     std::vector<fleet::Call> calls;
     for (const std::string& name : nodes) {
         std::vector<redis::Request> requests = own_writes_requests();
         // Redis before 6.2 rejects the pause; the check then runs without it.
         if (pause) requests.insert(requests.begin(), {"CLIENT", "PAUSE", write_pause_ms, "WRITE"});
-        calls.push_back({find_node(instance, name), std::move(requests)});
+        calls.push_back({find_node(state, name), std::move(requests)});
     }
     std::map<std::string, Result<OwnWrites>> writes;
     if (calls.empty()) return writes;
@@ -49,12 +49,12 @@ std::map<std::string, Result<OwnWrites>> ask_own_writes(fleet::Fleet& fleet, con
     return writes;
 }
 
-Result<void> attach(fleet::Fleet& fleet, const fleet::Instance& instance, const Guard& guard,
+Result<void> attach(fleet::Fleet& fleet, const InstanceState& state, const Guard& guard,
                     const Judgement::Attach& target) {
-    const fleet::Node* node = find_node(instance, target.node);
+    const fleet::Node* node = find_node(state, target.node);
     std::vector<redis::Request> follow{{"MULTI"}, {"REPLICAOF", guard.host(), std::to_string(guard.port())}, {"EXEC"}};
     if (target.was_master) {
-        const auto writes = ask_own_writes(fleet, instance, {target.node}, true);
+        const auto writes = ask_own_writes(fleet, state, {target.node}, true);
         const Result<OwnWrites>& last = writes.at(target.node);
         if (!last || last->wrote) {
             const std::vector<fleet::Call> unpause{{node, {{"CLIENT", "UNPAUSE"}}}};
@@ -66,7 +66,7 @@ Result<void> attach(fleet::Fleet& fleet, const fleet::Instance& instance, const 
         follow.insert(follow.begin() + 2, {"CLIENT", "UNPAUSE"});
     }
     const std::vector<fleet::Call> calls{{node, redis::node_view_requests()},
-                                         {find_node(instance, guard.master()), redis::node_view_requests()}};
+                                         {find_node(state, guard.master()), redis::node_view_requests()}};
     const std::vector<fleet::Outcome> views = fleet.exec(calls, Deadline::after(request_timeout));
     TRY_ASSIGN(const redis::NodeView view, views[0].replies.and_then(redis::parse_node_view));
     TRY_ASSIGN(const redis::NodeView master, views[1].replies.and_then(redis::parse_node_view));

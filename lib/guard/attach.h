@@ -14,14 +14,14 @@ namespace redisctl::guard {
 
 // The input of Guard::judge, by node. A node that does not answer has an error. `pause`: first block the node's writes
 // for 2 s.
-std::map<std::string, Result<OwnWrites>> ask_own_writes(fleet::Fleet& fleet, const fleet::Instance& instance,
+std::map<std::string, Result<OwnWrites>> ask_own_writes(fleet::Fleet& fleet, const InstanceState& state,
                                                         const std::vector<std::string>& nodes, bool pause = false);
 
 // Makes the node a replica of the guard's master. From Redis 6.2 on, a second master's writes are paused (2 s at most)
 // between the last check and REPLICAOF. Errors: conflict, with nothing changed, if the node has accepted a write or was
 // restarted, or the master has lost its role or its data; errors of the nodes or connections, after which the node may
 // be attached all the same.
-Result<void> attach(fleet::Fleet& fleet, const fleet::Instance& instance, const Guard& guard,
+Result<void> attach(fleet::Fleet& fleet, const InstanceState& state, const Guard& guard,
                     const Judgement::Attach& target);
 
 }  // namespace redisctl::guard

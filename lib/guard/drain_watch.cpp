@@ -24,21 +24,20 @@ constexpr Millis drain_refresh_interval{10'000};
 
 }  // namespace
 
-DrainWatch::DrainWatch(Context& context, const fleet::Instance& instance, std::vector<std::string> overrides,
-                       Notify notify)
+DrainWatch::DrainWatch(Context& context, const InstanceState& state, std::vector<std::string> overrides, Notify notify)
     : context_(context),
       overrides_(std::move(overrides)),
       notify_(std::move(notify)),
-      hold_(*context.client(), instance.ns, instance.name) {
+      hold_(*context.client(), state.ns, state.name) {
     // The other pods are evicted anyway, so keeping the master there would protect nothing.
     overrides_.emplace_back(drain::check_names::remaining_replicas);
     overrides_.emplace_back(drain::check_names::remaining_sentinels);
 }
 
-void DrainWatch::on_poll(const fleet::Instance& instance, const std::string& master) {
+void DrainWatch::on_poll(const InstanceState& state, const std::string& master) {
     collect_evacuation();
-    const auto node = std::ranges::find(instance.nodes, master, &fleet::Node::name);
-    if (node != instance.nodes.end() && !node->k8s_node.empty()) master_ = *node;
+    const auto node = std::ranges::find(state.nodes, master, &fleet::Node::name);
+    if (node != state.nodes.end() && !node->k8s_node.empty()) master_ = *node;
     if (!master_ || !check_at_.passed()) return;
     check_at_ = Deadline::after(drain_check_interval);
 
@@ -50,13 +49,13 @@ void DrainWatch::on_poll(const fleet::Instance& instance, const std::string& mas
         if (!hold_.pods().empty()) (void)hold_.release();
         return;
     }
-    hold_master(instance.name);
+    hold_master(state.name);
     if (!sign) {
         if (sign.error().code != ErrorCode::not_found) api_error_ = sign.error();
         return;
     }
     if (sign->empty()) evacuation_error_.reset();
-    if (!sign->empty() && !evacuation_ && retry_at_.passed()) start_evacuation(instance, *sign);
+    if (!sign->empty() && !evacuation_ && retry_at_.passed()) start_evacuation(state, *sign);
 }
 
 Result<std::string> DrainWatch::read_drain_sign() {
@@ -89,13 +88,13 @@ void DrainWatch::hold_master(const std::string& instance) {
         api_error_ = held.error();
 }
 
-void DrainWatch::start_evacuation(const fleet::Instance& instance, const std::string& sign) {
+void DrainWatch::start_evacuation(const InstanceState& state, const std::string& sign) {
     evacuated_node_ = master_->k8s_node;
     if (!evacuation_error_)
         notify_(
             {"evacuate", master_->name, changes::StepStatus::started, {}, {}},
             printable(fmt::format("{} is {}; moving the master away from {}", evacuated_node_, sign, master_->name)));
-    auto process = drain::EvacuationProcess::start(context_, instance, {evacuated_node_, overrides_});
+    auto process = drain::EvacuationProcess::start(context_, state, {evacuated_node_, overrides_});
     if (process)
         evacuation_ = std::move(*process);
     else

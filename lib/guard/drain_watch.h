@@ -24,10 +24,10 @@ using Notify = std::function<void(const changes::StepReport&, const std::string&
 
 class DrainWatch {
   public:
-    DrainWatch(Context& context, const fleet::Instance& instance, std::vector<std::string> overrides, Notify notify);
+    DrainWatch(Context& context, const InstanceState& state, std::vector<std::string> overrides, Notify notify);
 
     // Call it after each poll. `master`: empty while it is unknown.
-    void on_poll(const fleet::Instance& instance, const std::string& master);
+    void on_poll(const InstanceState& state, const std::string& master);
     std::vector<Judgement::Alarm> alarms() const;
     bool has_moved_master() const { return has_moved_master_; }
 
@@ -37,7 +37,7 @@ class DrainWatch {
   private:
     Result<std::string> read_drain_sign();
     void hold_master(const std::string& instance);
-    void start_evacuation(const fleet::Instance& instance, const std::string& sign);
+    void start_evacuation(const InstanceState& state, const std::string& sign);
     void collect_evacuation();
     void note_once(const std::string& what, const Error& why);
 

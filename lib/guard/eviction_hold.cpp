@@ -1,10 +1,10 @@
 #include "guard/eviction_hold.h"
 
-#include "health/guard_presence.h"
 #include "kube/changes.h"
 #include "kube/json_fields.h"
 #include "kube/own_objects.h"
 #include "kube/request.h"
+#include "observe/guard_presence.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
@@ -46,7 +46,7 @@ Result<nlohmann::json> read_budget(kube::Client& client, const std::string& ns, 
 }  // namespace
 
 EvictionHold::EvictionHold(kube::Client& client, std::string ns, const std::string& instance)
-    : client_(client), ns_(std::move(ns)), name_(health::guard_budget_name(instance)) {}
+    : client_(client), ns_(std::move(ns)), name_(observe::guard_budget_name(instance)) {}
 
 Result<void> EvictionHold::hold(const std::set<std::string>& pods) {
     const kube::Resource& budgets = kube::resource::disruption_budgets;

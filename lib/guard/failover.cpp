@@ -50,16 +50,15 @@ const changes::DeletePod* pod_deletion(const Plan& plan) {
 
 }  // namespace
 
-Result<std::optional<Error>> why_no_failover_by_guard(Context& context, observe::OneInstance& one) {
-    const topology::Picture& picture = one.facts.picture;
+Result<std::optional<Error>> why_no_failover_by_guard(Context& context, InstanceState& state) {
     const auto refused = [&](std::string cause, std::string hint, std::string reason) {
-        return std::optional(Error{ErrorCode::refused, fmt::format("guard cannot fail over {}", picture.full_name()),
+        return std::optional(Error{ErrorCode::refused, fmt::format("guard cannot fail over {}", state.full_name()),
                                    std::move(cause), std::move(hint), std::move(reason)});
     };
-    if (picture.traits().has_operator())
+    if (state.traits().has_operator())
         return refused("its operator elects the master, and a second promotion would create two masters",
                        "omit --failover-after", "ELECTED");
-    if (!picture.sentinels.empty() || picture.traits().has_sentinels())
+    if (!state.sentinels.empty() || state.traits().has_sentinels())
         return refused("its Sentinels elect the master, and a second promotion would create two masters",
                        Hint("sentinel"), "ELECTED");
     if (!context.in_kubernetes())
@@ -68,9 +67,9 @@ Result<std::optional<Error>> why_no_failover_by_guard(Context& context, observe:
                        "off, and run: " +
                            Hint("failover", "--accept-data-loss"),
                        "NO_FENCE");
-    TRY_ASSIGN(one, observe::for_change(context, failover::access_for(unattended_options())));
+    TRY_ASSIGN(state, observe::for_change(context, failover::access_for(unattended_options())));
     std::vector<changes::Check> checks;
-    failover::check_permissions(one.facts.kubernetes->reviews, checks);
+    failover::check_permissions(state.kubernetes->reviews, checks);
     if (std::ranges::any_of(checks, changes::refuses))
         return changes::refused_by(context, "guard --failover-after", checks);
     return std::nullopt;
@@ -149,9 +148,8 @@ std::optional<GuardFailover::Change> GuardFailover::end_unfinished() {
     return change;
 }
 
-std::optional<GuardFailover::Change> GuardFailover::on_poll(const fleet::Instance& instance,
-                                                            const topology::Picture& picture, const Views& views) {
-    outage_.observe(instance, picture, views, SteadyClock::now());
+std::optional<GuardFailover::Change> GuardFailover::on_poll(const InstanceState& state) {
+    outage_.observe(state, SteadyClock::now());
     const Millis lasted = outage_.lasted(SteadyClock::now());
     const Outage::Remedy remedy = outage_.remedy();
     if (remedy == Outage::Remedy::none) last_error_.reset();

@@ -11,7 +11,6 @@
 #include "guard/outage.h"
 #include "observe/observe.h"
 #include "session/context.h"
-#include "session/views.h"
 
 #include <optional>
 #include <string>
@@ -20,7 +19,7 @@ namespace redisctl::guard {
 
 // Why automatic failover is refused: something else elects the master, a dead master cannot be fenced, or a permission
 // is missing. nullopt: it is allowed. Errors: those of the survey.
-Result<std::optional<Error>> why_no_failover_by_guard(Context& context, observe::OneInstance& one);
+Result<std::optional<Error>> why_no_failover_by_guard(Context& context, InstanceState& state);
 
 class GuardFailover {
   public:
@@ -40,8 +39,7 @@ class GuardFailover {
     std::optional<Change> end_unfinished();
 
     // Call it after each poll. nullopt: there is nothing to do yet.
-    std::optional<Change> on_poll(const fleet::Instance& instance, const topology::Picture& picture,
-                                  const Views& views);
+    std::optional<Change> on_poll(const InstanceState& state);
     void poll_failed() { outage_.forget(); }
 
     // Resolves two masters: saves the other one's divergent writes, then attaches it to `keep`.

@@ -1,9 +1,10 @@
 #include "guard/guard.h"
 
 #include "base/text.h"
+#include "model/home.h"
+#include "model/replication.h"
 #include "redis/history.h"
 #include "redis/info_fields.h"
-#include "topology/home.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -17,7 +18,6 @@ namespace {
 
 using redis::NodeView;
 using redis::Role;
-using topology::NodePicture;
 
 constexpr int64_t clock_seconds = 1;  // Redis reports whole seconds
 
@@ -92,34 +92,35 @@ Result<OwnWrites> read_own_writes(const std::vector<redis::Value>& replies) {
     OwnWrites result;
     // Redis sets the last save time at startup. Data loaded from an AOF counts as changes, but not as command calls.
     const bool changed = *changes != 0 || *saved > *now - *uptime + clock_seconds;
-    const bool counted = !replies[2].is_error() && (at_least(redis::text_of(info, "redis_version"), "7.0") == true ||
-                                                    counts_from_start(info, replies[3]));
+    const bool counted =
+        !replies[2].is_error() &&
+        (model::at_least(redis::text_of(info, "redis_version"), "7.0") == true || counts_from_start(info, replies[3]));
     result.wrote =
         changed && (!counted || any_writes(redis::commands_run(redis::parse_info(replies[2].text)), replies[4]));
     result.keys = redis::count_keys(info);
     return result;
 }
 
-const NodePicture* Guard::find(const std::string& name) const {
-    const auto found = std::ranges::find(picture_.nodes, name, &NodePicture::name);
-    return found == picture_.nodes.end() ? nullptr : &*found;
+const NodeState* Guard::find(const std::string& name) const {
+    const auto found = std::ranges::find(state_.nodes, name, &NodeState::name);
+    return found == state_.nodes.end() ? nullptr : &*found;
 }
 
-void Guard::observe(const fleet::Instance& instance, const topology::Picture& picture, const std::string& routed_to) {
+void Guard::observe(const InstanceState& state, const std::string& routed_to) {
     remember();
-    picture_ = picture;
-    home_ = topology::home_pod(instance, picture.system);
+    state_ = state;
+    home_ = model::home_pod(state, state.system);
     find_master(routed_to);
     suspects_.clear();
     if (!why_no_master_.empty()) return;
-    find_address(instance);
-    for (const NodePicture& node : picture_.nodes)
-        if (node.view && node.view->role == Role::master && node.name != master_) suspects_.push_back(node.name);
+    find_address(state);
+    for (const NodeState& node : state_.nodes)
+        if (node.is_master() && node.name != master_) suspects_.push_back(node.name);
 }
 
 // Records the previous poll.
 void Guard::remember() {
-    for (const NodePicture& node : picture_.nodes) {
+    for (const NodeState& node : state_.nodes) {
         if (!node.view) continue;
         // A second master keeps the record from before its restart until it is attached.
         if (node.view->role == Role::master && node.name != master_ && !master_.empty()) continue;
@@ -130,24 +131,24 @@ void Guard::remember() {
 }
 
 void Guard::was_promoted(const std::string& node, const std::string& old) {
-    const NodePicture* promoted = find(node);
+    const NodeState* promoted = find(node);
     if (promoted == nullptr || !promoted->view) return;  // the next poll finds the new master
     master_ = node;
     master_run_id_ = promoted->view->run_id;
     known_[old] = {{}, false, true};
 }
 
-bool Guard::restarted(const NodePicture& node) const {
+bool Guard::restarted(const NodeState& node) const {
     const auto known = known_.find(node.name);
     return known == known_.end() || known->second.run_id != node.view->run_id;
 }
 
 void Guard::find_master(const std::string& routed_to) {
     std::vector<std::string> masters;
-    for (const NodePicture& node : picture_.nodes)
-        if (node.view && node.view->role == Role::master) masters.push_back(node.name);
+    for (const NodeState& node : state_.nodes)
+        if (node.is_master()) masters.push_back(node.name);
     why_no_master_.clear();
-    const NodePicture* before = find(master_);
+    const NodeState* before = find(master_);
     if (!master_.empty()) {
         const bool same = before && before->view && before->view->run_id == master_run_id_;
         if (same && before->view->role == Role::master) return;
@@ -175,21 +176,21 @@ void Guard::find_master(const std::string& routed_to) {
 }
 
 // Prefers the DNS name that replicas already use, then the pod's own: an IP address changes when the pod restarts.
-void Guard::find_address(const fleet::Instance& instance) {
-    for (const NodePicture& node : picture_.nodes) {
+void Guard::find_address(const InstanceState& state) {
+    for (const NodeState& node : state_.nodes) {
         if (!node.view || node.master_node != master_ || !node.view->master_host.starts_with(master_ + ".")) continue;
         host_ = node.view->master_host;
         port_ = node.view->master_port.value_or(0);
         return;
     }
-    for (const fleet::Node& node : instance.nodes) {
+    for (const NodeState& node : state.nodes) {
         if (node.name != master_) continue;
         host_ = node.dns_name.empty() ? node.address.host : node.dns_name;
         port_ = node.address.port;
     }
 }
 
-std::optional<Error> Guard::why_not_attach(const NodePicture& node, const Result<OwnWrites>& writes) const {
+std::optional<Error> Guard::why_not_attach(const NodeState& node, const Result<OwnWrites>& writes) const {
     const std::string message = fmt::format("{} and {} are both masters", master_, node.name);
     if (!restarted(node))
         return alarm(message, fmt::format("{} was not restarted, so it must have been promoted", node.name),
@@ -222,13 +223,13 @@ std::optional<Error> Guard::why_not_attach(const NodePicture& node, const Result
 Judgement Guard::judge(const std::map<std::string, Result<OwnWrites>>& writes) const {
     Judgement judgement;
     if (!why_no_master_.empty()) {
-        judgement.alarms.push_back({master_, alarm(fmt::format("{} has no master", picture_.name),
+        judgement.alarms.push_back({master_, alarm(fmt::format("{} has no master", state_.name),
                                                    why_no_master_ + "; " + outlook_, "NO_MASTER")});
         return judgement;
     }
     bool home_is_safe = true;
     for (const std::string& name : suspects_) {
-        const NodePicture& node = *find(name);
+        const NodeState& node = *find(name);
         if (node.view->loading == true) {
             home_is_safe = home_is_safe && name != home_;
             continue;
@@ -247,9 +248,8 @@ Judgement Guard::judge(const std::map<std::string, Result<OwnWrites>>& writes) c
     }
     // A replica of the home pod may hold that pod's writes, so it stays until the home pod is known to have none.
     if (at_home() || !home_is_safe) return judgement;
-    for (const NodePicture& node : picture_.nodes)
-        if (node.view && node.view->role == Role::replica && node.name != home_ && node.name != master_ &&
-            node.master_node == home_)
+    for (const NodeState& node : state_.nodes)
+        if (node.is_replica() && node.name != home_ && node.name != master_ && node.master_node == home_)
             judgement.attach.push_back({node.name, node.view->run_id, false});
     return judgement;
 }

@@ -4,11 +4,11 @@
 #pragma once
 
 #include "base/error.h"
+#include "failover/switch_options.h"
 #include "fleet/node.h"
-#include "health/facts.h"
+#include "model/instance_state.h"
 #include "redis/node_view.h"
 #include "redis/value.h"
-#include "topology/picture.h"
 
 #include <cstdint>
 #include <map>
@@ -54,7 +54,7 @@ class Guard {
 
     // Takes in one poll. `routed_to`: the node that all write Services route to, or empty if unknown. It matters only
     // if several nodes are masters and no master is known yet.
-    void observe(const fleet::Instance& instance, const topology::Picture& picture, const std::string& routed_to);
+    void observe(const InstanceState& state, const std::string& routed_to);
 
     // Records that `node` replaced `old`, whose process is gone. That gives up the data that the next process of `old`
     // loads, but not the writes that it accepts.
@@ -79,15 +79,15 @@ class Guard {
         bool given_up = false;  // see was_promoted
     };
 
-    const topology::NodePicture* find(const std::string& name) const;
+    const NodeState* find(const std::string& name) const;
     void find_master(const std::string& routed_to);
-    void find_address(const fleet::Instance& instance);
+    void find_address(const InstanceState& state);
     void remember();
-    bool restarted(const topology::NodePicture& node) const;
-    std::optional<Error> why_not_attach(const topology::NodePicture& node, const Result<OwnWrites>& writes) const;
+    bool restarted(const NodeState& node) const;
+    std::optional<Error> why_not_attach(const NodeState& node, const Result<OwnWrites>& writes) const;
 
     std::string outlook_;
-    topology::Picture picture_;
+    InstanceState state_;
     std::string master_, master_run_id_, home_, host_;
     int64_t port_ = 0;
     std::string why_no_master_;

@@ -12,11 +12,11 @@
 #include "guard/failover.h"
 #include "guard/guard.h"
 #include "guard/sentinel_master.h"
-#include "health/guard_presence.h"
+#include "model/system_traits.h"
+#include "observe/guard_presence.h"
 #include "observe/observe.h"
-#include "session/look.h"
+#include "observe/roles.h"
 #include "session/views.h"
-#include "topology/system_traits.h"
 
 #include <fmt/core.h>
 
@@ -60,19 +60,19 @@ class GuardLoop {
         context_.answer_within(node_timeout);
         result_.operation = id_;
         result_.command = "guard";
-        TRY_ASSIGN(observe::OneInstance one, observe::roles_of_one(context_));
-        const topology::Picture& picture = one.facts.picture;
-        result_.instance = name_ = picture.name;
-        result_.ns = ns_ = picture.ns;
+        TRY_ASSIGN(Observation one, observe::roles_of_one(context_));
+        InstanceState state = one.state();
+        result_.instance = name_ = state.name;
+        result_.ns = ns_ = state.ns;
         std::optional<Error> why;
         if (options_.failover_after) {
-            TRY_ASSIGN(why, why_no_failover_by_guard(context_, one));
+            TRY_ASSIGN(why, why_no_failover_by_guard(context_, state));
         }
-        beside_sentinels_ = picture.traits().home == topology::Home::none;
-        if (!why) why = why_unneeded(picture);
-        if (!why) why = why_no_master_service(one.facts.instance);
+        beside_sentinels_ = state.traits().home == model::Home::none;
+        if (!why) why = why_unneeded(state);
+        if (!why) why = why_no_master_service(state);
         if (why) return refused(*why);
-        if (observer_.is_dry_run()) return show_plan(picture);
+        if (observer_.is_dry_run()) return show_plan(state);
         if (const Result<void> agreed = observer_.agree(name_, {}); !agreed) return refused(agreed.error());
         context_.choose(ns_, name_);
         if (const Result<void> taken = take_lease(); !taken) return refused(taken.error());
@@ -81,20 +81,20 @@ class GuardLoop {
             // Ending the change makes the first poll stale.
             if (failover_->end_unfinished()) {
                 TRY_ASSIGN(one, observe::roles_of_one(context_));
+                state = one.state();
             }
         }
         if (beside_sentinels_)
-            elected_ = elected_master(picture.sentinels);
+            elected_ = elected_master(state.sentinels);
         else
-            guard_.observe(one.facts.instance, picture, routed_node(picture));
+            guard_.observe(state, routed_node(state));
         if (!options_.ignores_drains) {
-            drains_.emplace(context_, one.facts.instance, options_.overrides,
-                            std::bind_front(&GuardLoop::notify, this));
-            drains_->on_poll(one.facts.instance, master());
+            drains_.emplace(context_, state, options_.overrides, std::bind_front(&GuardLoop::notify, this));
+            drains_->on_poll(state, master());
         }
         notify({"watch", master(), StepStatus::started, {}, {}},
-               fmt::format("watching {} every {} ms", picture.full_name(), options_.interval.count()));
-        if (!beside_sentinels_) report_alarms(act(one.facts.instance).alarms);
+               fmt::format("watching {} every {} ms", state.full_name(), options_.interval.count()));
+        if (!beside_sentinels_) report_alarms(act(state).alarms);
         while (pause()) {
             const Result<void> held = lease_->check();
             if (held)
@@ -116,10 +116,10 @@ class GuardLoop {
         return ended(why);
     }
 
-    Result<changes::Ended> show_plan(const topology::Picture& picture) {
-        changes::Plan plan = changes::plan_about(picture, result_.command);
+    Result<changes::Ended> show_plan(const InstanceState& state) {
+        changes::Plan plan = changes::plan_about(state, result_.command);
         plan.context = context_.kube_context();
-        plan.master = picture.master;
+        plan.master = state.masters.agreed;
         std::vector<changes::Task> steps{
             {"watch", fmt::format("Check the nodes every {} ms.", options_.interval.count())}};
         if (!beside_sentinels_)
@@ -137,15 +137,15 @@ class GuardLoop {
         return changes::Ended();
     }
 
-    std::optional<Error> why_unneeded(const topology::Picture& picture) const {
-        const bool has_sentinels = !picture.sentinels.empty() && !picture.traits().master_outside;
+    std::optional<Error> why_unneeded(const InstanceState& state) const {
+        const bool has_sentinels = !state.sentinels.empty() && !state.traits().master_outside;
         if (context_.in_kubernetes() && (!beside_sentinels_ || has_sentinels)) return std::nullopt;
-        return Error{ErrorCode::refused, fmt::format("{} does not need a guard", picture.full_name()),
-                     fmt::format("its deployment type is {}, which has no fixed master pod", picture.system),
+        return Error{ErrorCode::refused, fmt::format("{} does not need a guard", state.full_name()),
+                     fmt::format("its deployment type is {}, which has no fixed master pod", state.system),
                      Hint("status"), "NO_HOME"};
     }
 
-    std::optional<Error> why_no_master_service(const fleet::Instance& instance) {
+    std::optional<Error> why_no_master_service(const InstanceState& instance) {
         if (options_.master_service.empty()) return std::nullopt;
         if (!beside_sentinels_)
             return Error{ErrorCode::refused, "--master-service needs Sentinels",
@@ -155,9 +155,9 @@ class GuardLoop {
     }
 
     // Only the first poll reads the Services.
-    static std::string routed_node(const topology::Picture& picture) {
+    static std::string routed_node(const InstanceState& state) {
         std::string node;
-        for (const topology::ServicePicture& service : picture.services) {
+        for (const ServiceState& service : state.routes) {
             if (service.type != "master") continue;
             if (service.ready.size() != 1 || (!node.empty() && node != service.ready.front())) return {};
             node = service.ready.front();
@@ -165,7 +165,7 @@ class GuardLoop {
         return node;
     }
 
-    std::string guard_name() const { return health::guard_lock_name(name_); }
+    std::string guard_name() const { return observe::guard_lock_name(name_); }
     std::string holder() const { return changes::holder_identity(context_.environment(), id_); }
 
     Result<void> take_lease() {
@@ -218,7 +218,7 @@ class GuardLoop {
         if (node == instance.nodes.end()) return;
         report_master(std::exchange(elected_, elected));
         if (!service_) return;
-        const Result<bool> moved = service_->point_at(instance, *node);
+        const Result<bool> moved = service_->point_at(InstanceState(instance), *node);
         service_error_ = moved ? std::nullopt : std::optional(moved.error());
         if (!moved.value_or(false)) return;
         result_.report.changed = true;
@@ -227,17 +227,18 @@ class GuardLoop {
     }
 
     void poll_beside_sentinels() {
+        const InstanceState instance(found_.inventory.instances.front());
         // Someone else may have changed the Service. point_at() reports an error that matters.
-        if (service_) (void)service_->read(found_.inventory.instances.front());
+        if (service_) (void)service_->read(instance);
         follow_sentinels();
         std::vector<Judgement::Alarm> alarms;
         if (service_error_ && service_error_->code != ErrorCode::interrupted)
             alarms.push_back({service_->name(), *service_error_});
-        watch_drains(found_.inventory.instances.front(), alarms);
+        watch_drains(instance, alarms);
         report_alarms(alarms);
     }
 
-    void watch_drains(const fleet::Instance& instance, std::vector<Judgement::Alarm>& alarms) {
+    void watch_drains(const InstanceState& instance, std::vector<Judgement::Alarm>& alarms) {
         if (!drains_) return;
         drains_->on_poll(instance, master());
         for (Judgement::Alarm& alarm : drains_->alarms()) alarms.push_back(std::move(alarm));
@@ -257,12 +258,12 @@ class GuardLoop {
         std::vector<Views> views(1);
         ask_views(context_, instances, views);
         const std::string before = guard_.master();
-        const topology::Picture picture = picture_of(context_, instances.front(), views.front());
-        guard_.observe(instances.front(), picture, {});
+        const InstanceState state = observe::state_of(context_, instances.front(), views.front());
+        guard_.observe(state, {});
         report_master(before);
-        Judgement judgement = act(instances.front());
-        if (failover_) fail_over(instances.front(), picture, views.front(), judgement);
-        watch_drains(instances.front(), judgement.alarms);
+        Judgement judgement = act(state);
+        if (failover_) fail_over(state, judgement);
+        watch_drains(state, judgement.alarms);
         report_alarms(judgement.alarms);
     }
 
@@ -273,13 +274,12 @@ class GuardLoop {
     }
 
     // Makes at most one change; the next poll shows its effect.
-    void fail_over(const fleet::Instance& instance, const topology::Picture& picture, const Views& views,
-                   Judgement& judgement) {
+    void fail_over(const InstanceState& state, Judgement& judgement) {
         const auto has_own_data = [](const Judgement::Alarm& alarm) {
             return alarm.error.reason == reasons::diverged || alarm.error.reason == reasons::unrelated;
         };
         std::optional<GuardFailover::Change> change = failover_->end_unfinished();
-        if (!change) change = failover_->on_poll(instance, picture, views);
+        if (!change) change = failover_->on_poll(state);
         if (!change && std::ranges::any_of(judgement.alarms, has_own_data))
             change = failover_->heal_to(guard_.master());
         if (change) apply_change(*change, judgement);
@@ -302,7 +302,7 @@ class GuardLoop {
         if (error.code != ErrorCode::interrupted) report_alarms({{"", error}});
     }
 
-    Judgement act(const fleet::Instance& instance) {
+    Judgement act(const InstanceState& instance) {
         const interrupt::Patience timeout(2);  // the first Ctrl-C lets a running attachment finish
         Judgement judgement = guard_.judge(ask_own_writes(context_.fleet(), instance, guard_.suspects()));
         if (judgement.attach.empty()) return judgement;
@@ -321,7 +321,7 @@ class GuardLoop {
         return judgement;
     }
 
-    void attach(const fleet::Instance& instance, const Judgement::Attach& target) {
+    void attach(const InstanceState& instance, const Judgement::Attach& target) {
         const TimePoint began = SteadyClock::now();
         notify({"attach", target.node, StepStatus::started, {}, {}}, "");
         const Result<void> attached = guard::attach(context_.fleet(), instance, guard_, target);

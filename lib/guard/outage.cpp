@@ -1,7 +1,7 @@
 #include "guard/outage.h"
 
 #include "failover/checks/emergency_checks.h"
-#include "health/facts.h"
+#include "model/instance_state.h"
 
 #include <algorithm>
 #include <chrono>
@@ -11,15 +11,14 @@ namespace redisctl::guard {
 namespace {
 
 // Uses the same evidence as an emergency failover.
-Outage::Remedy remedy_for(const Facts& facts) {
+Outage::Remedy remedy_for(const InstanceState& state) {
     using Remedy = Outage::Remedy;
-    const auto is_master = [](const NodeFacts& node) { return node.view && node.view->role == redis::Role::master; };
-    const auto answers = [](const NodeFacts& node) { return node.view.has_value(); };
-    if (std::ranges::any_of(facts.nodes, is_master)) return Remedy::none;
+    const auto answers = [](const NodeState& node) { return node.view.has_value(); };
+    if (state.has_master()) return Remedy::none;
     // A node that does not answer may be the master.
-    if (facts.master.empty()) return std::ranges::all_of(facts.nodes, answers) ? Remedy::heal : Remedy::none;
+    if (state.masters.current.empty()) return std::ranges::all_of(state.nodes, answers) ? Remedy::heal : Remedy::none;
     bool dead = false, confirmed = false;
-    for (const Evidence& evidence : hear_evidence(facts)) {
+    for (const Evidence& evidence : hear_evidence(state)) {
         if (evidence.says_dead == SaysDead::no) return Remedy::none;
         (evidence.witness == "redisctl" ? dead : confirmed) |= evidence.says_dead == SaysDead::yes;
     }
@@ -29,14 +28,8 @@ Outage::Remedy remedy_for(const Facts& facts) {
 
 }  // namespace
 
-void Outage::observe(const fleet::Instance& instance, const topology::Picture& picture,
-                     const topology::Answers& answers, TimePoint now) {
-    Facts facts;
-    facts.instance = instance;
-    facts.picture = picture;
-    for (const Result<redis::NodeView>& view : answers.nodes) facts.nodes.emplace_back().view = view;
-    find_master(facts);
-    remedy_ = remedy_for(facts);
+void Outage::observe(const InstanceState& state, TimePoint now) {
+    remedy_ = remedy_for(state);
     if (remedy_ == Remedy::none)
         since_.reset();
     else if (!since_)

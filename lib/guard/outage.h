@@ -2,10 +2,10 @@
 #pragma once
 
 #include "base/time.h"
+#include "failover/switch_options.h"
 #include "fleet/node.h"
-#include "health/facts.h"
-#include "topology/join.h"
-#include "topology/picture.h"
+#include "model/instance_state.h"
+#include "model/join.h"
 
 #include <optional>
 
@@ -22,8 +22,7 @@ class Outage {
         heal,      // all nodes answer, and none is the master
     };
 
-    void observe(const fleet::Instance& instance, const topology::Picture& picture, const topology::Answers& answers,
-                 TimePoint now);
+    void observe(const InstanceState& state, TimePoint now);
     // Call it after a failed poll: the state during the gap is unknown.
     void forget() { *this = {}; }
 

@@ -5,8 +5,8 @@
 #include "base/result.h"
 #include "fleet/node.h"
 #include "kube/objects.h"
+#include "model/instance_state.h"
 #include "session/context.h"
-#include "topology/picture.h"
 
 #include <optional>
 #include <span>
@@ -17,7 +17,7 @@ namespace redisctl::guard {
 
 // The node with the highest epoch, and among those with the most votes. Empty on a tie, or unless a majority of the
 // Sentinels has named a node: one that has just restarted may know only the initial master. Pure.
-std::string elected_master(std::span<const topology::SentinelPicture> sentinels);
+std::string elected_master(std::span<const SentinelState> sentinels);
 
 // Asks only the Sentinels where possible, so that a hung master causes no delay.
 std::string ask_elected_master(Context& context, const fleet::Instance& instance);
@@ -29,13 +29,13 @@ class MasterService {
     const std::string& name() const { return name_; }
 
     // Reads the Service, which need not exist. Errors: refused, if it has another purpose; those of the API.
-    Result<void> read(const fleet::Instance& instance);
+    Result<void> read(const InstanceState& state);
 
     // Creates the Service, or replaces its selector. False: nothing was changed. Errors: those of read() and the API.
-    Result<bool> point_at(const fleet::Instance& instance, const fleet::Node& master);
+    Result<bool> point_at(const InstanceState& state, const fleet::Node& master);
 
   private:
-    bool is_ready_for(const fleet::Instance& instance, const fleet::Node& master);
+    bool is_ready_for(const InstanceState& state, const fleet::Node& master);
 
     Context& context_;
     const std::string name_;

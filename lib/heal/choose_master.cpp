@@ -2,12 +2,12 @@
 
 #include "changes/executor/divergent_writes.h"
 #include "failover/planner.h"
+#include "model/role_labels.h"
+#include "model/surviving_data.h"
 #include "redis/history.h"
 #include "redis/keyspace.h"
 #include "redis/node_view.h"
-#include "topology/emergency_findings.h"
-#include "topology/role_labels.h"
-#include "topology/surviving_data.h"
+#include "rules/emergency_findings.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -38,7 +38,7 @@ std::string describe_loss(const DivergentWrites& one, const std::string& survivo
 
 class MasterChooser {
   public:
-    MasterChooser(const Facts& facts, const HealInput& input) : facts_(facts), input_(input) {}
+    MasterChooser(const InstanceState& state, const HealInput& input) : state_(state), input_(input) {}
 
     ChosenMaster choose(const std::vector<std::string>& masters) {
         if (masters.empty())
@@ -78,10 +78,10 @@ class MasterChooser {
         if (ready.empty()) return block("survivor", "no replica has data to serve", "one", Hint("status"));
         // Between equal offsets the lower replica-priority wins, and 0 comes last.
         const auto rank = [&](const std::string& name) {
-            const NodeView& view = *facts_.view_of(name);
+            const NodeView& view = *state_.view_of(name);
             const int64_t priority = view.priority.value_or(100);
             // After a restart from an AOF, only the keys show what a replica has.
-            const bool has_history = topology::has_replication_history(view);
+            const bool has_history = model::has_replication_history(view);
             const int64_t amount = has_history ? redis::offset_of(view).value_or(-1) : redis::key_count(view);
             return std::tuple(has_history, amount, priority != 0, -priority);
         };
@@ -103,10 +103,9 @@ class MasterChooser {
     // The writes of other nodes that `node` lacks: as read from their backlogs, or else estimated from the offsets.
     std::vector<DivergentWrites> lost_without(const std::string& node) const {
         std::vector<DivergentWrites> lost;
-        const NodeView& kept = *facts_.view_of(node);
-        for (size_t i = 0; i < facts_.nodes.size(); i++) {
-            const std::string& name = facts_.instance.nodes[i].name;
-            const NodeFacts& other = facts_.nodes[i];
+        const NodeView& kept = *state_.view_of(node);
+        for (const NodeState& other : state_.nodes) {
+            const std::string& name = other.name;
             if (!other.view || name == node || other.view->run_id == kept.run_id) continue;
             // A node without keys has no writes that could be lost, only deletions.
             if (redis::keys_by_database(other.info).empty()) continue;
@@ -131,7 +130,7 @@ class MasterChooser {
         for (const std::string& node : nodes) {
             int64_t points = 0;
             std::vector<std::string> sources;
-            for (const topology::Witness& witness : facts_.picture.witnesses) {
+            for (const model::Witness& witness : state_.witnesses) {
                 if (witness.says != node || witness.by == node) continue;
                 points += weights.at(witness.source);
                 sources.push_back(witness.source == "role" ? witness.by : witness.source + " " + witness.by);
@@ -156,17 +155,17 @@ class MasterChooser {
         const Plan& last = input_.journals.front().plan;
         const auto run_id = last.baseline.run_ids.find(node);
         return last.to == node &&
-               (run_id == last.baseline.run_ids.end() || run_id->second == facts_.view_of(node)->run_id);
+               (run_id == last.baseline.run_ids.end() || run_id->second == state_.view_of(node)->run_id);
     }
 
     std::vector<std::string> candidates() const {
         std::vector<std::string> ready;
-        for (size_t i = 0; i < facts_.nodes.size(); i++) {
-            const Result<NodeView>& view = facts_.nodes[i].view;
+        for (const NodeState& node : state_.nodes) {
+            const Result<NodeView>& view = node.view;
             // A replica of another system's master holds that system's data.
-            const std::string& name = facts_.instance.nodes[i].name;
+            const std::string& name = node.name;
             if (view && view->role == Role::replica && view->sync_in_progress != true && view->loading != true &&
-                redis::offset_of(*view).value_or(-1) >= 0 && !facts_.instance.stranger_over(name))
+                redis::offset_of(*view).value_or(-1) >= 0 && !state_.stranger_over(name))
                 ready.push_back(name);
         }
         return ready;
@@ -175,12 +174,13 @@ class MasterChooser {
     // No replica may be promoted while a node that did not answer could be the master.
     bool ready_to_choose() {
         const char* required = "all nodes respond, or are confirmed down";
-        const std::string failed = facts_.master.empty() ? topology::find_silent_master(facts_.picture) : facts_.master;
+        const std::string failed =
+            state_.masters.current.empty() ? model::find_silent_master(state_) : state_.masters.current;
         const Hint emergency_failover = failed.empty() ? Hint("failover", "--accept-data-loss")
-                                                       : Hint("failover", topology::replace_master_arguments(failed));
-        for (size_t i = 0; i < facts_.nodes.size(); i++) {
-            const std::string& name = facts_.instance.nodes[i].name;
-            const Result<NodeView>& view = facts_.nodes[i].view;
+                                                       : Hint("failover", rules::replace_master_arguments(failed));
+        for (const NodeState& node : state_.nodes) {
+            const std::string& name = node.name;
+            const Result<NodeView>& view = node.view;
             if (!view) {
                 result_.no_master = true;
                 // A node that replies with an error, such as BUSY, is running, so a failover would be refused.
@@ -192,8 +192,8 @@ class MasterChooser {
                       required, replied ? error.hint : emergency_failover.text());
                 return false;
             }
-            if (view->role != Role::replica || !facts_.picture.nodes[i].master_node.empty()) continue;
-            if (redis::is_parked(*view) || facts_.instance.stranger_over(name)) continue;
+            if (view->role != Role::replica || !node.master_node.empty()) continue;
+            if (redis::is_parked(*view) || state_.stranger_over(name)) continue;
             // A working link to a master outside the instance is assumed to be intended.
             if (view->link_up == true) return false;
             result_.no_master = true;
@@ -217,7 +217,7 @@ class MasterChooser {
     // to has started since the link broke.
     std::string restarted_master(const NodeView& orphan) const {
         const std::string name = designated_master();
-        const NodeView* view = facts_.view_of(name);
+        const NodeView* view = state_.view_of(name);
         if (view == nullptr || view->role == Role::master || !view->uptime_seconds || !orphan.link_down_seconds)
             return {};
         return *view->uptime_seconds <= *orphan.link_down_seconds + default_repl_timeout ? name : std::string();
@@ -227,12 +227,12 @@ class MasterChooser {
     // disagree.
     std::string designated_master() const {
         std::set<std::string> names;
-        for (const topology::ServicePicture& picture : facts_.picture.services)
-            if (picture.type == "master")
-                for (const std::string& pair : picture.selector)
+        for (const ServiceState& state : state_.routes)
+            if (state.type == "master")
+                for (const std::string& pair : state.selector)
                     if (pair.starts_with(pod_name_pair)) names.insert(pair.substr(pod_name_pair.size()));
-        for (const topology::NodePicture& node : facts_.picture.nodes)
-            if (topology::says_master(node.role_label) == true) names.insert(node.name);
+        for (const NodeState& node : state_.nodes)
+            if (model::says_master(node.role_label) == true) names.insert(node.name);
         if (names.empty() && !input_.journals.empty()) names.insert(input_.journals.front().plan.to);
         return names.size() == 1 ? *names.begin() : std::string();
     }
@@ -248,7 +248,7 @@ class MasterChooser {
         result_.why = std::move(why);
     }
 
-    const Facts& facts_;
+    const InstanceState& state_;
     const HealInput& input_;
     std::optional<DivergentWrites> gone_;  // the unreplicated writes of a master's previous process
     ChosenMaster result_;
@@ -256,8 +256,9 @@ class MasterChooser {
 
 }  // namespace
 
-ChosenMaster choose_master(const Facts& facts, const HealInput& input, const std::vector<std::string>& masters) {
-    return MasterChooser(facts, input).choose(masters);
+ChosenMaster choose_master(const InstanceState& state, const HealInput& input,
+                           const std::vector<std::string>& masters) {
+    return MasterChooser(state, input).choose(masters);
 }
 
 }  // namespace redisctl::heal

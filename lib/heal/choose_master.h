@@ -5,7 +5,7 @@
 #include "changes/plan/check.h"
 #include "changes/plan/plan.h"
 #include "heal/diagnosis.h"
-#include "health/facts.h"
+#include "model/instance_state.h"
 
 #include <optional>
 #include <string>
@@ -21,6 +21,6 @@ struct ChosenMaster {
     std::optional<Check> obstacle;
 };
 
-ChosenMaster choose_master(const Facts& facts, const HealInput& input, const std::vector<std::string>& masters);
+ChosenMaster choose_master(const InstanceState& state, const HealInput& input, const std::vector<std::string>& masters);
 
 }  // namespace redisctl::heal

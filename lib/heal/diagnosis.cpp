@@ -6,13 +6,14 @@
 #include "failover/election.h"
 #include "failover/planner.h"
 #include "heal/choose_master.h"
+#include "model/graph.h"
+#include "model/surviving_data.h"
+#include "model/system.h"
 #include "redis/history.h"
 #include "redis/keyspace.h"
 #include "redis/node_view.h"
-#include "topology/emergency_findings.h"
-#include "topology/graph.h"
-#include "topology/surviving_data.h"
-#include "topology/system.h"
+#include "rules/emergency_findings.h"
+#include "rules/fixes.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -43,21 +44,17 @@ std::optional<std::string> value_before(const HealInput& input, const std::strin
 
 class Diagnoser {
   public:
-    Diagnoser(const Facts& facts, const HealInput& input)
-        : facts_(facts),
-          input_(input),
-          answers_(answers_of(facts)),
-          book_(facts.instance, answers_),
-          graph_(topology::make_graph(facts.instance, answers_, book_)) {}
+    Diagnoser(const InstanceState& state, const HealInput& input)
+        : state_(state), input_(input), book_(state), graph_(model::make_graph(state, book_)) {}
 
     Diagnosis examine() {
         check_other_controllers();
-        const std::vector<std::string> masters = masters_of(facts_);
+        const std::vector<std::string> masters = state_.masters.claimed;
         // The operator points all nodes at an external master, so there is nothing to repair.
-        if (facts_.picture.traits().master_outside && masters.empty()) return {};
+        if (state_.traits().master_outside && masters.empty()) return {};
         if (masters.size() > 1) add_problem("{} are masters at the same time", fmt::join(masters, ", "));
         report_cycles();
-        ChosenMaster chosen = choose_master(facts_, input_, masters);
+        ChosenMaster chosen = choose_master(state_, input_, masters);
         result_.survivor = chosen.node;
         result_.why = chosen.why;
         result_.lost_writes = chosen.lost;
@@ -90,33 +87,32 @@ class Diagnoser {
             {std::move(name), Verdict::block, std::move(node), std::move(value), std::move(limit), std::move(hint)});
     }
 
-    const std::string& name_of(size_t i) const { return facts_.instance.nodes[i].name; }
+    const std::string& name_of(size_t i) const { return state_.nodes[i].name; }
 
     // Blocks the heal while something else assigns the roles, or another operation is unfinished.
     void check_other_controllers() {
         std::set<std::string> watchers;
-        for (const fleet::Node& sentinel : facts_.instance.sentinels) sentinels_.insert(sentinel.name);
-        for (size_t i = 0; i < facts_.nodes.size(); i++) {
-            const NodeFacts& node = facts_.nodes[i];
+        for (const SentinelState& sentinel : state_.sentinels) sentinels_.insert(sentinel.name);
+        for (size_t i = 0; i < state_.nodes.size(); i++) {
+            const NodeState& node = state_.nodes[i];
             if (!node.view) continue;
             if (node.view->mode == "cluster") watchers.insert("a Redis Cluster");
             if (!node.view->failover_state.empty() && node.view->failover_state != "no-failover")
                 block("failover", name_of(i), node.view->failover_state, "no failover running",
                       "wait until it ends, or use " + Hint("resume"));
-            if (!node.company) continue;
-            sentinels_.insert(node.company->sentinels.begin(), node.company->sentinels.end());
-            if (node.company->listeners.value_or(0) > 0)
+            if (!node.connections) continue;
+            sentinels_.insert(node.connections->sentinels.begin(), node.connections->sentinels.end());
+            if (node.connections->listeners.value_or(0) > 0)
                 sentinels_.insert(fmt::format("unknown subscribers on {}", name_of(i)));
         }
-        const std::string& system = facts_.picture.system;
-        if (topology::decided_elsewhere(system))
-            (facts_.picture.traits().has_sentinels() ? sentinels_ : watchers).insert(system);
+        const std::string& system = state_.system;
+        if (model::decided_elsewhere(system)) (state_.traits().has_sentinels() ? sentinels_ : watchers).insert(system);
         if (!watchers.empty())
             block("watchers", "", fmt::format("{}", fmt::join(watchers, ", ")), "no other system assigns roles",
-                  facts_.picture.traits().roles_by == topology::RolesBy::chance ? topology::way_to_one_master(system)
-                                                                                : Hint("status").text());
-        check_selection(facts_.picture, result_.checks);
-        if (!facts_.picture.unselected_master.empty()) add_problem("the master was not checked");
+                  state_.traits().roles_by == model::RolesBy::chance ? model::way_to_one_master(system)
+                                                                     : Hint("status").text());
+        check_selection(state_, result_.checks);
+        if (!state_.masters.unselected.empty()) add_problem("the master was not checked");
         for (const Recorded& recorded : input_.journals)
             if (!recorded.ended && recorded.continue_command.empty()) {
                 std::string where = fmt::format("{} stopped at {}", recorded.operation,
@@ -128,115 +124,113 @@ class Diagnoser {
     }
 
     bool was_promoted_by_record(const std::string& master) const {
-        const size_t i = *facts_.index_of(master);
-        return input_.record && input_.record->to.is(facts_.instance.nodes[i], facts_.nodes[i].view->run_id);
+        const size_t i = *state_.index_of(master);
+        return input_.record && input_.record->to.is(state_.nodes[i], state_.nodes[i].view->run_id);
     }
 
     // The recorded switch stopped halfway: a node already follows its target, which has not restarted since.
     bool follows_recorded_target() const {
         return input_.record && std::ranges::any_of(graph_.master, [&](const std::optional<size_t>& followed) {
-                   return followed && facts_.nodes[*followed].view &&
-                          facts_.nodes[*followed].view->run_id == input_.record->to.run_id;
+                   return followed && state_.nodes[*followed].view &&
+                          state_.nodes[*followed].view->run_id == input_.record->to.run_id;
                });
     }
 
     // The replicas of a loading master may hold newer data than its file, and resync from it as soon as it has loaded.
     void check_loading_master() {
-        const NodeView* survivor = facts_.view_of(result_.survivor);
+        const NodeView* survivor = state_.view_of(result_.survivor);
         if (survivor == nullptr || survivor->loading != true) return;
         add_problem("{} is loading its data", result_.survivor);
         block("master-loading", result_.survivor, "loading", "not loading",
               "wait until it has loaded its data; or promote a replica: " +
-                  Hint("failover", topology::replace_master_arguments(result_.survivor)));
+                  Hint("failover", rules::replace_master_arguments(result_.survivor)));
     }
 
     // Only --keep makes the replicas give up their data for an empty master.
     void check_emptied_master() {
-        const topology::EmptiedMaster emptied = topology::find_emptied_master(facts_.picture);
+        const model::EmptiedMaster emptied = model::find_emptied_master(state_);
         if (emptied.master == nullptr || emptied.master->name == input_.keep) return;
         const std::string& master = emptied.master->name;
         add_problem("{} came back empty, and {} still has the data", master, emptied.holders.front().name);
         block("master-emptied", master, counted(redis::key_count(*emptied.master->view), "key"),
-              "the data of its replicas", Hint("failover", topology::replace_master_arguments(master)));
+              "the data of its replicas", Hint("failover", rules::replace_master_arguments(master)));
     }
 
     void check_interrupted_switch(const std::vector<std::string>& masters) {
         const SwitchRecord& record = *input_.record;
-        const bool target_is_known = std::ranges::any_of(facts_.instance.nodes, [&](const fleet::Node& node) {
-            const redis::NodeView* view = facts_.view_of(node.name);
+        const bool target_is_known = std::ranges::any_of(state_.nodes, [&](const fleet::Node& node) {
+            const redis::NodeView* view = state_.view_of(node.name);
             return record.to.is(node, view == nullptr ? "" : view->run_id);
         });
         // Any client can write the record, so the user decides whether the login is sent to its address.
-        if (result_.promote && !target_is_known && facts_.picture.ns.empty() && !record.to.addresses.empty()) {
+        if (result_.promote && !target_is_known && state_.ns.empty() && !record.to.addresses.empty()) {
             const std::string address = printable(record.to.addresses.front());
             block("operation", "",
                   fmt::format("failover {} may have promoted {}, which was not examined", record.operation(), address),
                   "the target of an interrupted failover must be known", fmt::format("add --host {}", address));
         }
-        result_.save_roles =
-            facts_.picture.config_stays() && masters.size() == 1 && was_promoted_by_record(masters.front());
+        result_.save_roles = state_.config_stays() && masters.size() == 1 && was_promoted_by_record(masters.front());
         if (result_.save_roles)
             add_problem("failover {} was interrupted: the configuration files may still hold the old roles",
                         record.operation());
     }
 
     Hint replace_monitored_master() const {
-        std::string master = facts_.master;
-        for (const topology::SentinelPicture& sentinel : facts_.picture.sentinels)
+        std::string master = state_.masters.current;
+        for (const SentinelState& sentinel : state_.sentinels)
             if (master.empty()) master = sentinel.master_node;
         if (master.empty()) return Hint("failover", "--accept-data-loss");
-        return Hint("failover", topology::replace_master_arguments(master));
+        return Hint("failover", rules::replace_master_arguments(master));
     }
 
     // With Sentinels, heal may only do what they would do themselves, but sooner, and after saving the divergent
     // writes.
     void check_sentinels(const std::vector<std::string>& masters) {
-        if (masters.size() == 1 && was_promoted_by_record(masters.front()) && watched_by_sentinels(facts_) &&
-            !settled_on(facts_, masters.front())) {
+        if (masters.size() == 1 && was_promoted_by_record(masters.front()) && watched_by_sentinels(state_) &&
+            !settled_on(state_, masters.front())) {
             result_.notify_sentinels = true;
             add_problem("the Sentinels do not report {} as the master, although an interrupted failover promoted it",
                         masters.front());
         }
         if (result_.problems.empty()) return;
         const std::string all = fmt::format("{}", fmt::join(sentinels_, ", "));
-        if (!watched_by_sentinels(facts_))
+        if (!watched_by_sentinels(state_))
             return block(
                 "watchers", "", all, "a reachable Sentinel",
                 "specify a Sentinel: --sentinel HOST:PORT; or wait for the Sentinels to repair the instance: " +
                     Hint("status"));
         // If every node answers as a replica, the Sentinels are slow to notice, so heal may promote the one with all
         // data.
-        const bool may_fail_over = facts_.picture.traits().has_operator() ||
-                                   std::ranges::any_of(facts_.sentinels, [](const SentinelFacts& one) {
-                                       return !one.word || redis::has_flag(one.word->master.flags, "s_down");
-                                   });
+        const bool may_fail_over =
+            state_.traits().has_operator() || std::ranges::any_of(state_.sentinels, [](const SentinelState& one) {
+                return !one.details || redis::has_flag(one.details->master.flags, "s_down");
+            });
         // With every link down the master was lost, and replacing it is an emergency failover.
         const bool master_was_lost =
-            !follows_recorded_target() && std::ranges::none_of(facts_.nodes, [](const NodeFacts& node) {
+            !follows_recorded_target() && std::ranges::none_of(state_.nodes, [](const NodeState& node) {
                 return node.view && node.view->link_up == true;
             });
         if (masters.empty() && (result_.survivor.empty() || may_fail_over || master_was_lost))
             return block("watchers", "", all, "a master must exist (the Sentinels are responsible for electing it)",
                          replace_monitored_master());
-        if (masters.empty()) result_.notify_sentinels = !settled_on(facts_, result_.survivor);
+        if (masters.empty()) result_.notify_sentinels = !settled_on(state_, result_.survivor);
         bool named = false;
-        for (size_t i = 0; i < facts_.sentinels.size(); i++) {
-            const SentinelFacts& sentinel = facts_.sentinels[i];
-            if (!sentinel.word) continue;
-            named = named || !facts_.picture.sentinels[i].master_node.empty();
-            if (redis::has_flag(sentinel.word->master.flags, "failover_in_progress"))
+        for (const SentinelState& sentinel : state_.sentinels) {
+            if (!sentinel.details) continue;
+            named = named || !sentinel.master_node.empty();
+            if (redis::is_failing_over(sentinel.details->master))
                 return block("watchers", "", fmt::format("{} is running a failover", sentinel.name),
                              "no Sentinel failover in progress", "wait until it ends: " + Hint("status"));
         }
         // The operator points the Sentinels at the remaining master itself.
-        if (!named && facts_.picture.traits().has_operator())
+        if (!named && state_.traits().has_operator())
             return result_.notes.push_back(
                 "the Sentinels monitor none of these masters; the operator will point the Sentinels at the remaining "
                 "master");
-        if (result_.survivor.empty() || result_.notify_sentinels || settled_on(facts_, result_.survivor)) return;
+        if (result_.survivor.empty() || result_.notify_sentinels || settled_on(state_, result_.survivor)) return;
         std::string sentinel_master;
         for (const std::string& master : masters)
-            if (settled_on(facts_, master)) sentinel_master = master;
+            if (settled_on(state_, master)) sentinel_master = master;
         block("watchers", "",
               sentinel_master.empty() ? "the Sentinels do not agree"
                                       : fmt::format("the Sentinels report {}", sentinel_master),
@@ -259,14 +253,14 @@ class Diagnoser {
 
     void add_misdirected(size_t i) {
         const std::string& name = name_of(i);
-        const NodeView& view = *facts_.nodes[i].view;
+        const NodeView& view = *state_.nodes[i].view;
         result_.misdirected.push_back(name);
         // A linked replica has no writes of its own: its master, a loser or a foreign node, has them too.
         const bool linked =
-            view.link_up == true && (graph_.master[i].has_value() || facts_.instance.stranger_over(name) != nullptr);
+            view.link_up == true && (graph_.master[i].has_value() || state_.stranger_over(name) != nullptr);
         const bool listed = std::ranges::count(result_.lost_writes, name, &DivergentWrites::node) > 0;
-        const NodeView* survivor = facts_.view_of(result_.survivor);
-        if (linked || listed || survivor == nullptr || redis::keys_by_database(facts_.nodes[i].info).empty()) return;
+        const NodeView* survivor = state_.view_of(result_.survivor);
+        if (linked || listed || survivor == nullptr || redis::keys_by_database(state_.nodes[i].info).empty()) return;
         const redis::Divergence divergence = redis::compare(view, *survivor);
         if (divergence.only_first != 0)
             result_.lost_writes.push_back(divergent_writes_by_offsets(name, result_.survivor, divergence));
@@ -276,9 +270,9 @@ class Diagnoser {
         if (result_.survivor.empty()) return;
         std::set<size_t> in_cycle;
         for (const auto& cycle : graph_.loops) in_cycle.insert(cycle.begin(), cycle.end());
-        const std::optional<size_t> survivor = facts_.index_of(result_.survivor);
-        for (size_t i = 0; i < facts_.nodes.size(); i++) {
-            const Result<NodeView>& view = facts_.nodes[i].view;
+        const std::optional<size_t> survivor = state_.index_of(result_.survivor);
+        for (size_t i = 0; i < state_.nodes.size(); i++) {
+            const Result<NodeView>& view = state_.nodes[i].view;
             if (!view) {
                 result_.notes.push_back(fmt::format("{} does not respond and will not be changed", name_of(i)));
                 continue;
@@ -289,7 +283,7 @@ class Diagnoser {
             if (!followed) {
                 result_.problems.push_back(describe_foreign_master(i));
                 check_ownership(i);
-            } else if (const Result<NodeView>& master = facts_.nodes[*followed].view; !master) {
+            } else if (const Result<NodeView>& master = state_.nodes[*followed].view; !master) {
                 if (view->link_up == true) {
                     block_unreachable_master(i, *followed);
                     continue;
@@ -308,7 +302,7 @@ class Diagnoser {
     // Without Sentinels, only the replication history suggests that a replica's master is foreign. A restarted master
     // of this instance, or a new one that the user did not name, looks the same, so the user must decide.
     void check_ownership(size_t i) {
-        const fleet::Stranger* foreign = facts_.instance.stranger_over(name_of(i));
+        const fleet::Stranger* foreign = state_.stranger_over(name_of(i));
         if (foreign && foreign->certain)
             result_.notes.push_back(
                 fmt::format("the other instance's Sentinels will keep reconfiguring {} until they are reset: the owner "
@@ -317,21 +311,21 @@ class Diagnoser {
         if (!foreign || foreign->certain || !input_.keep.empty()) return;
         const std::string& other = foreign->node.name;
         const std::string& survivor = result_.survivor;
-        const bool emptied = redis::count_keys(facts_.find(survivor)->info) == 0;
+        const bool emptied = redis::count_keys(state_.node(survivor)->info) == 0;
         // An empty survivor loses nothing by following that master, so suggest naming it as a node of this instance.
         Hint with_all_hosts("heal", "--host", other);
-        for (const fleet::Node& node : facts_.instance.nodes) with_all_hosts = with_all_hosts.with("--host", node.name);
+        for (const NodeState& node : state_.nodes) with_all_hosts = with_all_hosts.with("--host", node.name);
         block("whose-replica", name_of(i), fmt::format("it replicates from {}", other),
               fmt::format("{} must belong to a known instance: use --host to add it to this one", other),
-              emptied && facts_.instance.ns.empty() ? with_all_hosts : Hint::again("--keep", survivor));
+              emptied && state_.ns.empty() ? with_all_hosts : Hint::again("--keep", survivor));
     }
 
     std::string describe_foreign_master(size_t i) const {
-        const NodeView& view = *facts_.nodes[i].view;
+        const NodeView& view = *state_.nodes[i].view;
         if (redis::is_parked(view))
             return fmt::format("{} was deliberately detached: it replicates from {}:{}, which does not exist",
                                name_of(i), redis::parking_host, redis::parking_port);
-        if (const fleet::Stranger* foreign = facts_.instance.stranger_over(name_of(i)))
+        if (const fleet::Stranger* foreign = state_.stranger_over(name_of(i)))
             return fmt::format("{} replicates from {}, which belongs to another instance: {}", name_of(i),
                                foreign->node.name, foreign->why);
         return fmt::format("{} replicates from {}:{}, which is not a node of this instance", name_of(i),
@@ -345,13 +339,12 @@ class Diagnoser {
     }
 
     void check_leftovers() {
-        for (size_t i = 0; i < facts_.nodes.size(); i++) {
-            const NodeFacts& node = facts_.nodes[i];
+        for (size_t i = 0; i < state_.nodes.size(); i++) {
+            const NodeState& node = state_.nodes[i];
             if (!node.view || graph_.first[i] != i || !node.settings) continue;
             if (node.view->role == Role::replica && node.view->priority == 0)
                 result_.notes.push_back(fmt::format("{} has replica-priority 0, so it is never promoted", name_of(i)));
-            for (Leftover& one :
-                 find_leftovers(facts_.instance.nodes[i], node.view->run_id, node.settings->values, input_.record)) {
+            for (Leftover& one : find_leftovers(state_.nodes[i], node.view->run_id, *node.settings, input_.record)) {
                 if (const auto before = one.assumed ? value_before(input_, one.node, one.name) : std::nullopt)
                     one.back = *before, one.assumed = false;
                 if (one.name == minimum_setting)
@@ -367,22 +360,20 @@ class Diagnoser {
         for (const std::string& name : input_.paused) add_problem("writes are paused on {} (CLIENT PAUSE)", name);
     }
 
-    const Facts& facts_;
+    const InstanceState& state_;
     const HealInput& input_;
-    topology::Answers answers_;
-    topology::AddressBook book_;
-    topology::Graph graph_;
+    model::AddressBook book_;
+    model::Graph graph_;
     std::set<std::string> sentinels_;  // also unknown subscribers, and a system that relies on Sentinels
     Diagnosis result_;
 };
 
 // The tls-replication value of a linked replica. Without one, "yes" if the survivor has it, as it may have been a
 // replica; otherwise nullopt.
-std::optional<std::string> working_tls_replication(const Facts& facts, const std::string& survivor) {
-    for (const NodeFacts& node : facts.nodes)
-        if (node.view && node.view->role == Role::replica && node.view->link_up == true && node.settings)
-            return tls_replication(node);
-    const NodeFacts* node = facts.find(survivor);
+std::optional<std::string> working_tls_replication(const InstanceState& state, const std::string& survivor) {
+    for (const NodeState& node : state.nodes)
+        if (node.is_replica() && node.view->link_up == true && node.settings) return tls_replication(node);
+    const NodeState* node = state.node(survivor);
     if (node != nullptr && node->settings && tls_replication(*node) == "yes") return "yes";
     return std::nullopt;
 }
@@ -403,32 +394,21 @@ bool Diagnosis::loses() const {
     return std::ranges::any_of(lost_writes, may_hold_writes);
 }
 
-std::vector<std::string> masters_of(const Facts& facts) {
-    std::vector<std::string> masters;
-    std::set<std::string> run_ids;
-    for (size_t i = 0; i < facts.nodes.size(); i++) {
-        const Result<NodeView>& view = facts.nodes[i].view;
-        if (view && view->role == Role::master && run_ids.insert(view->run_id).second)
-            masters.push_back(facts.instance.nodes[i].name);
-    }
-    return masters;
-}
-
-std::vector<std::string> followers_without_tls(const Facts& facts, const Diagnosis& diagnosis) {
-    if (working_tls_replication(facts, diagnosis.survivor) != "yes") return {};
+std::vector<std::string> followers_without_tls(const InstanceState& state, const Diagnosis& diagnosis) {
+    if (working_tls_replication(state, diagnosis.survivor) != "yes") return {};
     std::vector<std::string> without = diagnosis.followers();
     std::erase_if(without, [&](const std::string& name) {
-        const NodeFacts& node = *facts.find(name);
+        const NodeState& node = *state.node(name);
         return !node.settings || tls_replication(node) != "no";
     });
     return without;
 }
 
-void check_logins(const Facts& facts, Diagnosis& diagnosis) {
-    if (!diagnosis.followers().empty()) check_address(facts, diagnosis.survivor, diagnosis.checks);
-    const std::optional<std::string> tls = working_tls_replication(facts, diagnosis.survivor);
+void check_logins(const InstanceState& state, Diagnosis& diagnosis) {
+    if (!diagnosis.followers().empty()) check_address(state, diagnosis.survivor, diagnosis.checks);
+    const std::optional<std::string> tls = working_tls_replication(state, diagnosis.survivor);
     for (const std::string& name : diagnosis.followers()) {
-        const NodeFacts& node = *facts.find(name);
+        const NodeState& node = *state.node(name);
         if (tls == "no" && node.settings && tls_replication(node) == "yes")
             diagnosis.checks.push_back({"tls-replication", Verdict::block, name, "yes",
                                         "no (same as on the connected replicas)",
@@ -440,27 +420,27 @@ void check_logins(const Facts& facts, Diagnosis& diagnosis) {
         else if (!*tried)
             diagnosis.checks.push_back({"login", Verdict::block, name, tried->error().message,
                                         fmt::format("{} can log in to {}", name, diagnosis.survivor),
-                                        command_that_mends_login(node, name)});
+                                        rules::login_repair(node, name)});
     }
 }
 
-Diagnosis diagnose(const Facts& facts, const HealInput& input) {
-    return Diagnoser(facts, input).examine();
+Diagnosis diagnose(const InstanceState& state, const HealInput& input) {
+    return Diagnoser(state, input).examine();
 }
 
-void check_saving(const Facts& facts, Diagnosis& diagnosis, const std::vector<std::string>& given_up) {
+void check_saving(const InstanceState& state, Diagnosis& diagnosis, const std::vector<std::string>& given_up) {
     for (const std::string& loser : diagnosis.losers) {
         const bool loses = std::ranges::any_of(diagnosis.lost_writes, [&](const DivergentWrites& one) {
             return one.node == loser && may_hold_writes(one);
         });
         if (!loses || std::ranges::find(given_up, loser) != given_up.end()) continue;
         for (const std::string_view command : {"PSYNC", "REPLCONF"}) {
-            const Ability can = ability(*facts.find(loser), lower(command));
-            if (can != Ability::missing && can != Ability::denied) continue;
+            const model::Ability can = ability(*state.node(loser), lower(command));
+            if (can != model::Ability::missing && can != model::Ability::denied) continue;
             diagnosis.checks.push_back(
                 {"save", Verdict::block, loser,
-                 can == Ability::denied ? fmt::format("{} is denied on this node", command)
-                                        : fmt::format("{} is renamed or disabled on this node", command),
+                 can == model::Ability::denied ? fmt::format("{} is denied on this node", command)
+                                               : fmt::format("{} is renamed or disabled on this node", command),
                  "the node's divergent writes can be saved",
                  fmt::format("allow the command; or discard those writes: --discard {}", loser)});
             break;

@@ -6,7 +6,8 @@
 #include "changes/plan/check.h"
 #include "changes/plan/journal.h"
 #include "changes/plan/plan.h"
-#include "health/facts.h"
+#include "failover/switch_options.h"
+#include "model/instance_state.h"
 
 #include <optional>
 #include <string>
@@ -51,19 +52,16 @@ struct Diagnosis {
     std::vector<std::string> followers() const;
 };
 
-// The nodes that report the role master; a process with two names is listed once.
-std::vector<std::string> masters_of(const Facts& facts);
-
-Diagnosis diagnose(const Facts& facts, const HealInput& input);
+Diagnosis diagnose(const InstanceState& state, const HealInput& input);
 
 // The followers that would replicate without TLS, although the instance needs it.
-std::vector<std::string> followers_without_tls(const Facts& facts, const Diagnosis& diagnosis);
+std::vector<std::string> followers_without_tls(const InstanceState& state, const Diagnosis& diagnosis);
 
 // Blocks the heal if a follower cannot log in to the survivor, or would use TLS where the instance does not. Call
 // try_logins() for the survivor first.
-void check_logins(const Facts& facts, Diagnosis& diagnosis);
+void check_logins(const InstanceState& state, Diagnosis& diagnosis);
 
 // Blocks the heal if a loser has divergent writes that cannot be read, unless the user named it in `given_up`.
-void check_saving(const Facts& facts, Diagnosis& diagnosis, const std::vector<std::string>& given_up);
+void check_saving(const InstanceState& state, Diagnosis& diagnosis, const std::vector<std::string>& given_up);
 
 }  // namespace redisctl::heal

@@ -6,6 +6,7 @@
 #include "changes/runner/continuation.h"
 #include "failover/access_needed.h"
 #include "heal/diagnosis.h"
+#include "model/replication.h"
 #include "observe/measurements.h"
 #include "observe/observe.h"
 #include "redis/info_fields.h"
@@ -34,68 +35,67 @@ class Heal {
     }
 
     Result<Healed> run() {
-        TRY_ASSIGN(observe::OneInstance one, observe::for_change(context_, access_for({})));
-        Facts& facts = one.facts;
-        change_.examined(facts.instance, facts.picture);
-        if (const Error* denied = denied_everywhere(facts)) return fail(*denied);
-        LiveInstanceClient client(context_.loop(), context_.fleet(), facts.instance, context_.client());
-        TRY_ASSIGN(const HealInput input, gather_input(client, facts));
-        Diagnosis diagnosis = diagnose(facts, input);
+        TRY_ASSIGN(InstanceState state, observe::for_change(context_, access_for({})));
+        change_.examined(state);
+        if (const Error* denied = denied_everywhere(state)) return fail(*denied);
+        LiveInstanceClient client(context_.loop(), context_.fleet(), state, context_.client());
+        TRY_ASSIGN(const HealInput input, gather_input(client, state));
+        Diagnosis diagnosis = diagnose(state, input);
         if (!diagnosis.survivor.empty()) {
-            facts.master = diagnosis.survivor;
-            TRY(observe::try_logins(context_.fleet(), facts, Deadline::after(Millis(5'000))));
-            check_logins(facts, diagnosis);
-            check_saving(facts, diagnosis, options_.give_up);
-            check_routes(facts, diagnosis);
+            state.masters.current = diagnosis.survivor;
+            TRY(observe::try_logins(context_.fleet(), state, Deadline::after(Millis(5'000))));
+            check_logins(state, diagnosis);
+            check_saving(state, diagnosis, options_.give_up);
+            check_routes(state, diagnosis);
         }
         change_.result().to = diagnosis.survivor;
         if (diagnosis.healthy() && !request_.keep.empty() && request_.keep != diagnosis.survivor)
             return fail(ErrorCode::refused, fmt::format("--keep {}: this node is not the master", request_.keep),
                         "nothing needs to be fixed, and heal does not change the master of a healthy instance",
                         Hint("failover", "--promote", request_.keep));
-        const std::vector<Error> unknown = unknown_routes(facts);
+        const std::vector<Error> unknown = unknown_routes(state);
         change_.result().report.warnings = unknown;
         if (diagnosis.healthy()) return Healed{change_.nothing_to_do(), {}};
         Proposal proposal{.supersedes = std::move(superseded_)};
         if (diagnosis.loses()) proposal.consent.warning = "Recent writes can be lost. ";
         // A switch that only waits for a Service is idle too, but has changed nothing on the nodes.
         if (diagnosis.changes_servers()) proposal.abandoned = input.record;
-        Plan plan = plan_heal(facts, diagnosis, options_);
+        Plan plan = plan_heal(state, diagnosis, options_);
         for (const Error& warning : unknown) plan.notes.push_back(warning.message);
         proposal.describe = [&](OperationResult& result) {
             result.report.warnings.insert(result.report.warnings.end(), unknown.begin(), unknown.end());
         };
         TRY_ASSIGN(Ended ended, change_.run(std::move(plan), proposal));
-        if (change_.is_dry_run()) return Healed{std::nullopt, next_command(facts, diagnosis)};
+        if (change_.is_dry_run()) return Healed{std::nullopt, next_command(state, diagnosis)};
         return Healed{std::move(ended), {}};
     }
 
   private:
     // Only a warning: two masters must be repairable while the Services cannot be listed.
-    static std::vector<Error> unknown_routes(const Facts& facts) {
-        if (!facts.kubernetes || !facts.kubernetes->services_error) return {};
-        const Error& why = *facts.kubernetes->services_error;
+    static std::vector<Error> unknown_routes(const InstanceState& state) {
+        if (!state.kubernetes || !state.kubernetes->services_error) return {};
+        const Error& why = *state.kubernetes->services_error;
         return {{why.code, "it is unknown whether the Services route to the master, so they are not repaired",
                  why.message, why.hint, "SERVICES_UNKNOWN"}};
     }
 
-    Result<HealInput> gather_input(InstanceClient& client, const Facts& facts) {
+    Result<HealInput> gather_input(InstanceClient& client, const InstanceState& state) {
         HealInput input;
         input.keep = request_.keep;
-        const std::vector<std::string> masters = masters_of(facts);
-        for (const fleet::Stranger& stranger : facts.instance.strangers)
+        const std::vector<std::string> masters = state.masters.claimed;
+        for (const fleet::Stranger& stranger : state.strangers)
             if (stranger.node.name == request_.keep)
                 return fail(ErrorCode::not_found, fmt::format("{} belongs to another instance", request_.keep),
                             stranger.why, Hint("status"));
-        if (!request_.keep.empty() && facts.find(request_.keep) == nullptr)
-            return fail(unknown_node(request_.keep, facts.names()));
+        if (!request_.keep.empty() && state.node(request_.keep) == nullptr)
+            return fail(unknown_node(request_.keep, state.names()));
         for (const std::string& one : masters)
             for (const std::string& other : masters) {
                 if (one == other) continue;
                 TRY_ASSIGN(input.divergent_writes.emplace_back(),
                            read_divergent_writes(client, one, other, options_.limits));
             }
-        const SystemId system = identify(context_, facts.instance, facts.picture);
+        const SystemId system = identify(context_, state);
         // Recent switches name the previous values of temporary settings.
         std::vector<Recorded> journals =
             read_journals(context_.environment(), journals_searched_by_heal, &JournalSummary::names_master);
@@ -104,15 +104,15 @@ class Heal {
         journals.insert(journals.begin(), open.begin(), open.end());
         for (Recorded& recorded : journals) {
             if (!concerns(recorded, system)) continue;
-            if (!recorded.ended && cannot_be_resumed(recorded, facts.picture)) {
+            if (!recorded.ended && cannot_be_resumed(recorded, state)) {
                 superseded_.push_back(recorded);
                 recorded.ended = true;
             }
             input.journals.push_back(std::move(recorded));
         }
-        TRY_ASSIGN(input.paused, paused_among(client, facts, masters));
-        std::vector<std::string> answering = facts.names();
-        std::erase_if(answering, [&](const std::string& name) { return facts.view_of(name) == nullptr; });
+        TRY_ASSIGN(input.paused, paused_among(client, state, masters));
+        std::vector<std::string> answering = state.names();
+        std::erase_if(answering, [&](const std::string& name) { return state.view_of(name) == nullptr; });
         input.record = read_switch_record(client, masters.empty() ? answering : masters);
         input.record_is_running = input.record && is_running(client, answering, *input.record);
         return input;
@@ -120,18 +120,18 @@ class Heal {
 
     // Only Valkey reports a pause (INFO clients). On Redis, queue a write and discard it: it blocks during a pause like
     // any other write, and changes nothing (redis src/server.c processCommand).
-    static Result<std::vector<std::string>> paused_among(InstanceClient& client, const Facts& facts,
+    static Result<std::vector<std::string>> paused_among(InstanceClient& client, const InstanceState& state,
                                                          const std::vector<std::string>& masters) {
         std::vector<std::string> paused;
         std::vector<Ask> asks;
         for (const std::string& name : masters) {
-            const NodeFacts& node = *facts.find(name);
+            const NodeState& node = *state.node(name);
             const std::string reason = redis::text_of(node.info, "paused_reason");
             if (!reason.empty()) {
                 if (reason != "none") paused.push_back(name);
                 continue;
             }
-            if (at_least(node.view->version, "6.2") != true || node.view->loading == true) continue;
+            if (model::at_least(node.view->version, "6.2") != true || node.view->loading == true) continue;
             asks.push_back({name, {{"MULTI"}, {"SET", "redisctl:probe:paused", "1"}, {"DISCARD"}}});
         }
         if (asks.empty()) return paused;
@@ -145,8 +145,8 @@ class Heal {
     }
 
     // Adds the Services, annotations and labels that the plan would correct to the problems.
-    static void check_routes(const Facts& facts, Diagnosis& diagnosis) {
-        const Plan plan = plan_heal(facts, diagnosis, {});
+    static void check_routes(const InstanceState& state, Diagnosis& diagnosis) {
+        const Plan plan = plan_heal(state, diagnosis, {});
         for (const Step& step : plan.steps) {
             if (const auto* patch = std::get_if<PatchSelector>(&step.action))
                 diagnosis.problems.push_back(
@@ -166,10 +166,10 @@ class Heal {
         }
     }
 
-    std::string next_command(const Facts& facts, const Diagnosis& diagnosis) const {
+    std::string next_command(const InstanceState& state, const Diagnosis& diagnosis) const {
         if (!diagnosis.checks.empty()) return diagnosis.checks.front().hint;
         std::vector<std::string> more{"--apply"};
-        if (diagnosis.loses()) more.insert(more.end(), {"--confirm", facts.picture.name});
+        if (diagnosis.loses()) more.insert(more.end(), {"--confirm", state.name});
         return context_.line_with(more);
     }
 

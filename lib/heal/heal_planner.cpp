@@ -8,9 +8,10 @@
 #include "failover/switch_steps.h"
 #include "fleet/grouping.h"
 #include "heal/loss_estimate.h"
-#include "topology/home.h"
-#include "topology/role_labels.h"
-#include "topology/system_traits.h"
+#include "model/home.h"
+#include "model/replication.h"
+#include "model/role_labels.h"
+#include "model/system_traits.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -28,15 +29,14 @@ constexpr Millis loser_pause{60'000};  // long enough to save a loser's divergen
 
 class HealPlanner {
   public:
-    HealPlanner(const Facts& facts, const Diagnosis& diagnosis, const HealOptions& options)
-        : facts_(facts),
+    HealPlanner(const InstanceState& state, const Diagnosis& diagnosis, const HealOptions& options)
+        : state_(state),
           diagnosis_(diagnosis),
           options_(options),
-          plan_(begin_plan(facts, "heal", diagnosis.survivor)) {
+          plan_(begin_plan(state, "heal", diagnosis.survivor)) {
         plan_.checks = diagnosis.checks;
         plan_.unshared = diagnosis.lost_writes;
-        for (size_t i = 0; i < facts.nodes.size(); i++)
-            nodes_.emplace(facts.instance.nodes[i].name, switch_node_for(facts, i));
+        for (size_t i = 0; i < state.nodes.size(); i++) nodes_.emplace(state.nodes[i].name, switch_node_for(state, i));
         plan_.notes = diagnosis.problems;
         if (!diagnosis.why.empty())
             plan_.notes.push_back(
@@ -45,12 +45,12 @@ class HealPlanner {
     }
 
     Plan plan() {
-        plan_.candidates = master_histories(facts_, diagnosis_);
+        plan_.candidates = master_histories(state_, diagnosis_);
         // Without a survivor the loss is undetermined, so the plan shows only the histories.
         if (plan_.to.empty()) return std::move(plan_);
         estimate_loss(plan_);
-        master_ = address_to_follow(facts_, plan_.to);
-        const ScriptPatches scripts = script_patches(facts_, plan_.to);
+        master_ = address_to_follow(state_, plan_.to);
+        const ScriptPatches scripts = script_patches(state_, plan_.to);
         add_probe_suspension(plan_, scripts);
         route_services();
         enable_tls_replication();
@@ -75,7 +75,7 @@ class HealPlanner {
     Words follow() const { return replicaof(master_.host, master_.port); }
 
     void enable_tls_replication() {
-        for (const std::string& name : followers_without_tls(facts_, diagnosis_))
+        for (const std::string& name : followers_without_tls(state_, diagnosis_))
             add_enable_setting(plan_, "replicate-over-tls-" + name,
                                fmt::format("Enable TLS replication on {}, as on the other nodes.", name), name,
                                replicate_over_tls);
@@ -86,12 +86,12 @@ class HealPlanner {
         const std::string& pod = nodes_.at(plan_.to).pod;
         if (pod.empty()) return;
         std::vector<std::string> moved;
-        for (const MovedService& service : services_to_move(facts_, pod, plan_.notes)) {
+        for (const MovedService& service : services_to_move(state_, pod, plan_.notes)) {
             const auto is_wrong_target = [&](const auto& entry) {
                 const SwitchNode& node = entry.second;
                 return node.name != plan_.to && !node.pod.empty() && node.pod != pod && leads_to(service, node);
             };
-            const kube::Labels& labels = facts_.instance.nodes[*facts_.index_of(plan_.to)].labels;
+            const kube::Labels& labels = state_.nodes[*state_.index_of(plan_.to)].labels;
             const bool selects_master = fleet::selects({service.from.begin(), service.from.end()}, labels);
             if (selects_master && std::ranges::none_of(nodes_, is_wrong_target)) continue;
             moved.push_back(service.name);
@@ -103,7 +103,7 @@ class HealPlanner {
     // True if the selector names the node's pod, or the endpoints include the node but not the survivor.
     bool leads_to(const MovedService& service, const SwitchNode& node) const {
         if (std::ranges::any_of(service.from, [&](const auto& pair) { return pair.second == node.pod; })) return true;
-        return std::ranges::any_of(facts_.picture.services, [&](const topology::ServicePicture& one) {
+        return std::ranges::any_of(state_.routes, [&](const ServiceState& one) {
             return one.name == service.name && std::ranges::count(one.ready, node.name) > 0 &&
                    std::ranges::count(one.ready, plan_.to) == 0;
         });
@@ -118,7 +118,7 @@ class HealPlanner {
 
     // In these versions scripts can write through the fence, but a pause holds them back.
     static bool needs_pause(const SwitchNode& node) {
-        return writes_pass_fence(node.version) && at_least(node.version, "6.2") == true;
+        return model::writes_pass_fence(node.version) && model::at_least(node.version, "6.2") == true;
     }
 
     // The caller sets the action.
@@ -138,7 +138,7 @@ class HealPlanner {
             if (needs_pause(node)) {
                 commands.push_back(pause_writes(loser_pause));
                 release.push_back({"CLIENT", "UNPAUSE"});
-            } else if (writes_pass_fence(node.version)) {
+            } else if (model::writes_pass_fence(node.version)) {
                 plan_.notes.push_back(
                     fmt::format("in Redis {}, scripts (EVAL) can still write while writes are blocked. Their writes to "
                                 "{} during the save are lost, so stop clients that use scripts first",
@@ -170,7 +170,7 @@ class HealPlanner {
             const bool has_own_writes = std::ranges::any_of(
                 plan_.unshared, [&](const DivergentWrites& one) { return one.node == name && may_hold_writes(one); });
             if (!has_own_writes) continue;
-            add_saving_of_replica(plan_, nodes_.at(name), *facts_.view_of(name), *facts_.view_of(plan_.to),
+            add_saving_of_replica(plan_, nodes_.at(name), *state_.view_of(name), *state_.view_of(plan_.to),
                                   save_action(name));
             detached_.insert(name);
         }
@@ -211,13 +211,13 @@ class HealPlanner {
     }
 
     void move_labels() {
-        const std::optional<size_t> to = facts_.index_of(plan_.to);
+        const std::optional<size_t> to = state_.index_of(plan_.to);
         const std::string& pod = nodes_.at(plan_.to).pod;
-        bool labelled = topology::says_master(facts_.picture.nodes[*to].role_label) == true;
-        for (size_t i = 0; i < facts_.nodes.size(); i++) {
+        bool labelled = model::says_master(state_.nodes[*to].role_label) == true;
+        for (size_t i = 0; i < state_.nodes.size(); i++) {
             if (i == *to) continue;
-            for (const MovedLabel& label : labels_to_move(facts_, i, *to)) {
-                const std::string& old = facts_.instance.nodes[i].pod;
+            for (const MovedLabel& label : labels_to_move(state_, i, *to)) {
+                const std::string& old = state_.nodes[i].pod;
                 add_label_step(plan_, "unlabel-" + old, fmt::format("Remove the master label from pod {}.", old),
                                {old, label.key, label.old_value, labelled ? "" : label.replica}, false);
                 if (labelled) continue;
@@ -230,7 +230,7 @@ class HealPlanner {
 
     void notify_sentinels() {
         if (!diagnosis_.notify_sentinels) return;
-        const SwitchInput input = switch_input_for(facts_, plan_.to);
+        const SwitchInput input = switch_input_for(state_, plan_.to);
         add_step(plan_, "tell-sentinels", fmt::format("Notify the Sentinels that {} is the master.", plan_.to), "",
                  sentinel_notice(*input.watch, nodes_.at(plan_.to)));
     }
@@ -238,9 +238,9 @@ class HealPlanner {
     void kill_clients() {
         Send send;
         for (const std::string& loser : diagnosis_.losers) send.to.push_back({loser, close_clients()});
-        for (const topology::NodePicture& node : facts_.picture.nodes)
+        for (const NodeState& node : state_.nodes)
             if (diagnosis_.notify_sentinels && node.view && node.name != plan_.to &&
-                std::ranges::count(facts_.picture.sentinels, node.name, &topology::SentinelPicture::master_node) > 0)
+                std::ranges::count(state_.sentinels, node.name, &SentinelState::master_node) > 0)
                 send.to.push_back({node.name, close_clients()});
         if (send.to.empty()) return;
         add_step(plan_, "move-clients",
@@ -255,7 +255,7 @@ class HealPlanner {
         Send send, back;
         Step& step = add_step_on(names, "repoint", fmt::format("Point {} at the master.", fmt::join(names, ", ")));
         for (const std::string& name : names) {
-            const redis::NodeView& view = *facts_.view_of(name);
+            const redis::NodeView& view = *state_.view_of(name);
             const SwitchNode& node = nodes_.at(name);
             step.before.push_back(SameProcess{name, node.run_id});
             step.after.push_back(FollowsAddress{name, master_.host, master_.port});
@@ -319,10 +319,10 @@ class HealPlanner {
 
     // Annotates the Services while the master is away from its home pod, and removes the annotation when it is back.
     void annotate_drift() {
-        const std::string home = topology::home_pod(facts_.instance, facts_.picture.system);
+        const std::string home = model::home_pod(state_, state_.system);
         const std::string& pod = nodes_.at(plan_.to).pod;
         if (home.empty() || pod.empty()) return;
-        for (const kube::Service& service : facts_.instance.services) {
+        for (const kube::Service& service : state_.services) {
             const auto annotation = service.meta.annotations.find(drift_annotation);
             if (pod == home) {
                 if (annotation != service.meta.annotations.end()) add_drift(plan_, service.meta.name, "");
@@ -336,16 +336,16 @@ class HealPlanner {
     }
 
     bool is_unowned_master_service(const kube::Service& service) const {
-        const auto is_master_service = [&](const topology::ServicePicture& one) {
+        const auto is_master_service = [&](const ServiceState& one) {
             return one.name == service.meta.name && one.type == "master";
         };
         return std::ranges::none_of(service.meta.owners, &kube::OwnerReference::controller) &&
-               std::ranges::any_of(facts_.picture.services, is_master_service);
+               std::ranges::any_of(state_.routes, is_master_service);
     }
 
     // Without CONFIG REWRITE, a restarted node returns to the role in its configuration file.
     void persist() {
-        const bool stays = facts_.picture.config_stays();
+        const bool stays = state_.config_stays();
         if (plan_.steps.empty() && !diagnosis_.save_roles) return;
         Send send;
         for (const auto& [name, node] : nodes_) {
@@ -355,7 +355,7 @@ class HealPlanner {
             // A Sentinel's CONFIG REWRITE may have saved a temporary setting.
             const bool restored = std::ranges::count(diagnosis_.leftovers, name, &Leftover::node) > 0;
             const bool touched = diagnosis_.save_roles || (stays && (survivor || misdirected || is_loser(name))) ||
-                                 (restored && (stays || !facts_.sentinels.empty()));
+                                 (restored && (stays || !state_.sentinels.empty()));
             if (touched && node.has_config_file) send.to.push_back({name, {{"CONFIG", "REWRITE"}}});
         }
         if (send.to.empty()) return;
@@ -364,7 +364,7 @@ class HealPlanner {
             .essential = false;
     }
 
-    const Facts& facts_;
+    const InstanceState& state_;
     const Diagnosis& diagnosis_;
     const HealOptions& options_;
     std::map<std::string, SwitchNode> nodes_;
@@ -375,8 +375,8 @@ class HealPlanner {
 
 }  // namespace
 
-Plan plan_heal(const Facts& facts, const Diagnosis& diagnosis, const HealOptions& options) {
-    return HealPlanner(facts, diagnosis, options).plan();
+Plan plan_heal(const InstanceState& state, const Diagnosis& diagnosis, const HealOptions& options) {
+    return HealPlanner(state, diagnosis, options).plan();
 }
 
 }  // namespace redisctl::heal

@@ -5,7 +5,7 @@
 #include "changes/executor/divergent_writes.h"
 #include "changes/plan/plan.h"
 #include "heal/diagnosis.h"
-#include "health/facts.h"
+#include "model/instance_state.h"
 
 #include <string>
 #include <vector>
@@ -21,7 +21,7 @@ struct HealOptions {
     bool probe = true;       // write a key at the end
 };
 
-// facts.master must be the survivor. Without a survivor the plan has no steps.
-Plan plan_heal(const Facts& facts, const Diagnosis& diagnosis, const HealOptions& options);
+// masters.current must be the survivor. Without a survivor the plan has no steps.
+Plan plan_heal(const InstanceState& state, const Diagnosis& diagnosis, const HealOptions& options);
 
 }  // namespace redisctl::heal

@@ -39,17 +39,17 @@ std::string loss_text(const DivergentWrites& one) {
 
 }  // namespace
 
-std::vector<Score> master_histories(const Facts& facts, const Diagnosis& diagnosis) {
-    const std::vector<std::string> masters = masters_of(facts);
+std::vector<Score> master_histories(const InstanceState& state, const Diagnosis& diagnosis) {
+    const std::vector<std::string> masters = state.masters.claimed;
     std::vector<Score> scores;
     if (masters.size() < 2) return scores;
     for (const std::string& master : masters) {
-        const redis::NodeView& view = *facts.view_of(master);
+        const redis::NodeView& view = *state.view_of(master);
         Score score{master, true, view.master_offset.value_or(0), "", {}};
         score.reasons.push_back(
             fmt::format("replication ID {}, offset {}", view.replid.substr(0, 8), view.master_offset.value_or(0)));
         std::vector<std::string> keys;
-        for (const auto& [db, count] : redis::keys_by_database(facts.find(master)->info))
+        for (const auto& [db, count] : redis::keys_by_database(state.node(master)->info))
             keys.push_back(fmt::format("{} keys in {}", count, db));
         score.reasons.push_back(keys.empty() ? "no keys" : fmt::format("{}", fmt::join(keys, ", ")));
         score.reasons.push_back(fmt::format("{} replicas", view.connected_replicas.value_or(0)));

@@ -4,7 +4,7 @@
 
 #include "base/result.h"
 #include "changes/runner/change.h"
-#include "health/facts.h"
+#include "model/instance_state.h"
 #include "session/context.h"
 
 #include <string>
@@ -23,13 +23,13 @@ struct ResyncOptions {
 // Errors: not_found, for an unknown node; those of the observation, the survey and the output.
 Result<changes::Ended> resync_replica(Context& context, ResyncOptions options, changes::ChangeObserver& observer);
 
-// The pure parts of resync_replica(). facts.master must be the only master that answers, try_logins() must have
+// The pure parts of resync_replica(). masters.current must be the only master that answers, try_logins() must have
 // run, and options.node must be in the facts.
-std::vector<changes::Check> resync_checks(const failover::Facts& facts, const ResyncOptions& options);
-changes::Plan plan_resync(const failover::Facts& facts, const ResyncOptions& options);
+std::vector<changes::Check> resync_checks(const InstanceState& state, const ResyncOptions& options);
+changes::Plan plan_resync(const InstanceState& state, const ResyncOptions& options);
 // True if the replica is already linked to the master, and no full resync was requested.
-bool is_attached(const failover::Facts& facts, const ResyncOptions& options);
+bool is_attached(const InstanceState& state, const ResyncOptions& options);
 // True if the replica has divergent writes, or a full resync would erase the only other copy of the data.
-bool resync_risks_data(const failover::Facts& facts, const ResyncOptions& options);
+bool resync_risks_data(const InstanceState& state, const ResyncOptions& options);
 
 }  // namespace redisctl::heal

@@ -5,8 +5,8 @@
 #include "failover/checks/pre_checks.h"
 #include "failover/checks/pre_checks_parts.h"
 #include "kube/access_review.h"
-#include "session/look.h"
-#include "topology/role_labels.h"
+#include "model/role_labels.h"
+#include "observe/roles.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -21,46 +21,36 @@ using namespace failover;
 
 namespace {
 
-using topology::NodePicture;
-using topology::Picture;
-using topology::WrongLabel;
-
-std::vector<const NodePicture*> masters_in(const Picture& picture) {
-    std::vector<const NodePicture*> masters;
-    for (const NodePicture& node : picture.nodes)
-        if (node.view && node.view->role == redis::Role::master) masters.push_back(&node);
-    return masters;
-}
+using model::WrongLabel;
 
 std::string shown_value(const std::string& value) {
     return value.empty() ? "absent" : value;
 }
 
-std::vector<kube::Access> label_access(const fleet::Instance& instance, const std::vector<WrongLabel>& wrong) {
+std::vector<kube::Access> label_access(const InstanceState& state, const std::vector<WrongLabel>& wrong) {
     namespace resource = kube::resource;
-    const std::string lease = LeaseLock::lease_name(instance.name);
-    std::vector<kube::Access> needed = {kube::access_to("get", resource::leases, instance.ns, lease),
-                                        kube::access_to("create", resource::leases, instance.ns, ""),
-                                        kube::access_to("update", resource::leases, instance.ns, lease)};
+    const std::string lease = LeaseLock::lease_name(state.name);
+    std::vector<kube::Access> needed = {kube::access_to("get", resource::leases, state.ns, lease),
+                                        kube::access_to("create", resource::leases, state.ns, ""),
+                                        kube::access_to("update", resource::leases, state.ns, lease)};
     std::set<std::string> pods;
     for (const WrongLabel& one : wrong) pods.insert(one.pod);
     for (const std::string& pod : pods)
         for (const char* verb : {"get", "patch"})
-            needed.push_back(kube::access_to(verb, resource::pods, instance.ns, pod));
+            needed.push_back(kube::access_to(verb, resource::pods, state.ns, pod));
     return needed;
 }
 
-Result<std::vector<Check>> label_checks(const Picture& picture, const std::vector<kube::Review>& reviews,
+Result<std::vector<Check>> label_checks(const InstanceState& state, const std::vector<kube::Review>& reviews,
                                         const std::vector<std::string>& overrides) {
     std::vector<Check> checks;
-    const std::vector<const NodePicture*> masters = masters_in(picture);
-    std::vector<std::string> names, silent;
-    for (const NodePicture* master : masters) names.push_back(master->name);
+    const std::vector<std::string>& masters = state.masters.claimed;
+    std::vector<std::string> silent;
     Verdicts(checks, "one-master", {}, "exactly one node reports itself as master",
              Hint(masters.size() > 1 ? "heal" : "failover"))
-        .good_if(masters.size() == 1, join_or(names, "none"));
+        .good_if(masters.size() == 1, join_or(masters, "none"));
 
-    for (const NodePicture& node : picture.nodes)
+    for (const NodeState& node : state.nodes)
         if (!node.view) silent.push_back(node.name);
     Verdicts(checks, "nodes-answer", {}, "all nodes must respond (an unresponsive node could be a second master)",
              Hint("ping"))
@@ -68,8 +58,8 @@ Result<std::vector<Check>> label_checks(const Picture& picture, const std::vecto
     checks.back().overridable = true;
 
     if (masters.size() == 1) {
-        check_sentinels_agree(picture, masters.front()->name, checks);
-        check_replicas_agree(picture, masters.front()->name, checks);
+        check_sentinels_agree(state, masters.front(), checks);
+        check_replicas_agree(state, masters.front(), checks);
     }
     check_permissions(reviews, checks);
     TRY(apply_overrides(checks, overrides, {"nodes-answer"}));
@@ -77,16 +67,16 @@ Result<std::vector<Check>> label_checks(const Picture& picture, const std::vecto
 }
 
 // One step for each label. Wrong master labels are removed first, because no master is safer than two.
-Plan plan_label_sync(const fleet::Instance& instance, const Picture& picture, std::vector<WrongLabel> wrong) {
-    Plan plan = plan_about(picture, "label sync");
+Plan plan_label_sync(const InstanceState& state, std::vector<WrongLabel> wrong) {
+    Plan plan = plan_about(state, "label sync");
     plan.loss_bound = 0;
     plan.expected_outage = "writes are not interrupted, because all nodes keep their roles";
-    for (const NodePicture& node : picture.nodes) plan.addresses[node.name] = {node.address};
+    for (const NodeState& node : state.nodes) plan.addresses[node.name] = {node.address_text()};
 
     std::ranges::stable_partition(wrong, [](const WrongLabel& one) { return !one.is_master; });
     std::set<std::string> keys;
     for (const WrongLabel& one : wrong) {
-        const auto node = std::ranges::find(picture.nodes, one.node, &NodePicture::name);
+        const auto node = std::ranges::find(state.nodes, one.node, &NodeState::name);
         Step& step = add_label_step(
             plan, fmt::format("label-{}-{}", one.key, one.pod),
             fmt::format("On {} ({}), change the label {} from {} to {}.", one.node,
@@ -97,13 +87,13 @@ Plan plan_label_sync(const fleet::Instance& instance, const Picture& picture, st
         step.achieved = fmt::format("pod {} has {}={}", one.pod, one.key, shown_value(one.to));
         keys.insert(one.key);
     }
-    const std::vector<const NodePicture*> masters = masters_in(picture);
-    if (masters.size() != 1 || masters.front()->pod.empty()) return plan;
-    plan.master = masters.front()->name;
+    const NodeState* master = state.only_master();
+    if (master == nullptr || master->pod.empty()) return plan;
+    plan.master = master->name;
     for (const std::string& key : keys)
-        for (const std::string& service : topology::services_led_by(instance, key))
-            add_endpoints(plan, service, masters.front()->pod, 0);
-    if (const std::string_view log = picture.traits().labels_by; !log.empty())
+        for (const std::string& service : model::services_led_by(state, key))
+            add_endpoints(plan, service, master->pod, 0);
+    if (const std::string_view log = state.traits().labels_by; !log.empty())
         plan.notes.emplace_back("to find out why these labels were not set, see: " + std::string(log));
     return plan;
 }
@@ -116,19 +106,18 @@ Result<Ended> sync_labels(Context& context, const std::vector<std::string>& over
                     "labels exist only in Kubernetes, and --host and --sentinel bypass Kubernetes",
                     Hint("label sync", "-n", "NAMESPACE"));
     Change change(context, "label sync", observer);
-    TRY_ASSIGN(const Look seen, look_at_one(context));
-    const Picture& picture = seen.pictures.front();
-    const fleet::Instance& instance = seen.found.inventory.instances.front();
+    TRY_ASSIGN(const Observation seen, observe::roles_of_one(context));
+    const InstanceState& state = seen.state();
     // The correct value of a label depends on whether a Service selects by it.
     if (seen.found.services_error) return fail(*seen.found.services_error);
-    const std::vector<WrongLabel> wrong = topology::wrong_labels(instance, picture);
-    change.examined(instance, picture);
-    const auto answered = [](const NodePicture& node) { return node.view.has_value(); };
-    if (wrong.empty() && std::ranges::all_of(picture.nodes, answered)) return change.nothing_to_do();
-    Plan plan = plan_label_sync(instance, picture, wrong);
+    const std::vector<WrongLabel> wrong = model::wrong_labels(state);
+    change.examined(state);
+    const auto answered = [](const NodeState& node) { return node.view.has_value(); };
+    if (wrong.empty() && std::ranges::all_of(state.nodes, answered)) return change.nothing_to_do();
+    Plan plan = plan_label_sync(state, wrong);
     TRY_ASSIGN(const auto reviews,
-               kube::review_access(*context.client(), label_access(instance, wrong), Deadline::after(Millis(5'000))));
-    TRY_ASSIGN(plan.checks, label_checks(picture, reviews, overrides));
+               kube::review_access(*context.client(), label_access(state, wrong), Deadline::after(Millis(5'000))));
+    TRY_ASSIGN(plan.checks, label_checks(state, reviews, overrides));
     if (wrong.empty() && std::ranges::none_of(plan.checks, refuses)) return change.nothing_to_do();
     return change.run(std::move(plan), {});
 }

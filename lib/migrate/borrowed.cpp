@@ -12,7 +12,7 @@
 
 namespace redisctl::migrate {
 
-using namespace failover;
+using namespace changes;
 
 namespace {
 
@@ -29,11 +29,11 @@ Send setting_all(const std::vector<Condition>& settings) {
     return send;
 }
 
-void add_borrowing(Plan& plan, const Facts& facts, const char* id, std::string why,
+void add_borrowing(Plan& plan, const InstanceState& state, const char* id, std::string why,
                    const std::vector<std::string>& nodes, const char* name, const std::string& value) {
     std::vector<Condition> borrowed, own;
     for (const std::string& node : nodes)
-        if (const std::string* now = setting(*facts.find(node), name); now != nullptr && *now != value) {
+        if (const std::string* now = state.node(node)->find_setting(name); now != nullptr && *now != value) {
             borrowed.emplace_back(SettingIs{node, name, value});
             own.emplace_back(SettingIs{node, name, *now});
         }
@@ -46,26 +46,26 @@ void add_borrowing(Plan& plan, const Facts& facts, const char* id, std::string w
 
 }  // namespace
 
-void add_replication_tls(Plan& plan, const Facts& facts, const std::string& node, bool tls) {
+void add_replication_tls(Plan& plan, const InstanceState& state, const std::string& node, bool tls) {
     add_borrowing(
-        plan, facts, tls ? over_tls_step : in_clear_step,
+        plan, state, tls ? over_tls_step : in_clear_step,
         tls ? fmt::format("Enable TLS replication on {}.", node) : fmt::format("Disable TLS replication on {}.", node),
         {node}, replicate_over_tls, tls ? "yes" : "no");
 }
 
-void add_barring(Plan& plan, const Facts& facts, const std::string& node) {
-    if (is_led(facts, node)) return;  // the operator sets the priority
-    add_borrowing(plan, facts, bar_step, fmt::format("Prevent Sentinels from promoting {} or its replicas.", node),
-                  side_of(facts, node), priority_setting, "0");
+void add_barring(Plan& plan, const InstanceState& state, const std::string& node) {
+    if (is_led(state, node)) return;  // the operator sets the priority
+    add_borrowing(plan, state, bar_step, fmt::format("Prevent Sentinels from promoting {} or its replicas.", node),
+                  side_of(state, node), priority_setting, "0");
 }
 
-void add_own_settings(Plan& plan, const Facts& facts, const History& history, const std::string& node) {
-    const std::vector<std::string> side = side_of(facts, node);
+void add_own_settings(Plan& plan, const InstanceState& state, const History& history, const std::string& node) {
+    const std::vector<std::string> side = side_of(state, node);
     std::map<std::pair<std::string, std::string>, std::string> own;  // by node and setting
     // Only a migration sets priority 0 on a whole instance. If its journal is on another machine, restore the Redis
     // default.
-    const auto barred = [&](const std::string& one) { return setting_count(*facts.find(one), priority_setting) == 0; };
-    if (!is_led(facts, node) && std::ranges::all_of(side, barred))
+    const auto barred = [&](const std::string& one) { return state.node(one)->number(priority_setting) == 0; };
+    if (!is_led(state, node) && std::ranges::all_of(side, barred))
         for (const std::string& one : side) own[{one, priority_setting}] = "100";
     for (const char* id : {over_tls_step, in_clear_step, bar_step})
         for (const Step* step : history.steps(id))
@@ -75,7 +75,8 @@ void add_own_settings(Plan& plan, const Facts& facts, const History& history, co
 
     std::vector<Condition> back;
     for (const auto& [place, value] : own)
-        if (const std::string* now = setting(*facts.find(place.first), place.second); now != nullptr && *now != value)
+        if (const std::string* now = state.node(place.first)->find_setting(place.second);
+            now != nullptr && *now != value)
             back.emplace_back(SettingIs{place.first, place.second, value});
     if (back.empty()) return;
     Step& step =

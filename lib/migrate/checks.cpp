@@ -7,9 +7,10 @@
 #include "failover/switch_input.h"
 #include "failover/switch_steps.h"
 #include "migrate/watchers.h"
+#include "model/addresses.h"
+#include "model/replication.h"
 #include "redis/info_fields.h"
 #include "redis/rdb_version.h"
-#include "topology/addresses.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -25,16 +26,15 @@ namespace {
 using changes::Check;
 using changes::Verdict;
 using failover::Checks;
-using failover::NodeFacts;
 using failover::Verdicts;
 
 constexpr int64_t copied_in_a_second = 50 << 20;  // measured on loopback, docs/measurements.md; networks are slower
 
-std::string release(const NodeFacts& node) {
+std::string release(const NodeState& node) {
     return fmt::format("{} {}", node.view->server == "valkey" ? "Valkey" : "Redis", node.view->version);
 }
 
-void check_target(const StartFacts& start, const NodeFacts& target, Checks& out) {
+void check_target(const StartFacts& start, const NodeState& target, Checks& out) {
     const std::string& name = start.sides.target;
     Verdicts(out, "target-master", name, "the source must be the master of its instance",
              "specify the master with --to-host")
@@ -46,19 +46,19 @@ void check_target(const StartFacts& start, const NodeFacts& target, Checks& out)
         empty.hint("the existing keys will be deleted").warn_unless(keys == 0, found);
     else
         empty.good_if(keys == 0, found);
-    check_loading("target-loading", name, target, out);
+    failover::check_loading("target-loading", name, target, out);
 }
 
 // A replica with fewer databases exits at the first out-of-range SELECT, or writes to the wrong database.
-void check_databases(const StartFacts& start, const NodeFacts& source, const NodeFacts& target, Checks& out) {
-    const auto here = setting_count(source, "databases"), there = setting_count(target, "databases");
+void check_databases(const StartFacts& start, const NodeState& source, const NodeState& target, Checks& out) {
+    const auto here = source.number("databases"), there = target.number("databases");
     Verdicts databases(out, "databases", start.sides.target, "at least as many as the source",
                        here ? fmt::format("start the target with: databases {}", *here) : "");
     if (!here || !there) return databases.unknown(why_no_setting(here ? target : source, "databases"));
     databases.good_if(*there >= *here, fmt::format("{}; the source has {}", *there, *here));
 }
 
-redis::Release release_of(const NodeFacts& node) {
+redis::Release release_of(const NodeState& node) {
     return {node.view->server, node.view->version};
 }
 
@@ -72,18 +72,18 @@ void check_encryption(const StartFacts& start, Checks& out) {
     const std::string both = fmt::format("{}; the source has {}", said(start.target_tls), said(start.source_tls));
     Verdicts tls(out, "tls", start.sides.target, "same as on the source", by_relay(start.sides));
     if (!start.relayed) return tls.good_if(start.source_tls == start.target_tls, both);
-    const bool leaves_pods = node_named(start.facts, start.sides.source).pod.empty() ||
-                             node_named(start.facts, start.sides.target).pod.empty();
+    const bool leaves_pods = node_named(start.state, start.sides.source).pod.empty() ||
+                             node_named(start.state, start.sides.target).pod.empty();
     tls.hint("traffic between a plain host and the relay is not encrypted: run the relay on that host")
         .warn_unless(!leaves_pods || !(start.source_tls || start.target_tls), both);
 }
 
-void check_format(const StartFacts& start, const NodeFacts& source, const NodeFacts& target, Checks& out) {
+void check_format(const StartFacts& start, const NodeState& source, const NodeState& target, Checks& out) {
     Verdicts format(out, "format", start.sides.target, "can load the source's data",
                     "choose a target whose version is not older than the source's");
     if (start.untranslated) {
         if (const auto& why = *start.untranslated)
-            format.hint(by_relay(start.sides)).block(failover::shown(*why));
+            format.hint(by_relay(start.sides)).block(model::shown(*why));
         else
             format.good_if(true, fmt::format("redisctl converts the RDB for {}", release(target)));
         return;
@@ -91,8 +91,8 @@ void check_format(const StartFacts& start, const NodeFacts& source, const NodeFa
     const redis::Release reader = release_of(target);
     redis::Release writer = release_of(source);
     // Valkey 9 writes the previous RDB format for a replica that is not Valkey 9.
-    if (writer.server == "valkey" && failover::at_least(writer.version, "9.0") == true &&
-        !(reader.server == "valkey" && failover::at_least(reader.version, "9.0") == true)) {
+    if (writer.server == "valkey" && model::at_least(writer.version, "9.0") == true &&
+        !(reader.server == "valkey" && model::at_least(reader.version, "9.0") == true)) {
         writer.version = "8.1";
         for (const auto& [database, keys] : redis::keys_by_database(source.info))
             if (redis::statistic_of(source.info, database, "keys_with_volatile_items") > 0)
@@ -116,7 +116,7 @@ void check_lacking(const StartFacts& start, Checks& out) {
         // A server exits when it loads the data of a module that it lacks.
         modules.hint("compare MODULE LIST on the source and the target").unknown(start.lacking.error());
         std::ranges::find(out, "modules", &Check::name)->overridable = true;
-        commands.warn("unknown: " + failover::shown(start.lacking.error()));
+        commands.warn("unknown: " + model::shown(start.lacking.error()));
         return;
     }
     const Lacking& lacking = *start.lacking;
@@ -147,20 +147,20 @@ void check_lacking(const StartFacts& start, Checks& out) {
 }
 
 // A server that never had a replica does not advance its offset, so estimate its writes from all client input.
-std::optional<int64_t> written_in_a_second(NodeFacts source) {
+std::optional<int64_t> written_in_a_second(NodeState source) {
     if (source.view->backlog_active == false && source.earlier && source.later) {
         source.earlier->offset = redis::count_of(source.info_before, "total_net_input_bytes").value_or(0);
         source.later->offset = redis::count_of(source.info, "total_net_input_bytes").value_or(0);
     }
-    return failover::write_rate(source);
+    return model::write_rate(source);
 }
 
 // Writes during the full resync accumulate in the source's output buffer. Above its limit the resync restarts
 // indefinitely.
-void check_buffer(const StartFacts& start, const NodeFacts& source, Checks& out) {
+void check_buffer(const StartFacts& start, const NodeState& source, Checks& out) {
     Verdicts buffer(out, "output-buffer", start.sides.source, "large enough for the writes during the full resync",
                     "raise client-output-buffer-limit for replicas on the source during the full resync");
-    const std::string* limits = setting(source, "client-output-buffer-limit");
+    const std::string* limits = source.find_setting("client-output-buffer-limit");
     const auto limit = redis::replica_buffer_limit(limits != nullptr ? *limits : "");
     const auto rate = written_in_a_second(source), used = redis::count_of(source.info, "used_memory");
     if (!limit || !rate || !used) return buffer.warn("unknown");
@@ -173,18 +173,17 @@ void check_buffer(const StartFacts& start, const NodeFacts& source, Checks& out)
 
 // With a loopback address, the target would replicate from itself.
 void check_address(const StartFacts& start, Checks& out) {
-    const failover::Facts& facts = start.facts;
-    const net::HostPort address = failover::address_to_follow(facts, start.sides.source);
-    const bool on_one_machine =
-        topology::is_loopback(facts.instance.nodes[*facts.index_of(start.sides.target)].address.host);
+    const InstanceState& state = start.state;
+    const net::HostPort address = failover::address_to_follow(state, start.sides.source);
+    const bool on_one_machine = model::is_loopback(state.nodes[*state.index_of(start.sides.target)].address.host);
     Verdicts usable(out, "source-address", start.sides.source, "reachable from the target",
                     "specify the old server by its network address: --host HOST:PORT");
     // Two clusters may give out the same IPs.
-    for (const std::string& own : side_of(facts, start.sides.target))
-        if (node_named(facts, own).address == address)
+    for (const std::string& own : side_of(state, start.sides.target))
+        if (node_named(state, own).address == address)
             return usable.hint(by_relay(start.sides))
                 .block(fmt::format("{} is also the address of {}", net::to_string(address), own));
-    usable.good_if(on_one_machine || !topology::is_loopback(address.host), net::to_string(address));
+    usable.good_if(on_one_machine || !model::is_loopback(address.host), net::to_string(address));
 }
 
 void check_login(const StartFacts& start, Checks& out) {
@@ -197,20 +196,19 @@ void check_login(const StartFacts& start, Checks& out) {
 
 // Reachable Sentinels stop monitoring the target temporarily. Any other would see its master become a replica, and
 // promote one of the target's replicas, which detaches that node.
-void check_sentinels(const StartFacts& start, const NodeFacts& target, Checks& out) {
+void check_sentinels(const StartFacts& start, const NodeState& target, Checks& out) {
     Verdicts sentinels(out, "target-sentinels", start.sides.target, "all reachable",
                        "specify each of the target's Sentinels: --to-sentinel HOST:PORT");
-    if (!target.company) return sentinels.unknown(target.company.error());
-    const size_t connected = target.company->sentinels.size(),
-                 known = watchers_of(start.facts, start.sides.target).size();
+    if (!target.connections) return sentinels.unknown(target.connections.error());
+    const size_t connected = target.connections->sentinels.size(),
+                 known = watchers_of(start.state, start.sides.target).size();
     sentinels.good_if(connected <= known,
                       connected == 0 ? "not monitored by any Sentinel" : fmt::format("{} of {}", known, connected));
 }
 
 // In these versions scripts bypass min-replicas-to-write, and there is no FAILOVER command to pause them.
-void check_fence(const std::string& source, const NodeFacts& node, Checks& out) {
-    if (!failover::writes_pass_fence(node.view->version) || failover::at_least(node.view->version, "6.2") == true)
-        return;
+void check_fence(const std::string& source, const NodeState& node, Checks& out) {
+    if (!model::writes_pass_fence(node.view->version) || model::at_least(node.view->version, "6.2") == true) return;
     Verdicts(out, "fence", source, "the write block also applies to scripts",
              "stop clients that write with scripts (EVAL) during the switch: such writes can be lost")
         .warn(fmt::format("{} does not block writes from scripts", release(node)));
@@ -231,8 +229,8 @@ void only_tell(Checks& checks) {
 
 }  // namespace
 
-bool needs_translation(const failover::Facts& facts, const Sides& sides) {
-    return redis::only_number_differs(release_of(*facts.find(sides.target)), release_of(*facts.find(sides.source)));
+bool needs_translation(const InstanceState& state, const Sides& sides) {
+    return redis::only_number_differs(release_of(*state.node(sides.target)), release_of(*state.node(sides.source)));
 }
 
 std::optional<int64_t> refused_commands(const redis::InfoFields& stats) {
@@ -241,21 +239,21 @@ std::optional<int64_t> refused_commands(const redis::InfoFields& stats) {
 
 std::vector<Check> start_checks(const StartFacts& start) {
     Checks out;
-    const failover::Facts& facts = start.facts;
-    const NodeFacts &source = *facts.find(start.sides.source), &target = *facts.find(start.sides.target);
+    const InstanceState& state = start.state;
+    const NodeState &source = *state.node(start.sides.source), &target = *state.node(start.sides.target);
     Verdicts(out, "source-master", start.sides.source, "the source must be the master of its instance",
              start.sides.from_hosts ? "pass the source's master as --host; to find it: " +
                                           Hint("master-info", "--host", start.sides.source)
                                     : Hint("heal").text())
         .good_if(source.view->role == redis::Role::master, std::string(redis::role_name(source.view->role)));
-    check_loading("source-loading", start.sides.source, source, out);
-    check_cluster_mode(facts, out);
-    check_other_operations(facts, out);
+    failover::check_loading("source-loading", start.sides.source, source, out);
+    failover::check_cluster_mode(state, out);
+    failover::check_other_operations(state, out);
     check_target(start, target, out);
     check_databases(start, source, target, out);
     check_format(start, source, target, out);
     check_lacking(start, out);
-    check_way_back(facts, start.sides, out);
+    check_way_back(state, start.sides, out);
     check_buffer(start, source, out);
     if (!start.relayed) check_address(start, out);
     check_encryption(start, out);
@@ -265,7 +263,7 @@ std::vector<Check> start_checks(const StartFacts& start) {
 
     Checks pair;
     const failover::SwitchOptions options;
-    failover::check_pair({facts, options, start.sides.target, source, target}, pair);
+    failover::check_pair({state, options, start.sides.target, source, target}, pair);
     only_tell(pair);
     for (Check& check : pair) {
         namespace names = failover::check_names;
@@ -290,21 +288,20 @@ Result<void> override_start_checks(std::vector<Check>& checks, const std::vector
 
 // A newer master replicates some old commands in a new form (redis src/t_hash.c hincrbyfloatCommand, src/t_stream.c
 // streamPropagateGroupID and streamPropagateConsumerCreation).
-void check_way_back(const failover::Facts& facts, const Sides& sides, std::vector<Check>& out) {
+void check_way_back(const InstanceState& state, const Sides& sides, std::vector<Check>& out) {
     Verdicts way_back(out, "way-back", sides.source, "the old instance can replicate all writes from the new master",
                       "if a client runs a write command that the old instance does not support, that write is not "
                       "replicated and `migrate back` is refused");
-    const health::Inspection *old = facts.inspection_of(sides.source), *next = facts.inspection_of(sides.target);
+    const ProcessState *old = state.inspected(sides.source), *next = state.inspected(sides.target);
     if (old == nullptr || next == nullptr) return way_back.warn("unknown");
-    const auto has_hsetex = [](const health::Inspection& server) {
+    const auto has_hsetex = [](const ProcessState& server) {
         return server.command("hsetex") != nullptr && server.command("hsetex")->exists;
     };
-    const redis::NodeView &source = *facts.view_of(sides.source), &target = *facts.view_of(sides.target);
+    const redis::NodeView &source = *state.view_of(sides.source), &target = *state.view_of(sides.target);
     const auto crosses = [&](const char* version) {
-        return failover::at_least(target.version, version) == true &&
-               failover::at_least(source.version, version) != true;
+        return model::at_least(target.version, version) == true && model::at_least(source.version, version) != true;
     };
-    std::vector<std::string> names = health::lacking_commands(*next, *old);
+    std::vector<std::string> names = rules::lacking_commands(*next, *old);
     for (const std::string& name : redis::commands_run(old->info))
         if ((name == "hincrbyfloat" && has_hsetex(*next) && !has_hsetex(*old)) ||
             (name == "xreadgroup" && crosses("6.2")) || ((name == "xreadgroup" || name == "xclaim") && crosses("7.0")))
@@ -317,10 +314,10 @@ void check_way_back(const failover::Facts& facts, const Sides& sides, std::vecto
     way_back.warn_unless(names.empty(), names.empty() ? "yes" : fmt::format("would drop: {}", fmt::join(names, ", ")));
 }
 
-Result<std::vector<Check>> switch_checks(const failover::Facts& facts, const std::string& target,
+Result<std::vector<Check>> switch_checks(const InstanceState& state, const std::string& target,
                                          const failover::SwitchOptions& options, Lending lending,
                                          const std::string& way_out) {
-    TRY_ASSIGN(std::vector<Check> checks, failover::pre_checks(facts, options, target));
+    TRY_ASSIGN(std::vector<Check> checks, failover::pre_checks(state, options, target));
     // Working replication is better evidence than the version and pod checks. The migration itself set the target's
     // priority to 0.
     std::erase_if(checks, [&](const Check& check) {
@@ -335,7 +332,7 @@ Result<std::vector<Check>> switch_checks(const failover::Facts& facts, const std
             check.hint = way_out;
         else if (check.name == failover::check_names::users)
             check.hint.clear();
-    const NodeFacts *next = facts.find(target), *master = facts.find(facts.master);
+    const NodeState *next = state.node(target), *master = state.node(state.masters.current);
     if (next == nullptr || !next->view || master == nullptr || !master->view) return checks;
     const auto refused = refused_commands(next->info);
     Verdicts stream(checks, "refused-commands", target, "none in the replication stream", way_out);
@@ -348,7 +345,7 @@ Result<std::vector<Check>> switch_checks(const failover::Facts& facts, const std
     else
         stream.hint("compare some keys before you rely on the old instance's data")
             .warn(fmt::format("{} does not count rejected commands", release(*next)));
-    check_fence(facts.master, *master, checks);
+    check_fence(state.masters.current, *master, checks);
     return checks;
 }
 

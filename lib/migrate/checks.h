@@ -5,10 +5,10 @@
 #include "changes/plan/check.h"
 #include "changes/plan/plan.h"
 #include "failover/switch_options.h"
-#include "health/facts.h"
 #include "migrate/lacking.h"
 #include "migrate/logins.h"
 #include "migrate/sides.h"
+#include "model/instance_state.h"
 
 #include <cstdint>
 #include <optional>
@@ -18,7 +18,7 @@
 namespace redisctl::migrate {
 
 struct StartFacts {
-    const failover::Facts& facts;  // facts.master is the source
+    const InstanceState& state;  // masters.current is the source
     const Sides& sides;
     const Result<Lacking>& lacking;
     Lending lending = Lending::none;  // the target's temporary masterauth
@@ -30,19 +30,19 @@ struct StartFacts {
     std::vector<std::string> refused_rules = {};  // of the users to copy
 };
 // Whether the target can load the source's RDB only through a Translation.
-bool needs_translation(const failover::Facts& facts, const Sides& sides);
+bool needs_translation(const InstanceState& state, const Sides& sides);
 std::vector<changes::Check> start_checks(const StartFacts& start);
 // Errors: usage.
 Result<void> override_start_checks(std::vector<changes::Check>& checks, const std::vector<std::string>& overrides);
 
-// A switch to `target`, which follows facts.master. `way_out`: the command to suggest if its data has diverged. Errors:
-// usage, for --override.
-Result<std::vector<changes::Check>> switch_checks(const failover::Facts& facts, const std::string& target,
+// A switch to `target`, which follows masters.current. `way_out`: the command to suggest if its data has diverged.
+// Errors: usage, for --override.
+Result<std::vector<changes::Check>> switch_checks(const InstanceState& state, const std::string& target,
                                                   const failover::SwitchOptions& options, Lending lending,
                                                   const std::string& way_out);
 
 // Warns of commands in use that the old system could not replicate from the new one.
-void check_way_back(const failover::Facts& facts, const Sides& sides, std::vector<changes::Check>& out);
+void check_way_back(const InstanceState& state, const Sides& sides, std::vector<changes::Check>& out);
 
 // The number of replicated commands that a replica rejected as unknown, and whose writes it therefore lacks. nullopt:
 // its version has no such counter.

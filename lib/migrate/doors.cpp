@@ -39,10 +39,10 @@ Result<net::HostPort> door_beside(const fleet::Node& node, uint16_t port) {
     return net::HostPort{std::move(route.own), port};
 }
 
-Result<std::unique_ptr<Doors>> Doors::open(Context& context, const failover::Facts& facts, const Sides& sides) {
-    const fleet::Node &source = node_named(facts, sides.source), &target = node_named(facts, sides.target);
+Result<std::unique_ptr<Doors>> Doors::open(Context& context, const InstanceState& state, const Sides& sides) {
+    const fleet::Node &source = node_named(state, sides.source), &target = node_named(state, sides.target);
     auto doors = std::make_unique<Doors>();
-    TRY(doors->add(context, target, source, relay_port_to_old, needs_translation(facts, sides)));
+    TRY(doors->add(context, target, source, relay_port_to_old, needs_translation(state, sides)));
     TRY(doors->add(context, source, target, relay_port_to_new, false));
     return doors;
 }

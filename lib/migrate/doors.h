@@ -4,9 +4,9 @@
 
 #include "base/result.h"
 #include "fleet/relay.h"
-#include "health/facts.h"
 #include "migrate/pod_relay.h"
 #include "migrate/sides.h"
+#include "model/instance_state.h"
 #include "net/endpoint.h"
 #include "session/context.h"
 
@@ -23,7 +23,7 @@ Result<net::HostPort> door_beside(const fleet::Node& node, uint16_t port);
 class Doors {
   public:
     // Opens both relay ports. Errors: forbidden, unreachable and timeout for a pod that cannot be read.
-    static Result<std::unique_ptr<Doors>> open(Context& context, const failover::Facts& facts, const Sides& sides);
+    static Result<std::unique_ptr<Doors>> open(Context& context, const InstanceState& state, const Sides& sides);
 
     struct State {
         std::string node, leads_to;

@@ -3,8 +3,8 @@
 #include "changes/plan/same_system.h"
 #include "changes/runner/new_findings.h"
 #include "migrate/history.h"
+#include "rules/findings.h"
 #include "session/identity.h"
-#include "topology/findings.h"
 
 #include <fmt/core.h>
 
@@ -38,19 +38,19 @@ bool breaks_migration(const changes::Plan& plan, const Finding& finding) {
 }
 
 // nullopt if neither the old master nor one of its Sentinels is still as `finish` left it.
-std::optional<Finding> finished_finding(const changes::Plan& plan, const topology::Picture& picture) {
+std::optional<Finding> finished_finding(const changes::Plan& plan, const InstanceState& state) {
     const auto detach = std::ranges::find(plan.steps, "let-go", &changes::Step::id);
     if (detach == plan.steps.end()) return std::nullopt;
     const auto finding = [&](const std::string& node, std::string message) {
-        return Finding{"MIGRATION_FINISHED", Severity::warning, picture.full_name(), node, std::move(message), ""};
+        return Finding{"MIGRATION_FINISHED", Severity::warning, state.full_name(), node, std::move(message), ""};
     };
-    for (const topology::NodePicture& node : picture.nodes)
+    for (const NodeState& node : state.nodes)
         // Under an operator the port is the node's own (parking_of).
         if (node.view && !is_among(plan.new_nodes, node.name) && node.view->master_host == redis::parking_host &&
             (redis::is_parked(*node.view) || node.view->master_port == node.view->tcp_port))
             return finding(node.name, fmt::format("{} was migrated to {}: it is read-only and can be shut down",
                                                   node.name, plan.master));
-    for (const topology::SentinelPicture& sentinel : picture.sentinels)
+    for (const SentinelState& sentinel : state.sentinels)
         if (sentinel.view && !sentinel.master &&
             std::ranges::count(plan.steps, "unwatch-" + sentinel.name, &changes::Step::id) > 0)
             return finding(sentinel.name, fmt::format("{} was migrated to {}: Sentinel {} no longer monitors it",
@@ -59,16 +59,16 @@ std::optional<Finding> finished_finding(const changes::Plan& plan, const topolog
 }
 
 // nullopt if the nodes no longer are as this change has left them.
-std::optional<Finding> migration_finding(const changes::Plan& plan, const topology::Picture& picture) {
+std::optional<Finding> migration_finding(const changes::Plan& plan, const InstanceState& state) {
     if (plan.command == cancel_command) return std::nullopt;
-    if (plan.command == finish_command) return finished_finding(plan, picture);
+    if (plan.command == finish_command) return finished_finding(plan, state);
     const Sides sides = sides_in(plan);
     const std::string& follower = sides.stage == Stage::moved ? sides.source : sides.target;
-    const auto node = std::ranges::find(picture.nodes, follower, &topology::NodePicture::name);
-    if (node == picture.nodes.end() || !node->view || node->view->role != redis::Role::replica) return std::nullopt;
+    const auto node = std::ranges::find(state.nodes, follower, &NodeState::name);
+    if (node == state.nodes.end() || !node->view || node->view->role != redis::Role::replica) return std::nullopt;
     return Finding{"MIGRATION_UNDER_WAY",
                    Severity::info,
-                   picture.full_name(),
+                   state.full_name(),
                    follower,
                    fmt::format("a migration from {} to {} is in progress: {} replicates from {}", sides.source,
                                sides.target, follower, sides.master()),
@@ -77,29 +77,29 @@ std::optional<Finding> migration_finding(const changes::Plan& plan, const topolo
 
 }  // namespace
 
-void explain_migration(const changes::Plan& plan, topology::Picture& picture) {
-    std::optional<Finding> explanation = migration_finding(plan, picture);
+void explain_migration(const changes::Plan& plan, InstanceState& state) {
+    std::optional<Finding> explanation = migration_finding(plan, state);
     if (!explanation) return;
-    const bool has_new_master = std::ranges::count(picture.nodes, plan.master, &topology::NodePicture::name) > 0;
+    const bool has_new_master = std::ranges::count(state.nodes, plan.master, &NodeState::name) > 0;
     if (plan.command == finish_command)
-        std::erase_if(picture.findings, [&](const Finding& finding) {
+        std::erase_if(state.findings, [&](const Finding& finding) {
             return std::ranges::count(caused_by_finish, finding.code) > 0 &&
                    (changes::is_intended(plan, finding) || !has_new_master);
         });
-    for (Finding& finding : picture.findings)
+    for (Finding& finding : state.findings)
         if (breaks_migration(plan, finding)) finding.hint.clear();
-    picture.findings.insert(picture.findings.begin(), std::move(*explanation));
-    topology::judge(picture);
+    state.findings.insert(state.findings.begin(), std::move(*explanation));
+    rules::judge(state);
 }
 
-void explain_migrations(Context& context, Look& seen) {
+void explain_migrations(Context& context, Observation& seen) {
     const std::vector<changes::Recorded> recorded = recorded_migrations(context.environment());
-    for (size_t i = 0; i < seen.pictures.size() && !recorded.empty(); i++) {
-        topology::Picture& picture = seen.pictures[i];
-        const changes::SystemId system = identify(context, seen.found.inventory.instances[i], picture);
+    for (size_t i = 0; i < seen.instances.size() && !recorded.empty(); i++) {
+        InstanceState& state = seen.instances[i];
+        const changes::SystemId system = identify(context, state);
         const auto last = std::ranges::find_if(
             recorded, [&](const changes::Recorded& change) { return changes::concerns(change, system); });
-        if (last != recorded.end() && last->ended) explain_migration(last->plan, picture);
+        if (last != recorded.end() && last->ended) explain_migration(last->plan, state);
     }
 }
 

@@ -9,7 +9,7 @@
 
 namespace redisctl::migrate {
 
-using namespace failover;
+using namespace changes;
 
 std::vector<const Step*> History::steps(std::string_view id, std::string_view command) const {
     std::vector<const Step*> found;
@@ -21,11 +21,11 @@ std::vector<const Step*> History::steps(std::string_view id, std::string_view co
     return found;
 }
 
-bool History::old_one_returned(const Facts& facts, const Sides& sides) const {
+bool History::old_one_returned(const InstanceState& state, const Sides& sides) const {
     if (sides.stage != Stage::apart || changes.empty() || changes.front().plan.command != switch_command) return false;
     // Check the servers too: the local journal does not record a `migrate back` from another machine.
-    return facts.view_of(sides.source)->role == redis::Role::master &&
-           facts.view_of(sides.target)->replid2 == changes.front().plan.baseline.replid;
+    return state.view_of(sides.source)->role == redis::Role::master &&
+           state.view_of(sides.target)->replid2 == changes.front().plan.baseline.replid;
 }
 
 std::vector<Recorded> recorded_migrations(const Environment& environment) {
@@ -47,8 +47,8 @@ Sides sides_in(const Plan& plan) {
     return sides;
 }
 
-History history_of(Context& context, const Facts& facts, const Sides& sides) {
-    const SystemId system = identify(context, facts.instance, facts.picture);
+History history_of(Context& context, const InstanceState& state, const Sides& sides) {
+    const SystemId system = identify(context, state);
     History history;
     for (Recorded& change : recorded_migrations(context.environment())) {
         const Plan& plan = change.plan;

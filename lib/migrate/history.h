@@ -4,8 +4,8 @@
 
 #include "base/environment.h"
 #include "changes/plan/journal.h"
-#include "health/facts.h"
 #include "migrate/sides.h"
+#include "model/instance_state.h"
 #include "session/context.h"
 
 #include <string_view>
@@ -23,7 +23,7 @@ struct History {
     // The steps that were begun and whose id starts like this, newest first. `command`: of that one only.
     std::vector<const changes::Step*> steps(std::string_view id, std::string_view command = {}) const;
     // The new system took over, and the old one is a master again: a restart gave it its old role.
-    bool old_one_returned(const failover::Facts& facts, const Sides& sides) const;
+    bool old_one_returned(const InstanceState& state, const Sides& sides) const;
 };
 
 // The changes of all migrations that were not undone, newest first.
@@ -32,6 +32,6 @@ std::vector<changes::Recorded> recorded_migrations(const Environment& environmen
 // The node at the top of each system, as this change named them. Empty for a finish or a cancellation.
 Sides sides_in(const changes::Plan& plan);
 
-History history_of(Context& context, const failover::Facts& facts, const Sides& sides);
+History history_of(Context& context, const InstanceState& state, const Sides& sides);
 
 }  // namespace redisctl::migrate

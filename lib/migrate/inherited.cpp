@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "changes/plan/steps.h"
+#include "model/replication.h"
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>
@@ -12,7 +13,7 @@
 
 namespace redisctl::migrate {
 
-using namespace failover;
+using namespace changes;
 
 namespace {
 
@@ -20,13 +21,13 @@ constexpr std::array client_settings{"notify-keyspace-events", "maxmemory-policy
 
 }  // namespace
 
-void add_users(Plan& plan, const Facts& facts, const Sides& sides, const std::vector<std::string>& users,
+void add_users(Plan& plan, const InstanceState& state, const Sides& sides, const std::vector<std::string>& users,
                const std::vector<std::string>& dropped_rules) {
     if (users.empty()) return;
-    CopyUsers copy{sides.source, users, side_of(facts, sides.target), {}, dropped_rules};
+    CopyUsers copy{sides.source, users, side_of(state, sides.target), {}, dropped_rules};
     // Before 6.2 every user has all channels; from 7.0 on a new one has none (acl-pubsub-default in redis.conf).
     const auto has_channel_rules = [&](const std::string& node) {
-        return at_least(facts.view_of(node)->version, "6.2") == true;
+        return model::at_least(state.view_of(node)->version, "6.2") == true;
     };
     if (!has_channel_rules(sides.source) && has_channel_rules(sides.target)) copy.more_rules = {"allchannels"};
     Words remove{"ACL", "DELUSER"};
@@ -41,17 +42,17 @@ void add_users(Plan& plan, const Facts& facts, const Sides& sides, const std::ve
         plan.notes.push_back(
             printable(fmt::format("these rules do not apply to the new instance and are omitted: {}",
                                   fmt::join(std::set(dropped_rules.begin(), dropped_rules.end()), " "))));
-    plan.notes.emplace_back(node_named(facts, sides.target).pod.empty()
+    plan.notes.emplace_back(node_named(state, sides.target).pod.empty()
                                 ? "a server with an aclfile keeps the users only after ACL SAVE"
                                 : "the users are lost when a pod is recreated: also add them to the chart's values");
 }
 
-void add_client_settings(Plan& plan, const Facts& facts, const Sides& sides) {
+void add_client_settings(Plan& plan, const InstanceState& state, const Sides& sides) {
     Send send, undo;
-    for (const std::string& node : side_of(facts, sides.target))
+    for (const std::string& node : side_of(state, sides.target))
         for (const char* name : client_settings) {
-            const std::string *wanted = setting(*facts.find(sides.source), name),
-                              *own = setting(*facts.find(node), name);
+            const std::string *wanted = state.node(sides.source)->find_setting(name),
+                              *own = state.node(node)->find_setting(name);
             if (wanted == nullptr || own == nullptr || *wanted == *own) continue;
             send.to.push_back({node, {config_set(name, *wanted)}});
             undo.to.push_back({node, {config_set(name, *own)}});
@@ -59,7 +60,7 @@ void add_client_settings(Plan& plan, const Facts& facts, const Sides& sides) {
     if (send.to.empty()) return;
     add_step(plan, "copy-settings", "Copy the client-visible settings of the old instance.", "", std::move(send))
         .undo = {std::move(undo)};
-    if (!node_named(facts, sides.target).pod.empty())
+    if (!node_named(state, sides.target).pod.empty())
         plan.notes.emplace_back("the settings are lost when a pod is recreated: also add them to the chart's values");
 }
 
@@ -73,12 +74,12 @@ void add_disinheriting(Plan& plan, const History& history) {
                 .essential = false;
 }
 
-Facts with_client_settings(Facts facts, const Sides& sides) {
-    Result<Settings>& settings = facts.nodes[*facts.index_of(sides.target)].settings;
+InstanceState with_client_settings(InstanceState state, const Sides& sides) {
+    auto& settings = state.nodes[*state.index_of(sides.target)].settings;
     for (const char* name : client_settings)
-        if (const std::string* wanted = setting(*facts.find(sides.source), name); wanted != nullptr && settings)
-            settings->values[name] = *wanted;
-    return facts;
+        if (const std::string* wanted = state.node(sides.source)->find_setting(name); wanted != nullptr && settings)
+            (*settings)[name] = *wanted;
+    return state;
 }
 
 }  // namespace redisctl::migrate

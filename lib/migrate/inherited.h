@@ -2,9 +2,9 @@
 #pragma once
 
 #include "changes/plan/plan.h"
-#include "health/facts.h"
 #include "migrate/history.h"
 #include "migrate/sides.h"
+#include "model/instance_state.h"
 
 #include <string>
 #include <vector>
@@ -12,13 +12,13 @@
 namespace redisctl::migrate {
 
 // Appends steps that copy these from the source to all nodes of the new instance.
-void add_users(changes::Plan& plan, const failover::Facts& facts, const Sides& sides,
+void add_users(changes::Plan& plan, const InstanceState& state, const Sides& sides,
                const std::vector<std::string>& users, const std::vector<std::string>& dropped_rules);
-void add_client_settings(changes::Plan& plan, const failover::Facts& facts, const Sides& sides);
+void add_client_settings(changes::Plan& plan, const InstanceState& state, const Sides& sides);
 // Reverts the copied users and settings on the new instance.
 void add_disinheriting(changes::Plan& plan, const History& history);
 
 // The facts as they will be after add_client_settings(), for the checks.
-failover::Facts with_client_settings(failover::Facts facts, const Sides& sides);
+InstanceState with_client_settings(InstanceState state, const Sides& sides);
 
 }  // namespace redisctl::migrate

@@ -1,9 +1,9 @@
 #include "migrate/joined_instance.h"
 
 #include "kube/spotahome.h"
-#include "session/look.h"
-#include "topology/addresses.h"
-#include "topology/services.h"
+#include "model/addresses.h"
+#include "model/services.h"
+#include "observe/roles.h"
 
 #include <fmt/ranges.h>
 
@@ -54,21 +54,20 @@ void add_relay_aliases(fleet::Instance& instance, const Views& views) {
         if (!uses_relay(i)) continue;
         const redis::NodeView& view = *views.nodes[i];
         const std::string& host =
-            topology::is_loopback(view.master_host) ? instance.nodes[i].address.host : view.master_host;
+            model::is_loopback(view.master_host) ? instance.nodes[i].address.host : view.master_host;
         if (const auto top = top_node(!instance.nodes[i].of_other_system))
             instance.nodes[*top].aliases.push_back({host, static_cast<uint16_t>(*view.master_port)});
     }
 }
 
-std::vector<kube::Service> movable_services(const fleet::Instance& old, const topology::Picture& picture,
-                                            const fleet::Instance& other) {
+std::vector<kube::Service> movable_services(const InstanceState& old, const fleet::Instance& other) {
     std::vector<kube::Service> movable;
-    for (const topology::ServicePicture& seen : picture.services) {
+    for (const ServiceState& seen : old.routes) {
         const kube::Service& service =
             *std::ranges::find(old.services, seen.name, [](const kube::Service& one) { return one.meta.name; });
         const bool to_master = seen.type == "master" || (seen.type == "all" && old.nodes.size() == 1);
         // A headless Service gives the pods their DNS names, so it must stay.
-        if (to_master && service.cluster_ip != "None" && !topology::sentinel_port(service, old))
+        if (to_master && service.cluster_ip != "None" && !model::sentinel_port(service, old))
             movable.push_back(service);
     }
     for (const kube::Service& service : other.services)
@@ -110,7 +109,7 @@ Result<void> join_instances(const Context& context, std::vector<fleet::Instance>
         const bool in_one_cluster = !instances[0].ns.empty() && context.other_system().in_same_cluster();
         if (in_one_cluster && instances[0].ns == instances[1].ns)
             instances[0].movable_services =
-                movable_services(instances[0], picture_of(context, instances[0], views[0]), instances[1]);
+                movable_services(observe::state_of(context, instances[0], views[0]), instances[1]);
         append_instance(instances[0], std::move(instances[1]), in_one_cluster);
         std::ranges::move(views[1].nodes, std::back_inserter(views[0].nodes));
         std::ranges::move(views[1].sentinels, std::back_inserter(views[0].sentinels));

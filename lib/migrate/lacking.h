@@ -3,7 +3,7 @@
 #pragma once
 
 #include "base/result.h"
-#include "health/comparison.h"
+#include "rules/comparison.h"
 
 #include <string>
 #include <vector>
@@ -17,14 +17,14 @@ struct Lacking {
 };
 
 // Errors: why one of the two nodes could not be queried.
-inline Result<Lacking> lacking_in(const failover::Facts& facts, const std::string& source, const std::string& target) {
-    const health::Inspection *from = facts.inspection_of(source), *to = facts.inspection_of(target);
+inline Result<Lacking> lacking_in(const InstanceState& state, const std::string& source, const std::string& target) {
+    const ProcessState *from = state.inspected(source), *to = state.inspected(target);
     if (from == nullptr || to == nullptr) return fail(ErrorCode::timeout, "one of the two masters did not respond");
     TRY(from->modules);
     TRY(to->modules);
     if (from->commands.empty() || to->commands.empty()) return fail(ErrorCode::forbidden, "no reply to COMMAND INFO");
-    return Lacking{health::lacking_commands(*from, *to), health::lacking_modules(*from, *to),
-                   health::lacking_users(*from, *to)};
+    return Lacking{rules::lacking_commands(*from, *to), rules::lacking_modules(*from, *to),
+                   rules::lacking_users(*from, *to)};
 }
 
 }  // namespace redisctl::migrate

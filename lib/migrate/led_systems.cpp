@@ -12,7 +12,7 @@
 
 namespace redisctl::migrate {
 
-using namespace failover;
+using namespace changes;
 
 namespace {
 
@@ -32,24 +32,24 @@ Send acl_rule(const std::vector<std::string>& nodes, const char* rule) {
 
 }  // namespace
 
-bool is_led(const Facts& facts, const std::string& node) {
-    return !failover_of(node_named(facts, node)).empty();
+bool is_led(const InstanceState& state, const std::string& node) {
+    return !failover_of(node_named(state, node)).empty();
 }
 
-net::HostPort parking_of(const Facts& facts, const std::string& node) {
+net::HostPort parking_of(const InstanceState& state, const std::string& node) {
     net::HostPort parking{redis::parking_host, redis::parking_port};
-    if (is_led(facts, node)) parking.port = node_named(facts, node).address.port;
+    if (is_led(state, node)) parking.port = node_named(state, node).address.port;
     return parking;
 }
 
-bool is_let_go(const Facts& facts, const std::string& node) {
-    const redis::NodeView& view = *facts.view_of(node);
-    const net::HostPort parking = parking_of(facts, node);
+bool is_let_go(const InstanceState& state, const std::string& node) {
+    const redis::NodeView& view = *state.view_of(node);
+    const net::HostPort parking = parking_of(state, node);
     return view.role == redis::Role::replica && view.master_host == parking.host && view.master_port == parking.port;
 }
 
-OperatorSteps::OperatorSteps(const Facts& facts, const std::string& node)
-    : ns_(node_named(facts, node).ns), failover_(failover_of(node_named(facts, node))), side_(side_of(facts, node)) {}
+OperatorSteps::OperatorSteps(const InstanceState& state, const std::string& node)
+    : ns_(node_named(state, node).ns), failover_(failover_of(node_named(state, node))), side_(side_of(state, node)) {}
 
 void OperatorSteps::hold_off(Plan& plan, const std::vector<std::string>& nodes) const {
     if (failover_.empty()) return;
@@ -117,10 +117,10 @@ void OperatorSteps::await(Plan& plan, Condition sign) const {
     step.essential = false;
 }
 
-std::vector<kube::Access> access_to_led(const Facts& facts, bool of_other_system) {
+std::vector<kube::Access> access_to_led(const InstanceState& state, bool of_other_system) {
     std::vector<kube::Access> needed;
     std::set<std::string> known;
-    for (const fleet::Node& node : facts.instance.nodes)
+    for (const NodeState& node : state.nodes)
         if (const std::string failover = failover_of(node); !failover.empty() &&
                                                             (of_other_system || !node.of_other_system) &&
                                                             known.insert(node.ns + "/" + failover).second)

@@ -9,8 +9,8 @@
 #pragma once
 
 #include "changes/plan/plan.h"
-#include "health/facts.h"
 #include "kube/api_error.h"
+#include "model/instance_state.h"
 #include "net/endpoint.h"
 
 #include <string>
@@ -18,17 +18,17 @@
 
 namespace redisctl::migrate {
 
-bool is_led(const failover::Facts& facts, const std::string& node);
+bool is_led(const InstanceState& state, const std::string& node);
 
 // The unused address that a detached node replicates from. The operator connects to its own pods on the bootstrapNode's
 // port (service/redis/client.go MakeSlaveOfWithPort), so they use their own port, as they do at startup.
-net::HostPort parking_of(const failover::Facts& facts, const std::string& node);
-bool is_let_go(const failover::Facts& facts, const std::string& node);
+net::HostPort parking_of(const InstanceState& state, const std::string& node);
+bool is_let_go(const InstanceState& state, const std::string& node);
 
 // Adds steps for the operator of one node's system at the end of a plan; none where it has no operator.
 class OperatorSteps {
   public:
-    OperatorSteps(const failover::Facts& facts, const std::string& node);
+    OperatorSteps(const InstanceState& state, const std::string& node);
 
     // Keeps the operator from changing the role of any node, or only of this one, to which it may still attach the
     // others.
@@ -61,6 +61,6 @@ class OperatorSteps {
 };
 
 // `of_other_system`: the new system's RedisFailover is in the same cluster.
-std::vector<kube::Access> access_to_led(const failover::Facts& facts, bool of_other_system);
+std::vector<kube::Access> access_to_led(const InstanceState& state, bool of_other_system);
 
 }  // namespace redisctl::migrate

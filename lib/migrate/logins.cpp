@@ -8,11 +8,11 @@ namespace redisctl::migrate {
 
 using changes::LogInAs;
 
-Lending lending_to(const failover::NodeFacts& replica, const std::optional<Result<void>>& admitted,
+Lending lending_to(const NodeState& replica, const std::optional<Result<void>>& admitted,
                    const std::optional<redis::Login>& own) {
     if (!admitted || *admitted) return Lending::none;
     if (!replica.settings) return Lending::refused;
-    const Secret& now = replica.settings->master_password;
+    const Secret& now = replica.link_password;
     if (now.empty()) return Lending::to_empty;
     return own && own->password == now ? Lending::to_own : Lending::refused;
 }
@@ -67,11 +67,11 @@ void add_followers_login(changes::Plan& plan, const std::vector<std::string>& re
             .undo = {LogInAs{replica, before}};
 }
 
-std::optional<LogInAs> giving_back(const failover::NodeFacts& replica, const std::string& name,
+std::optional<LogInAs> giving_back(const NodeState& replica, const std::string& name,
                                    const std::optional<redis::Login>& own, const std::optional<redis::Login>& others) {
     const Secret none;
     const Secret &its = own ? own->password : none, &theirs = others ? others->password : none;
-    if (!replica.settings || its == theirs || !(replica.settings->master_password == theirs)) return std::nullopt;
+    if (!replica.settings || its == theirs || !(replica.link_password == theirs)) return std::nullopt;
     return LogInAs{name, own ? name : ""};
 }
 

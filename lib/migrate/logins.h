@@ -3,7 +3,7 @@
 #pragma once
 
 #include "changes/plan/plan.h"
-#include "health/facts.h"
+#include "model/instance_state.h"
 #include "redis/connection.h"
 
 #include <optional>
@@ -21,7 +21,7 @@ enum class Lending {
 
 // Decides how the replica's masterauth must change. `admitted`: the result of testing it on the future master, if it
 // was tested. `own`: redisctl's login for the replica.
-Lending lending_to(const failover::NodeFacts& replica, const std::optional<Result<void>>& admitted,
+Lending lending_to(const NodeState& replica, const std::optional<Result<void>>& admitted,
                    const std::optional<redis::Login>& own);
 
 // Appends a step that sets the replica's masterauth to redisctl's login for `master`, unless none is needed.
@@ -38,7 +38,7 @@ void add_followers_login(changes::Plan& plan, const std::vector<std::string>& re
                          const std::string& before);
 
 // The action that restores the replica's own masterauth; nullopt unless it has the other instance's password.
-std::optional<changes::LogInAs> giving_back(const failover::NodeFacts& replica, const std::string& name,
+std::optional<changes::LogInAs> giving_back(const NodeState& replica, const std::string& name,
                                             const std::optional<redis::Login>& own,
                                             const std::optional<redis::Login>& others);
 

@@ -45,7 +45,6 @@ namespace {
 
 using changes::Check;
 using changes::Plan;
-using failover::Facts;
 
 std::string name_of(Verb verb) {
     return std::array{start_command, switch_command, back_command, finish_command, cancel_command}.at(
@@ -59,20 +58,20 @@ class Migration {
 
     Result<changes::Ended> run() {
         TRY_ASSIGN(const Places places, places_of(context_, options_.target));
-        const observe::AccessNeeded needed = [&](const Facts& known) {
+        const observe::AccessNeeded needed = [&](const InstanceState& known) {
             std::vector<kube::Access> all = failover::access_needed(known, options_.of_switch);
             std::ranges::move(access_to_led(known, options_.target.in_same_cluster()), std::back_inserter(all));
             return all;
         };
-        TRY_ASSIGN(one_, observe::for_change(context_, needed));
-        Facts& facts = one_->facts;
-        change_.examined(facts.instance, facts.picture);
-        const Result<Sides> sides = sides_of(facts, places);
+        TRY_ASSIGN(state_, observe::for_change(context_, needed));
+        InstanceState& state = state_;
+        change_.examined(state);
+        const Result<Sides> sides = sides_of(state, places);
         if (!sides) return change_.refuse(sides.error());
         sides_ = *sides;
-        history_ = history_of(context_, facts, sides_);
-        returned_ = history_.old_one_returned(facts, sides_);
-        mark_new_hosts(facts, sides_,
+        history_ = history_of(context_, state, sides_);
+        returned_ = history_.old_one_returned(state, sides_);
+        mark_new_hosts(state, sides_,
                        history_.changes.empty() ? std::vector<std::string>() : history_.changes.front().plan.new_nodes);
         if (returned_ && verb_ != Verb::finish)
             return not_now(
@@ -81,8 +80,8 @@ class Migration {
                     sides_.target, sides_.source),
                 "finish");
         // While both nodes are masters, the observation cannot choose one, so set it explicitly.
-        facts.master = returned_ ? sides_.target : sides_.master();
-        TRY(observe::try_logins(context_.fleet(), facts, Deadline::after(Millis(5'000))));
+        state.masters.current = returned_ ? sides_.target : sides_.master();
+        TRY(observe::try_logins(context_.fleet(), state, Deadline::after(Millis(5'000))));
         if (verb_ == Verb::start) return start();
         if (verb_ == Verb::move) return move(Stage::follows, sides_.source, sides_.target);
         if (verb_ == Verb::back) return move(Stage::moved, sides_.target, sides_.source);
@@ -91,8 +90,8 @@ class Migration {
 
   private:
     Result<void> none_unfinished() {
-        const Facts& facts = one_->facts;
-        return changes::none_unfinished(context_.environment(), identify(context_, facts.instance, facts.picture));
+        const InstanceState& state = state_;
+        return changes::none_unfinished(context_.environment(), identify(context_, state));
     }
 
     // Refuses a command that does not apply to the migration's current stage.
@@ -106,10 +105,10 @@ class Migration {
         if (sides_.stage == Stage::follows) return await_data(change_.nothing_to_do());
         if (sides_.stage == Stage::moved)
             return not_now(fmt::format("{} has already taken over from {}", sides_.target, sides_.source), "back");
-        const Facts& facts = one_->facts;
-        const bool translated = needs_translation(facts, sides_);
-        if ((options_.relayed && is_led(facts, sides_.source)) ||
-            ((options_.relayed || translated) && is_led(facts, sides_.target)))
+        const InstanceState& state = state_;
+        const bool translated = needs_translation(state, sides_);
+        if ((options_.relayed && is_led(state, sides_.source)) ||
+            ((options_.relayed || translated) && is_led(state, sides_.target)))
             return change_.refuse(
                 {ErrorCode::refused, "an instance managed by an operator cannot be migrated through a relay",
                  "the operator makes all its nodes replicate from the other instance, but the relay serves only one "
@@ -118,7 +117,7 @@ class Migration {
                      ? "allow direct connections between the two instances, and omit --link"
                      : "stop the clients that write, and restore a backup on the new instance: " + Hint("backup rdb"),
                  "LED"});
-        const failover::NodeFacts& target = *facts.find(sides_.target);
+        const NodeState& target = *state.node(sides_.target);
         // A `migrate start` that was killed while it relayed the RDB leaves the target a replica.
         if (target.view->role != redis::Role::master)
             if (const Result<void> clear = none_unfinished(); !clear) return change_.refuse(clear.error());
@@ -127,9 +126,9 @@ class Migration {
         start_.other_password = other_password();
         start_.second_password = start_.other_password && knows_both_passwords();
         start_.copy_settings = options_.copy_settings;
-        Result<Lacking> lacking = lacking_in(facts, sides_.source, sides_.target);
+        Result<Lacking> lacking = lacking_in(state, sides_.source, sides_.target);
         // The operator's probes log in as the user "pinger" (operator/redisfailover/service/generator.go).
-        if (lacking && is_led(facts, sides_.source)) std::erase(lacking->users, "pinger");
+        if (lacking && is_led(state, sides_.source)) std::erase(lacking->users, "pinger");
         UnknownRules rules;
         if (options_.copy_users) {
             if (!lacking) return change_.refuse(lacking.error());
@@ -149,12 +148,12 @@ class Migration {
             else
                 untranslated = begun.error();
         }
-        const Facts then = options_.copy_settings ? with_client_settings(facts, sides_) : facts;
+        const InstanceState then = options_.copy_settings ? with_client_settings(state, sides_) : state;
         std::vector<Check> checks = start_checks({then, sides_, lacking, start_.lending, options_.replace_all,
                                                   translated ? &untranslated : nullptr, options_.relayed,
                                                   start_.over_tls, has_tls(sides_.target), rules.refused});
         TRY(override_start_checks(checks, options_.of_switch.overrides));
-        Plan plan = plan_start(facts, sides_, start_);
+        Plan plan = plan_start(state, sides_, start_);
         const int64_t keys = redis::count_keys(target.info);
         if (keys > 0)
             plan.notes.push_back(
@@ -178,8 +177,7 @@ class Migration {
         if (!started || change_.is_dry_run()) return started;
         changes::Report& report = started->report;
         if (report.outcome != done && report.outcome != noop) return started;
-        const int64_t followers =
-            is_led(one_->facts, sides_.target) ? std::ssize(side_of(one_->facts, sides_.target)) : 1;
+        const int64_t followers = is_led(state_, sides_.target) ? std::ssize(side_of(state_, sides_.target)) : 1;
         const Result<Copy> copy = await_copy(context_, node(sides_.source), node(sides_.target), sides_, followers,
                                              Deadline::after(options_.copied_in));
         if (!copy) {
@@ -202,58 +200,58 @@ class Migration {
                            verb_ == Verb::back ? "status" : "start");
         if (sides_.stage != wanted) return change_.nothing_to_do();
         TRY_ASSIGN(const MoveInput input, move_input(from, to));
-        Facts facts = one_->facts;
-        leave_out_sentinels(facts, [&](const fleet::Node& sentinel) {
+        InstanceState state = state_;
+        leave_out_sentinels(state, [&](const fleet::Node& sentinel) {
             return input.old_ones_left_out || sentinel.of_other_system ||
-                   has_sentinel(input.councils.new_ones, sentinel.name);
+                   has_sentinel(input.groups.new_ones, sentinel.name);
         });
-        const bool all_left_out = facts.sentinels.empty() && !one_->facts.sentinels.empty();
+        const bool all_left_out = state.sentinels.empty() && !state_.sentinels.empty();
         const std::string way_out = input.back ? fmt::format("{} is missing data: keep using {}", to, from)
                                                : sides_.line("cancel") + "\n" + sides_.line("start");
         failover::SwitchOptions options = options_.of_switch;
         options.probe = options.probe && replicates_own_keys();
-        if (failover::watched_by_sentinels(facts)) options.engine = engine_beside_sentinels(facts, to, options);
-        TRY_ASSIGN(std::vector<Check> checks, switch_checks(facts, to, options, input.lending, way_out));
+        if (model::watched_by_sentinels(state)) options.engine = failover::choose_migration_engine(state, to, options);
+        TRY_ASSIGN(std::vector<Check> checks, switch_checks(state, to, options, input.lending, way_out));
         std::erase_if(checks, [&](const Check& check) {
             return (check.name == failover::check_names::sentinels &&
-                    (all_left_out || (input.back && !input.councils.new_ones.empty()))) ||
+                    (all_left_out || (input.back && !input.groups.new_ones.empty()))) ||
                    (check.name == failover::check_names::tls_replication && input.door);
         });
-        if (!input.back) check_way_back(facts, sides_, checks);
+        if (!input.back) check_way_back(state, sides_, checks);
         // Behind NAT the master knows no usable address of its replica, so it could not replicate from it after the
         // switch.
         for (Check& check : checks)
             if (check.name == failover::check_names::target_announced && !input.door && !input.back &&
-                facts.view_of(to)->link_up == true)
+                state.view_of(to)->link_up == true)
                 check.hint = sides_.line("cancel") + "\n" + sides_.line("relay");
         if (!change_.is_dry_run()) {
             TRY_ASSIGN(const bool again, settling_.look_again(context_, checks, !history_.steps("forget").empty()));
             if (again) return run();
         }
-        return run_plan(plan_move(facts, history_, input, options), checks, "the switch");
+        return run_plan(plan_move(state, history_, input, options), checks, "the switch");
     }
 
     Result<MoveInput> move_input(const std::string& from, const std::string& to) {
-        const Facts& facts = one_->facts;
+        const InstanceState& state = state_;
         MoveInput input;
         input.operation = change_.id();
         input.target = to;
-        input.target_flags = flags_to(context_, facts.instance, node(to));
+        input.target_flags = flags_to(context_, state, node(to));
         input.back = verb_ == Verb::back;
-        input.lending = lending_to(*facts.find(from), facts.find(to)->admits_master, login_at(from));
+        input.lending = lending_to(*state.node(from), state.node(to)->admits_master, login_at(from));
         input.other_password = other_password();
         const fleet::OtherSystem& other = context_.other_system();
         input.across = other.given() && !(context_.in_kubernetes() && other.in_same_cluster());
-        input.councils = councils_of(facts, history_);
+        input.groups = sentinel_groups_of(state, history_);
         // The ACL rule that blocks the operator would also block a promotion by Sentinel.
-        const bool promotes = input.councils.old_ones.size() == 1 ||
+        const bool promotes = input.groups.old_ones.size() == 1 ||
                               options_.of_switch.engine == changes::engines::fenced ||
-                              !failover::why_no_failover_command(facts, to, options_.of_switch.overrides).empty();
-        const bool promotes_led = promotes && is_led(facts, sides_.target);
-        input.old_ones_left_out = sides_.door || is_led(facts, sides_.source) || promotes_led;
+                              !failover::why_no_failover_command(state, to, options_.of_switch.overrides).empty();
+        const bool promotes_led = promotes && is_led(state, sides_.target);
+        input.old_ones_left_out = sides_.door || is_led(state, sides_.source) || promotes_led;
         if (sides_.door) {
             TRY_ASSIGN(input.door, door_beside(node(from), input.back ? relay_port_to_old : relay_port_to_new));
-            if (input.back) input.councils.old_ones = told_to_forget(facts, history_, switch_command);
+            if (input.back) input.groups.old_ones = told_to_forget(state, history_, switch_command);
         }
         TRY_ASSIGN(input.routes, routes_to(node(to)));
         if (input.back)
@@ -263,22 +261,22 @@ class Migration {
             input.next = {"to switch back: " + sides_.line("back"),
                           "when all clients have moved: " + sides_.line("finish")};
         // The Sentinels' settings are in the journal of `migrate start`, which is on another machine.
-        if (!input.back && !is_led(facts, to) && input.councils.new_ones.empty() &&
-            std::ranges::any_of(facts.instance.sentinels, &fleet::Node::of_other_system))
+        if (!input.back && !is_led(state, to) && input.groups.new_ones.empty() &&
+            std::ranges::any_of(state.sentinels, &fleet::Node::of_other_system))
             input.next.push_back("the new instance's Sentinels are not monitoring the master yet: " +
                                  Hint("status", input.target_flags));
         return input;
     }
 
     Result<Routes> routes_to(const fleet::Node& to) {
-        const Facts& facts = one_->facts;
-        if (!options_.of_switch.move_services || facts.instance.movable_services.empty()) return Routes();
+        const InstanceState& state = state_;
+        if (!options_.of_switch.move_services || state.movable_services.empty()) return Routes();
         kube::Client& client = *context_.client();
         const Deadline deadline = Deadline::after(Millis(10'000));
         TRY_ASSIGN(const kube::Pod pod, kube::await(client, kube::read_pod(client, to.ns, to.pod, deadline), deadline));
-        if (verb_ == Verb::back) return routes_back(facts, pod);
+        if (verb_ == Verb::back) return routes_back(state, pod);
         const bool tls = has_tls(sides_.source) || has_tls(sides_.target);
-        return routes_there(facts, to, pod,
+        return routes_there(state, to, pod,
                             other_password() ? "the new instance has a different password"
                             : tls            ? "clients may not accept the new instance's certificate"
                                              : "");
@@ -288,11 +286,11 @@ class Migration {
         if (sides_.stage == Stage::follows)
             return not_now(fmt::format("{} is still the master", sides_.source), "switch");
         if (sides_.stage == Stage::apart && !returned_) return nothing_to_end();
-        const std::vector<changes::Monitor> sentinels = councils_of(one_->facts, history_).old_ones;
+        const std::vector<changes::Monitor> sentinels = sentinel_groups_of(state_, history_).old_ones;
         TRY_ASSIGN(std::vector<Check> checks,
-                   check_sentinel_clients(context_, one_->facts, sentinels, options_.of_switch.overrides));
+                   check_sentinel_clients(context_, state_, sentinels, options_.of_switch.overrides));
         return run_plan(
-            plan_finish(one_->facts, sides_, history_, own_logins()), std::move(checks), finish_command,
+            plan_finish(state_, sides_, history_, own_logins()), std::move(checks), finish_command,
             returned_ ? fmt::format("Writes that {} accepted since its restart will not be migrated. ", sides_.source)
                       : "");
     }
@@ -300,9 +298,9 @@ class Migration {
     Result<changes::Ended> cancel() {
         if (sides_.stage == Stage::moved)
             return not_now(fmt::format("{} is already the master", sides_.target), "back");
-        const bool let_go = is_let_go(one_->facts, sides_.source);
+        const bool let_go = is_let_go(state_, sides_.source);
         if (sides_.stage == Stage::apart && (history_.changes.empty() || let_go)) return nothing_to_end();
-        Plan plan = plan_cancel(one_->facts, sides_, history_, own_logins());
+        Plan plan = plan_cancel(state_, sides_, history_, own_logins());
         // Cancelling also cleans up after a killed `migrate start`, as abort would. The target may still replicate from
         // that run's relay address.
         for (const changes::Recorded& start : history_.changes) {
@@ -331,18 +329,18 @@ class Migration {
                                     std::string warning = {}) {
         plan.checks = std::move(checks);
         plan.other = context_.other_system();
-        plan.new_nodes = side_of(one_->facts, sides_.target);
+        plan.new_nodes = side_of(state_, sides_.target);
         std::ranges::sort(plan.sentinels);
         plan.sentinels.erase(std::unique(plan.sentinels.begin(), plan.sentinels.end()), plan.sentinels.end());
         // On plain hosts, Sentinels that monitor nothing cannot be discovered, so add them by name.
-        fleet::Instance instance = one_->facts.instance;
+        InstanceState state = state_;
         for (const std::string& name : plan.sentinels) {
-            if (std::ranges::find(instance.sentinels, name, &fleet::Node::name) != instance.sentinels.end()) continue;
+            if (state.sentinel(name) != nullptr) continue;
             TRY_ASSIGN(const net::HostPort address, net::parse_host_port(name, 26379));
-            instance.sentinels.push_back(fleet::host_node(address, fleet::NodeKind::sentinel));
+            state.add_sentinel(fleet::host_node(address, fleet::NodeKind::sentinel));
             if (!plan.other.hosts.empty()) plan.other.sentinels.push_back(name);
         }
-        change_.examined(instance, one_->facts.picture);
+        change_.examined(state);
         return change_.run(std::move(plan), {.what = std::string(what),
                                              .consent = {std::move(warning)},
                                              .writes_lock_key = replicates_own_keys(),
@@ -351,11 +349,11 @@ class Migration {
 
     // Probe and lock keys have an expiry. If the old master drops one, the data check refuses the next switch.
     bool replicates_own_keys() const {
-        return !failover::drops_expiring_keys(one_->facts.view_of(sides_.source)->version,
-                                              one_->facts.view_of(sides_.target)->version);
+        return !failover::drops_expiring_keys(state_.view_of(sides_.source)->version,
+                                              state_.view_of(sides_.target)->version);
     }
 
-    const fleet::Node& node(const std::string& name) const { return node_named(one_->facts, name); }
+    const fleet::Node& node(const std::string& name) const { return node_named(state_, name); }
 
     bool has_tls(const std::string& name) const { return context_.tls(node(name)).has_value(); }
 
@@ -375,11 +373,11 @@ class Migration {
     }
 
     std::vector<changes::LogInAs> own_logins() const {
-        const Facts& facts = one_->facts;
+        const InstanceState& state = state_;
         std::vector<changes::LogInAs> logins;
         for (const auto& [top, other] : {std::pair{sides_.source, sides_.target}, {sides_.target, sides_.source}})
-            for (const std::string& name : side_of(facts, top))
-                if (auto login = giving_back(*facts.find(name), name, login_at(top), login_at(other)))
+            for (const std::string& name : side_of(state, top))
+                if (auto login = giving_back(*state.node(name), name, login_at(top), login_at(other)))
                     logins.push_back(std::move(*login));
         return logins;
     }
@@ -388,7 +386,7 @@ class Migration {
     const Options& options_;
     Verb verb_;
     changes::Change change_;
-    std::optional<observe::OneInstance> one_;
+    InstanceState state_;
     Sides sides_;
     History history_;
     bool returned_ = false;  // History::old_one_returned

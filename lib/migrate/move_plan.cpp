@@ -23,15 +23,16 @@ namespace {
 
 class MovePlanner {
   public:
-    MovePlanner(const Facts& facts, const History& history, const MoveInput& input, const SwitchOptions& options)
-        : facts_(facts),
+    MovePlanner(const InstanceState& state, const History& history, const MoveInput& input,
+                const SwitchOptions& options)
+        : state_(state),
           history_(history),
           input_(input),
           options_(options),
-          from_(facts.master),
+          from_(state.masters.current),
           to_(input.target),
-          left_(facts, from_),
-          entered_(facts, to_) {}
+          left_(state, from_),
+          entered_(state, to_) {}
 
     Plan plan() {
         plan_ = plain_switch();
@@ -63,21 +64,21 @@ class MovePlanner {
     // Under an operator, use the IP: its Sentinels do not resolve host names, and it identifies its master by IP.
     net::HostPort new_address() const {
         if (input_.door) return *input_.door;
-        const bool by_ip = (is_led(facts_, from_) || is_led(facts_, to_)) && !node_named(facts_, to_).pod.empty();
-        return by_ip ? node_named(facts_, to_).address : address_to_follow(facts_, to_);
+        const bool by_ip = (is_led(state_, from_) || is_led(state_, to_)) && !node_named(state_, to_).pod.empty();
+        return by_ip ? node_named(state_, to_).address : address_to_follow(state_, to_);
     }
 
     // Whether the switch attaches this replica to the target. Each instance normally keeps its replicas chained to its
     // own former master. The target's replicas move if they replicate directly from the current master, as Sentinels
     // may have arranged or an operator may at any time. So do all plain hosts that Sentinels would move anyway.
     bool goes_along(const std::string& node, bool watched) const {
-        const bool belongs = node_named(facts_, node).of_other_system == node_named(facts_, to_).of_other_system ||
-                             (watched && facts_.instance.other_system.empty());
-        return belongs && (facts_.picture.nodes[*facts_.index_of(node)].master_node == from_ || is_led(facts_, node));
+        const bool belongs = node_named(state_, node).of_other_system == node_named(state_, to_).of_other_system ||
+                             (watched && state_.other_system.empty());
+        return belongs && (state_.nodes[*state_.index_of(node)].master_node == from_ || is_led(state_, node));
     }
 
     SwitchInput switch_input() const {
-        SwitchInput cast = switch_input_for(facts_, to_);
+        SwitchInput cast = switch_input_for(state_, to_);
         cast.command = input_.back ? back_command : switch_command;
         cast.operation = input_.operation;
         std::erase_if(cast.others,
@@ -98,15 +99,15 @@ class MovePlanner {
         cast.notes.push_back(fmt::format(
             "after the switch, {} must connect to {}{}: {}", cast.services.empty() ? "clients" : "all other clients",
             to_, input_.other_password ? ", using its password" : "", Hint("uri", input_.target_flags)));
-        if (!input_.back && councils_meet())
+        if (!input_.back && groups_meet())
             cast.notes.emplace_back(
                 "the Sentinels of both instances will monitor the same master and may not reach a majority: finish the "
                 "migration soon");
         return cast;
     }
 
-    bool councils_meet() const {
-        return !input_.door && !input_.councils.old_ones.empty() && !input_.councils.new_ones.empty();
+    bool groups_meet() const {
+        return !input_.door && !input_.groups.old_ones.empty() && !input_.groups.new_ones.empty();
     }
 
     std::string why_no_failover(const SwitchInput& cast) const {
@@ -116,7 +117,7 @@ class MovePlanner {
         if (input_.across && cast.target.listed_host != cast.target.host)
             return fmt::format("{} lists {} under the address {}, which may not be reachable", from_, to_,
                                cast.target.listed_host);
-        return why_no_failover_command(facts_, to_, options_.overrides);
+        return why_no_failover_command(state_, to_, options_.overrides);
     }
 
     Plan plain_switch() const {
@@ -133,15 +134,15 @@ class MovePlanner {
     Plan preparing() const {
         Plan part;
         if (input_.back)
-            add_unwatching(part, input_.councils.new_ones);
+            add_unwatching(part, input_.groups.new_ones);
         else if (input_.door)
-            add_unwatching(part, input_.councils.old_ones);
+            add_unwatching(part, input_.groups.old_ones);
         add_lending(part, input_.lending, from_, to_);
         for (const std::string& top : {from_, to_})
-            if (input_.other_password && is_led(facts_, top))
-                add_followers_login(part, replicas_of(facts_, top), to_, from_);
-        if (input_.door) add_replication_tls(part, facts_, from_, false);
-        if (refused_commands(facts_.find(from_)->info).value_or(0) != 0)
+            if (input_.other_password && is_led(state_, top))
+                add_followers_login(part, replicas_of(state_, top), to_, from_);
+        if (input_.door) add_replication_tls(part, state_, from_, false);
+        if (refused_commands(state_.node(from_)->info).value_or(0) != 0)
             add_step(
                 part, "count-anew",
                 fmt::format("Reset the statistics of {}, to count the commands that it rejects from now on.", from_),
@@ -161,7 +162,7 @@ class MovePlanner {
     Plan leading_clients() const {
         Plan part;
         if (input_.old_ones_left_out && !input_.door) {
-            std::vector<Monitor> moved = input_.councils.old_ones;
+            std::vector<Monitor> moved = input_.groups.old_ones;
             for (Monitor& one : moved) {
                 const net::HostPort address = new_address();
                 one.forget = {one.master};
@@ -170,9 +171,9 @@ class MovePlanner {
             add_watching(part, moved);
         }
         if (!input_.back)
-            add_watching(part, input_.councils.new_ones);
+            add_watching(part, input_.groups.new_ones);
         else if (input_.door)
-            add_watching(part, input_.councils.old_ones);
+            add_watching(part, input_.groups.old_ones);
         for (const MovedService& service : input_.routes.behind) add_route(part, service, to_);
         return part;
     }
@@ -184,19 +185,19 @@ class MovePlanner {
         left_.lead(part, new_address(), to_);
         left_.let_in(part);
         if (!input_.back) left_.lead_sentinels(part, new_address());
-        (input_.back ? entered_ : left_).await_sentinels(part, input_.councils.old_ones, new_address());
-        add_own_settings(part, facts_, history_, to_);
-        const bool watched = !input_.councils.old_ones.empty() || (!input_.back && !input_.councils.new_ones.empty());
-        if (watched && !input_.door) add_barring(part, facts_, from_);
+        (input_.back ? entered_ : left_).await_sentinels(part, input_.groups.old_ones, new_address());
+        add_own_settings(part, state_, history_, to_);
+        const bool watched = !input_.groups.old_ones.empty() || (!input_.back && !input_.groups.new_ones.empty());
+        if (watched && !input_.door) add_barring(part, state_, from_);
         if (!input_.back) return part;
         // An operator resets its Sentinels at each reconciliation while they list too many peers.
-        if (councils_meet() && !is_led(facts_, to_))
-            add_forgetting(part, input_.councils.old_ones, "the new instance's Sentinels", {});
-        if (options_.move_services) add_no_own_selectors(part, facts_);
+        if (groups_meet() && !is_led(state_, to_))
+            add_forgetting(part, input_.groups.old_ones, "the new instance's Sentinels", {});
+        if (options_.move_services) add_no_own_selectors(part, state_);
         return part;
     }
 
-    const Facts& facts_;
+    const InstanceState& state_;
     const History& history_;
     const MoveInput& input_;
     const SwitchOptions& options_;
@@ -207,19 +208,9 @@ class MovePlanner {
 
 }  // namespace
 
-std::string engine_beside_sentinels(const Facts& facts, const std::string& target, const SwitchOptions& options) {
-    // Each Sentinel must know a peer, because its hello is sent in a peer's name.
-    const bool all_can_be_told =
-        facts.sentinels.size() > 1 && std::ranges::all_of(facts.sentinels, [](const auto& one) {
-            return one.word && one.word->memory && !one.word->memory->sentinels.empty();
-        });
-    const bool by_servers =
-        options.engine != changes::engines::fenced && why_no_failover_command(facts, target, options.overrides).empty();
-    return all_can_be_told && by_servers ? changes::engines::sentinel_ahead : changes::engines::sentinel;
-}
-
-Plan plan_move(const Facts& facts, const History& history, const MoveInput& input, const SwitchOptions& options) {
-    return MovePlanner(facts, history, input, options).plan();
+Plan plan_move(const InstanceState& state, const History& history, const MoveInput& input,
+               const SwitchOptions& options) {
+    return MovePlanner(state, history, input, options).plan();
 }
 
 }  // namespace redisctl::migrate

@@ -2,8 +2,8 @@
 
 #include "changes/plan/same_system.h"
 #include "migrate/history.h"
+#include "observe/roles.h"
 #include "session/identity.h"
-#include "session/look.h"
 
 #include <utility>
 #include <vector>
@@ -15,9 +15,9 @@ namespace {
 // After the switch the Sentinels name the new master, and only the journal knows the old one.
 Result<net::HostPort> source_by_sentinels(Context& context) {
     Context plain("migrate", context.globals(), context);
-    TRY_ASSIGN(const Look seen, look(plain));
-    const changes::SystemId system = identify(plain, seen.found.inventory.instances.front(), seen.pictures.front());
-    std::string source = seen.pictures.front().master;
+    TRY_ASSIGN(const Observation seen, observe::roles(plain));
+    const changes::SystemId system = identify(plain, seen.state());
+    std::string source = seen.state().masters.agreed;
     for (const changes::Recorded& change : recorded_migrations(context.environment())) {
         if (!changes::concerns(change, system)) continue;
         if (change.plan.command == switch_command) source = change.plan.from;
@@ -69,10 +69,9 @@ Result<Places> places_of(Context& context, const fleet::OtherSystem& target) {
     return places;
 }
 
-Hint::Words flags_to(Context& context, const fleet::Instance& instance, const fleet::Node& node) {
+Hint::Words flags_to(Context& context, const InstanceState& state, const fleet::Node& node) {
     if (node.pod.empty()) return {"--host", node.name};
-    std::vector<std::string> words{"-n", node.ns, "--instance",
-                                   node.of_other_system ? instance.other_system : instance.name};
+    std::vector<std::string> words{"-n", node.ns, "--instance", node.of_other_system ? state.other_system : state.name};
     if (const fleet::OtherSystem& other = context.other_system(); node.of_other_system && !other.in_same_cluster()) {
         words.insert(words.end(), {"--context", context.fleet().client_of(node)->config().context});
         if (!other.kubeconfig.empty()) words.insert(words.end(), {"--kubeconfig", other.kubeconfig});

@@ -22,6 +22,6 @@ Hint::Words flags_of(const fleet::OtherSystem& system);
 Result<Places> places_of(Context& context, const fleet::OtherSystem& target);
 
 // The target flags that select this node's instance: "--host db1:6379", "-n shop --instance redis".
-Hint::Words flags_to(Context& context, const fleet::Instance& instance, const fleet::Node& node);
+Hint::Words flags_to(Context& context, const InstanceState& state, const fleet::Node& node);
 
 }  // namespace redisctl::migrate

@@ -2,10 +2,10 @@
 #pragma once
 
 #include "changes/plan/plan.h"
-#include "health/facts.h"
 #include "migrate/history.h"
 #include "migrate/logins.h"
 #include "migrate/sides.h"
+#include "model/instance_state.h"
 #include "net/endpoint.h"
 
 #include <optional>
@@ -25,16 +25,16 @@ struct StartOptions {
     std::optional<net::HostPort> copied_through = {};  // a Translation's address; nullopt: direct sync
     std::optional<net::HostPort> door = {};            // relay address of the source; nullopt: direct
 };
-// The target becomes a replica of the source, which is facts.master.
-changes::Plan plan_start(const failover::Facts& facts, const Sides& sides, const StartOptions& options);
+// The target becomes a replica of the source, which is masters.current.
+changes::Plan plan_start(const InstanceState& state, const Sides& sides, const StartOptions& options);
 
 // Detaches the target from the source, and empties it again. `own_logins`: the actions that restore each temporary
 // masterauth.
-changes::Plan plan_cancel(const failover::Facts& facts, const Sides& sides, const History& history,
+changes::Plan plan_cancel(const InstanceState& state, const Sides& sides, const History& history,
                           const std::vector<changes::LogInAs>& own_logins);
 
 // Detaches the source from the target, and leaves it read-only.
-changes::Plan plan_finish(const failover::Facts& facts, const Sides& sides, const History& history,
+changes::Plan plan_finish(const InstanceState& state, const Sides& sides, const History& history,
                           const std::vector<changes::LogInAs>& own_logins);
 
 }  // namespace redisctl::migrate

@@ -19,13 +19,12 @@ namespace redisctl::migrate {
 
 namespace {
 
-const topology::NodePicture& state_of(const failover::Facts& facts, const std::string& node) {
-    return facts.picture.nodes[*facts.index_of(node)];
+const NodeState& state_of(const InstanceState& state, const std::string& node) {
+    return state.nodes[*state.index_of(node)];
 }
 
 // `follows`: this side replicates from the other one.
-SideState read_side(const topology::NodePicture& node, const fleet::Outcome& outcome, bool follows,
-                    Progress& progress) {
+SideState read_side(const NodeState& node, const fleet::Outcome& outcome, bool follows, Progress& progress) {
     SideState side{node.name, node.view->server, node.view->version, {}, {}};
     if (follows) {
         progress.follower = node.name;
@@ -48,38 +47,35 @@ SideState read_side(const topology::NodePicture& node, const fleet::Outcome& out
     return side;
 }
 
-void read_sides(Context& context, const failover::Facts& facts, Progress& progress) {
+void read_sides(Context& context, const InstanceState& state, Progress& progress) {
     const Sides& sides = progress.sides;
     const std::vector<redis::Request> requests{{"INFO", "keyspace"}, {"INFO", "stats"}, {"CLIENT", "LIST"}};
-    const std::vector<fleet::Call> calls{{&node_named(facts, sides.source), requests},
-                                         {&node_named(facts, sides.target), requests}};
+    const std::vector<fleet::Call> calls{{&node_named(state, sides.source), requests},
+                                         {&node_named(state, sides.target), requests}};
     const std::vector<fleet::Outcome> outcomes = context.ask(calls);
-    progress.source = read_side(state_of(facts, sides.source), outcomes[0], sides.stage == Stage::moved, progress);
-    progress.target = read_side(state_of(facts, sides.target), outcomes[1], sides.stage == Stage::follows, progress);
+    progress.source = read_side(state_of(state, sides.source), outcomes[0], sides.stage == Stage::moved, progress);
+    progress.target = read_side(state_of(state, sides.target), outcomes[1], sides.stage == Stage::follows, progress);
 }
 
 // Adds the findings and the next commands.
-void advise(Context& context, const failover::Facts& facts, Progress& progress) {
+void advise(Context& context, const InstanceState& state, Progress& progress) {
     const Sides& sides = progress.sides;
     const auto report = [&](const char* code, Severity severity, const std::string& node, std::string message,
                             std::string hint) {
-        progress.findings.push_back(
-            {code, severity, facts.picture.full_name(), node, std::move(message), std::move(hint)});
+        progress.findings.push_back({code, severity, state.full_name(), node, std::move(message), std::move(hint)});
     };
     const auto suggest = [&](const char* verb, const char* why) { progress.next.push_back({sides.line(verb), why}); };
-    const auto flags_for = [&](const std::string& node) {
-        return flags_to(context, facts.instance, node_named(facts, node));
-    };
+    const auto flags_for = [&](const std::string& node) { return flags_to(context, state, node_named(state, node)); };
 
     if (sides.stage == Stage::apart) {
-        if (history_of(context, facts, sides).old_one_returned(facts, sides)) {
+        if (history_of(context, state, sides).old_one_returned(state, sides)) {
             report("SPLIT_BRAIN", Severity::critical, sides.source,
                    fmt::format("{} is a master again, although {} has taken over", sides.source, sides.target),
                    sides.line("finish"));
             return suggest("finish", "makes the old instance read-only");
         }
-        progress.let_go = is_let_go(facts, sides.source);
-        if (state_of(facts, sides.target).view->role != redis::Role::master)
+        progress.let_go = is_let_go(state, sides.source);
+        if (state_of(state, sides.target).view->role != redis::Role::master)
             suggest("cancel", "rolls back an interrupted migrate start");
         else if (!progress.let_go)
             suggest("start", "makes the new instance a replica of the old one");
@@ -117,29 +113,25 @@ void advise(Context& context, const failover::Facts& facts, Progress& progress) 
 
 }  // namespace
 
-failover::Facts facts_of(const Look& seen) {
-    return observe::facts_of(seen.found.inventory.instances.front(), seen.pictures.front());
-}
-
 std::string Progress::sentence() const {
     if (let_go) return fmt::format("{} is detached: {} is independent", sides.source, sides.target);
     if (follower.empty()) return fmt::format("{} and {} do not replicate from each other", sides.source, sides.target);
-    const std::string state = copying    ? "full resync in progress"
-                              : !link_up ? "link down"
-                              : !behind_bytes
-                                  ? "lag unknown"
-                                  : human_bytes(static_cast<uint64_t>(std::max<int64_t>(0, *behind_bytes))) + " behind";
-    return fmt::format("{} replicates from {}, {}", follower, sides.master(), state);
+    const std::string status =
+        copying         ? "full resync in progress"
+        : !link_up      ? "link down"
+        : !behind_bytes ? "lag unknown"
+                        : human_bytes(static_cast<uint64_t>(std::max<int64_t>(0, *behind_bytes))) + " behind";
+    return fmt::format("{} replicates from {}, {}", follower, sides.master(), status);
 }
 
 Result<ProgressLook> look_at_progress(Context& context, const fleet::OtherSystem& target) {
     TRY_ASSIGN(const Places places, places_of(context, target));
-    TRY_ASSIGN(Look seen, look_at_one(context));
-    const failover::Facts facts = facts_of(seen);
+    TRY_ASSIGN(Observation seen, observe::roles_of_one(context));
+    const InstanceState& state = seen.state();
     Progress progress;
-    TRY_ASSIGN(progress.sides, sides_of(facts, places));
-    read_sides(context, facts, progress);
-    advise(context, facts, progress);
+    TRY_ASSIGN(progress.sides, sides_of(state, places));
+    read_sides(context, state, progress);
+    advise(context, state, progress);
     return ProgressLook{std::move(seen), std::move(progress)};
 }
 

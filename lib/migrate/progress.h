@@ -4,7 +4,7 @@
 #include "base/finding.h"
 #include "base/result.h"
 #include "migrate/sides.h"
-#include "session/look.h"
+#include "observe/roles.h"
 
 #include <cstdint>
 #include <optional>
@@ -38,11 +38,8 @@ struct Progress {
     std::string sentence() const;  // "new:6379 follows old:6379, 0B behind"
 };
 
-// The subset of the facts that one observation provides.
-failover::Facts facts_of(const Look& seen);
-
 struct ProgressLook {
-    Look look;
+    Observation look;
     Progress progress;
 };
 // Errors: usage; those of the observation, and of sides_of().

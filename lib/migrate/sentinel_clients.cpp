@@ -91,12 +91,12 @@ Result<void> add_client_check(Context& context, const std::vector<fleet::Call>& 
 
 }  // namespace
 
-Result<std::vector<changes::Check>> check_sentinel_clients(Context& context, const failover::Facts& facts,
+Result<std::vector<changes::Check>> check_sentinel_clients(Context& context, const InstanceState& state,
                                                            const std::vector<changes::Monitor>& monitors,
                                                            const std::vector<std::string>& overrides) {
     constexpr std::string_view name = "sentinel-clients";
     std::vector<fleet::Call> calls;
-    for (const fleet::Node& sentinel : facts.instance.sentinels)
+    for (const SentinelState& sentinel : state.sentinels)
         if (has_sentinel(monitors, sentinel.name))
             calls.push_back({&sentinel, {{"CLIENT", "LIST"}, {"INFO", "stats"}}});
     std::vector<changes::Check> checks;

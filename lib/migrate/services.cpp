@@ -2,8 +2,8 @@
 
 #include "kube/managed_by.h"
 #include "migrate/joined_instance.h"
+#include "model/services.h"
 #include "redis/info_fields.h"
-#include "topology/services.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -13,7 +13,7 @@
 
 namespace redisctl::migrate {
 
-using namespace failover;
+using namespace changes;
 
 namespace {
 
@@ -34,17 +34,17 @@ bool reaches_server(const kube::ServicePort& port, const kube::Pod& pod, uint16_
     return false;
 }
 
-std::string why_it_stays(const Facts& facts, const kube::Service& service, const fleet::Node& node,
+std::string why_it_stays(const InstanceState& state, const kube::Service& service, const fleet::Node& node,
                          const kube::Pod& pod) {
     const std::string& name = service.meta.name;
     if (std::ranges::any_of(service.meta.owners, &kube::OwnerReference::controller))
         return "it is owned by a controller";
     if (!pod.meta.labels.contains(kube::pod_name_label)) return fmt::format("pod {} has no unique label", node.pod);
-    for (const NodeFacts& one : facts.nodes)
+    for (const NodeState& one : state.nodes)
         if (one.view && (one.view->master_host + ".").starts_with(name + "."))
             return "replicas use it as their master's address";
-    const auto port = std::ranges::find(service.ports, topology::redis_port(service, facts.instance).value_or(0),
-                                        &kube::ServicePort::port);
+    const auto port =
+        std::ranges::find(service.ports, model::redis_port(service, state).value_or(0), &kube::ServicePort::port);
     if (port == service.ports.end()) return "it has no Redis port";
     if (reaches_server(*port, pod, node.address.port)) return {};
     return fmt::format("its targetPort {} does not match the server in pod {}; it should be the port number {}",
@@ -53,14 +53,15 @@ std::string why_it_stays(const Facts& facts, const kube::Service& service, const
 
 }  // namespace
 
-Routes routes_there(const Facts& facts, const fleet::Node& node, const kube::Pod& pod, const std::string& obstacle) {
+Routes routes_there(const InstanceState& state, const fleet::Node& node, const kube::Pod& pod,
+                    const std::string& obstacle) {
     Routes routes;
     const Selector to{{std::string(kube::pod_name_label), node.pod}};
-    for (const kube::Service& service : facts.instance.movable_services) {
+    for (const kube::Service& service : state.movable_services) {
         const std::string& name = service.meta.name;
         const Selector from(service.selector.begin(), service.selector.end());
         if (from == to) continue;
-        if (const std::string why = obstacle.empty() ? why_it_stays(facts, service, node, pod) : obstacle;
+        if (const std::string why = obstacle.empty() ? why_it_stays(state, service, node, pod) : obstacle;
             !why.empty()) {
             routes.notes.push_back(fmt::format("Service {} keeps routing to the old instance: {}", name, why));
             continue;
@@ -76,9 +77,9 @@ Routes routes_there(const Facts& facts, const fleet::Node& node, const kube::Pod
     return routes;
 }
 
-Routes routes_back(const Facts& facts, const kube::Pod& pod) {
+Routes routes_back(const InstanceState& state, const kube::Pod& pod) {
     Routes routes;
-    for (const kube::Service& service : facts.instance.movable_services) {
+    for (const kube::Service& service : state.movable_services) {
         const auto noted = service.meta.annotations.find(migrated_annotation);
         if (noted == service.meta.annotations.end()) continue;
         const redis::InfoFields pairs = redis::parse_assignments(noted->second);
@@ -103,8 +104,8 @@ void add_own_selectors(Plan& plan, const Routes& routes) {
     }
 }
 
-void add_no_own_selectors(Plan& plan, const Facts& facts) {
-    for (const kube::Service& service : facts.instance.movable_services) {
+void add_no_own_selectors(Plan& plan, const InstanceState& state) {
+    for (const kube::Service& service : state.movable_services) {
         if (!service.meta.annotations.contains(migrated_annotation)) continue;
         const std::string& name = service.meta.name;
         Step& step = add_step(plan, "unnote-" + name, "Remove the annotation with the Service's original selector.", "",

@@ -3,8 +3,8 @@
 
 #include "changes/plan/plan.h"
 #include "changes/plan/steps.h"
-#include "health/facts.h"
 #include "kube/objects.h"
+#include "model/instance_state.h"
 
 #include <string>
 #include <vector>
@@ -19,13 +19,13 @@ struct Routes {
 
 // The routes to `node`, whose pod is `pod`. `obstacle`: why the old instance's clients cannot use the new one; empty if
 // they can.
-Routes routes_there(const failover::Facts& facts, const fleet::Node& node, const kube::Pod& pod,
+Routes routes_there(const InstanceState& state, const fleet::Node& node, const kube::Pod& pod,
                     const std::string& obstacle);
-Routes routes_back(const failover::Facts& facts, const kube::Pod& pod);
+Routes routes_back(const InstanceState& state, const kube::Pod& pod);
 
 // Appends steps that store each Service's original selector in an annotation, so that any machine can restore it.
 void add_own_selectors(changes::Plan& plan, const Routes& routes);
 // Removes those annotations.
-void add_no_own_selectors(changes::Plan& plan, const failover::Facts& facts);
+void add_no_own_selectors(changes::Plan& plan, const InstanceState& state);
 
 }  // namespace redisctl::migrate

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "base/result.h"
-#include "health/facts.h"
 #include "migrate/places.h"
+#include "model/instance_state.h"
 
 #include <optional>
 #include <string>
@@ -34,19 +34,19 @@ struct Sides {
     Hint line(std::string_view verb) const;
 };
 
-const fleet::Node& node_named(const failover::Facts& facts, const std::string& name);
+const fleet::Node& node_named(const InstanceState& state, const std::string& name);
 bool is_among(const std::vector<std::string>& names, const std::string& name);
 
 // Marks the plain hosts of the new instance, which have no labels: those in `known`, or else the target and its direct
 // and chained replicas. Sentinels mix the replicas of both instances later.
-void mark_new_hosts(failover::Facts& facts, const Sides& sides, const std::vector<std::string>& known);
+void mark_new_hosts(InstanceState& state, const Sides& sides, const std::vector<std::string>& known);
 // This node, followed by the other nodes of its instance that answer.
-std::vector<std::string> side_of(const failover::Facts& facts, const std::string& node);
+std::vector<std::string> side_of(const InstanceState& state, const std::string& node);
 // side_of() without the node itself.
-std::vector<std::string> replicas_of(const failover::Facts& facts, const std::string& node);
+std::vector<std::string> replicas_of(const InstanceState& state, const std::string& node);
 
 // A host from the user may be any node of its instance while the instances are apart; later it must be the replication
 // root. Errors: refused, if a node does not answer or both are the same node.
-Result<Sides> sides_of(const failover::Facts& facts, const Places& places);
+Result<Sides> sides_of(const InstanceState& state, const Places& places);
 
 }  // namespace redisctl::migrate

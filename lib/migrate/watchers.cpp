@@ -3,7 +3,7 @@
 #include "changes/executor/sentinel_conditions.h"
 #include "changes/plan/steps.h"
 #include "failover/switch_input.h"
-#include "topology/addresses.h"
+#include "model/addresses.h"
 
 #include <fmt/core.h>
 
@@ -28,15 +28,14 @@ bool has_sentinel(const std::vector<Monitor>& watchers, const std::string& name)
     return std::ranges::find(watchers, name, &Monitor::node) != watchers.end();
 }
 
-std::vector<Monitor> watchers_of(const failover::Facts& facts, const std::string& node) {
+std::vector<Monitor> watchers_of(const InstanceState& state, const std::string& node) {
     std::vector<Monitor> watchers;
-    const topology::AddressBook book(facts.instance, failover::answers_of(facts));
-    for (size_t i = 0; i < facts.sentinels.size(); i++) {
-        const failover::SentinelFacts& sentinel = facts.sentinels[i];
-        if (!sentinel.word || !sentinel.word->master.port) continue;
-        const redis::SentinelMaster& master = sentinel.word->master;
+    const model::AddressBook book(state);
+    for (const SentinelState& sentinel : state.sentinels) {
+        if (!sentinel.details || !sentinel.details->master.port) continue;
+        const redis::SentinelMaster& master = sentinel.details->master;
         const net::HostPort told{master.host, static_cast<uint16_t>(*master.port)};
-        if (book.find(told.host, told.port, facts.instance.sentinels[i]) != facts.index_of(node)) continue;
+        if (book.find(told.host, told.port, sentinel) != state.index_of(node)) continue;
         watchers.push_back({sentinel.name, {}, master.name, told.host, told.port, changes::settings_of(master), node});
     }
     return watchers;
@@ -65,50 +64,46 @@ void add_watching(changes::Plan& plan, const std::vector<Monitor>& watchers) {
     }
 }
 
-std::vector<Monitor> told_to_forget(const failover::Facts& facts, const History& history, std::string_view command) {
+std::vector<Monitor> told_to_forget(const InstanceState& state, const History& history, std::string_view command) {
     std::vector<Monitor> watchers;
     for (const Step* step : history.steps(unwatch, command)) {
         const auto* monitor = step->undo.empty() ? nullptr : std::get_if<Monitor>(&step->undo.front());
         if (monitor == nullptr || has_sentinel(watchers, monitor->node)) continue;
         // A plain host is asked by its name; a pod that is not listed is gone.
-        const std::vector<fleet::Node>& listed = facts.instance.sentinels;
-        const bool plain = facts.index_of(monitor->auth_of) && node_named(facts, monitor->auth_of).pod.empty();
+        const std::vector<SentinelState>& listed = state.sentinels;
+        const bool plain = state.index_of(monitor->auth_of) && node_named(state, monitor->auth_of).pod.empty();
         if (plain || std::ranges::find(listed, monitor->node, &fleet::Node::name) != listed.end())
             watchers.push_back(*monitor);
     }
     return watchers;
 }
 
-Councils councils_of(const failover::Facts& facts, const History& history) {
-    const std::vector<Monitor> forgetful = told_to_forget(facts, history, start_command);
-    Councils councils;
-    for (Monitor& one : watchers_of(facts, facts.master)) {
+SentinelGroups sentinel_groups_of(const InstanceState& state, const History& history) {
+    const std::vector<Monitor> forgetful = told_to_forget(state, history, start_command);
+    SentinelGroups groups;
+    for (Monitor& one : watchers_of(state, state.masters.current)) {
         const bool is_new = has_sentinel(forgetful, one.node) ||
-                            std::ranges::find(facts.instance.sentinels, one.node, &fleet::Node::name)->of_other_system;
-        (is_new ? councils.new_ones : councils.old_ones).push_back(std::move(one));
+                            std::ranges::find(state.sentinels, one.node, &fleet::Node::name)->of_other_system;
+        (is_new ? groups.new_ones : groups.old_ones).push_back(std::move(one));
     }
     for (const Monitor& one : forgetful)
-        if (!has_sentinel(councils.new_ones, one.node)) councils.new_ones.push_back(one);
-    return councils;
+        if (!has_sentinel(groups.new_ones, one.node)) groups.new_ones.push_back(one);
+    return groups;
 }
 
-void leave_out_sentinels(failover::Facts& facts, const std::function<bool(const fleet::Node&)>& is_left_out) {
+void leave_out_sentinels(InstanceState& state, const std::function<bool(const fleet::Node&)>& is_left_out) {
     std::set<std::string> ids;
-    for (size_t i = facts.sentinels.size(); i-- > 0;) {
-        if (!is_left_out(facts.instance.sentinels[i])) continue;
-        if (const auto& word = facts.sentinels[i].word; word && word->memory) ids.insert(word->memory->my_id);
-        const auto at = static_cast<std::ptrdiff_t>(i);
-        facts.instance.sentinels.erase(facts.instance.sentinels.begin() + at);
-        facts.sentinels.erase(facts.sentinels.begin() + at);
-        facts.picture.sentinels.erase(facts.picture.sentinels.begin() + at);
-    }
+    for (const SentinelState& sentinel : state.sentinels)
+        if (is_left_out(sentinel) && sentinel.details && sentinel.details->memory)
+            ids.insert(sentinel.details->memory->my_id);
+    std::erase_if(state.sentinels, is_left_out);
     // Sentinels of both instances that monitor one master name count each other as peers. Remove the excluded ones.
-    for (failover::SentinelFacts& sentinel : facts.sentinels) {
-        if (!sentinel.word || !sentinel.word->memory) continue;
-        std::vector<redis::Remembered>& others = sentinel.word->memory->sentinels;
+    for (SentinelState& sentinel : state.sentinels) {
+        if (!sentinel.details || !sentinel.details->memory) continue;
+        std::vector<redis::Remembered>& others = sentinel.details->memory->sentinels;
         if (std::erase_if(others, [&](const redis::Remembered& one) { return ids.contains(one.id); }) == 0) continue;
-        sentinel.word->master.known_sentinels = std::ssize(others);
-        sentinel.word->quorum = {};
+        sentinel.details->master.known_sentinels = std::ssize(others);
+        sentinel.details->quorum = {};
     }
 }
 

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "changes/plan/plan.h"
-#include "health/facts.h"
 #include "migrate/history.h"
+#include "model/instance_state.h"
 
 #include <functional>
 #include <optional>
@@ -15,7 +15,7 @@
 namespace redisctl::migrate {
 
 // For each Sentinel that monitors this node, the Monitor action that recreates its configuration.
-std::vector<changes::Monitor> watchers_of(const failover::Facts& facts, const std::string& node);
+std::vector<changes::Monitor> watchers_of(const InstanceState& state, const std::string& node);
 
 bool has_sentinel(const std::vector<changes::Monitor>& watchers, const std::string& name);
 
@@ -25,17 +25,17 @@ void add_unwatching(changes::Plan& plan, const std::vector<changes::Monitor>& wa
 void add_watching(changes::Plan& plan, const std::vector<changes::Monitor>& watchers);
 
 // The Sentinels that `command` sent SENTINEL REMOVE to, and that still exist.
-std::vector<changes::Monitor> told_to_forget(const failover::Facts& facts, const History& history,
+std::vector<changes::Monitor> told_to_forget(const InstanceState& state, const History& history,
                                              std::string_view command);
 
-struct Councils {
-    std::vector<changes::Monitor> old_ones;  // the old instance's Sentinels that monitor facts.master
+struct SentinelGroups {
+    std::vector<changes::Monitor> old_ones;  // the old instance's Sentinels that monitor masters.current
     std::vector<changes::Monitor> new_ones;  // all Sentinels of the new instance, monitoring or not
 };
-Councils councils_of(const failover::Facts& facts, const History& history);
+SentinelGroups sentinel_groups_of(const InstanceState& state, const History& history);
 
 // Hides these Sentinels from the checks and the engine of a switch. The plan reconfigures them in separate steps.
-void leave_out_sentinels(failover::Facts& facts, const std::function<bool(const fleet::Node&)>& is_left_out);
+void leave_out_sentinels(InstanceState& state, const std::function<bool(const fleet::Node&)>& is_left_out);
 
 // Sentinels remember every former replica of their master, and reattach it if it reports the role master. SENTINEL
 // RESET clears that list; they rediscover the remaining nodes within two seconds. nullopt if `watchers` is empty.

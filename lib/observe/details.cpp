@@ -1,5 +1,6 @@
 #include "observe/details.h"
 
+#include "model/join.h"
 #include "observe/node_requests.h"
 
 #include <utility>
@@ -9,14 +10,14 @@ namespace redisctl::observe {
 
 namespace {
 
-Result<void> ask_for_permissions(Context& context, failover::Facts& facts) {
+Result<void> ask_for_permissions(Context& context, InstanceState& state) {
     std::vector<fleet::Call> calls;
-    std::vector<failover::NodeFacts*> asked;
-    for (size_t i = 0; i < facts.nodes.size(); i++) {
-        std::vector<redis::Request> requests = permission_questions(facts.nodes[i]);
+    std::vector<NodeState*> asked;
+    for (NodeState& node : state.nodes) {
+        std::vector<redis::Request> requests = permission_questions(node);
         if (requests.empty()) continue;
-        calls.push_back({&facts.instance.nodes[i], std::move(requests)});
-        asked.push_back(&facts.nodes[i]);
+        calls.push_back({&node, std::move(requests)});
+        asked.push_back(&node);
     }
     TRY_ASSIGN(const auto outcomes, context.fleet().exec_unless_interrupted(calls, Deadline::after(round_timeout)));
     for (size_t i = 0; i < outcomes.size(); i++)
@@ -26,29 +27,27 @@ Result<void> ask_for_permissions(Context& context, failover::Facts& facts) {
 
 }  // namespace
 
-Result<void> read_details(Context& context, failover::Facts& facts, SilentNodes silent) {
+Result<void> read_details(Context& context, InstanceState& state, SilentNodes silent) {
     std::vector<fleet::Call> calls;
-    std::vector<failover::NodeFacts*> asked;
-    for (size_t i = 0; i < facts.nodes.size(); i++) {
-        if (!facts.nodes[i].view && silent == SilentNodes::skipped) continue;
+    std::vector<NodeState*> asked;
+    for (NodeState& node : state.nodes) {
+        node.first_view = node.view;
+        if (!node.view && silent == SilentNodes::skipped) continue;
         // A node that has just timed out would only delay an emergency failover.
-        if (!facts.nodes[i].view && facts.nodes[i].view.error().code == ErrorCode::timeout) continue;
-        calls.push_back({&facts.instance.nodes[i], detail_requests()});
-        asked.push_back(&facts.nodes[i]);
+        if (!node.view && node.view.error().code == ErrorCode::timeout) continue;
+        calls.push_back({&node, detail_requests()});
+        asked.push_back(&node);
     }
     TRY_ASSIGN(const auto outcomes, context.fleet().exec_unless_interrupted(calls, Deadline::after(round_timeout)));
-    const auto parse = [&](const auto& replies) { return read_node_facts(replies, context.connection_name()); };
     for (size_t i = 0; i < outcomes.size(); i++) {
-        Result<failover::NodeFacts> node = outcomes[i].replies.and_then(parse);
-        if (!node) {
-            asked[i]->view = fail(node.error());
-            continue;
-        }
-        *asked[i] = std::move(*node);
-        if (Result<health::Inspection> inspection = read_inspection(*outcomes[i].replies))
-            facts.inspections.emplace(calls[i].node->name, std::move(*inspection));
+        const auto parse = [&](const auto& replies) {
+            return read_node_details(replies, context.connection_name(), *asked[i]);
+        };
+        if (const Result<void> read = outcomes[i].replies.and_then(parse); !read)
+            update_view(*asked[i], fail(read.error()));
     }
-    return ask_for_permissions(context, facts);
+    model::rejoin(state);
+    return ask_for_permissions(context, state);
 }
 
 }  // namespace redisctl::observe

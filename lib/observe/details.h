@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/result.h"
-#include "health/facts.h"
+#include "model/instance_state.h"
 #include "session/context.h"
 
 namespace redisctl::observe {
@@ -12,8 +12,8 @@ inline constexpr Millis round_timeout{3'000};
 
 enum class SilentNodes { skipped, asked_again };
 
-// Fills facts.nodes and starts facts.inspections. One round trip, and another for restricted ACL users.
+// One round trip, and another for restricted ACL users.
 // Errors: interrupted.
-Result<void> read_details(Context& context, failover::Facts& facts, SilentNodes silent);
+Result<void> read_details(Context& context, InstanceState& state, SilentNodes silent);
 
 }  // namespace redisctl::observe

@@ -1,11 +1,12 @@
 #include "observe/inspect.h"
 
-#include "health/comparison.h"
-#include "health/links.h"
 #include "kube/pod_log.h"
+#include "model/addresses.h"
+#include "model/join.h"
 #include "observe/node_requests.h"
+#include "rules/comparison.h"
+#include "rules/links/links.h"
 #include "session/node_container.h"
-#include "topology/addresses.h"
 
 #include <algorithm>
 #include <map>
@@ -17,8 +18,7 @@ namespace redisctl::observe {
 
 namespace {
 
-using health::AnnouncedAddress;
-using health::Inspection;
+using model::AnnouncedAddress;
 using redis::Request;
 using redis::Value;
 
@@ -28,69 +28,59 @@ constexpr Millis stalled_replica_timeout{7'000};
 
 class Inspector {
   public:
-    Inspector(Context& context, failover::Facts& facts, TimePoint first_read)
-        : context_(context), facts_(facts), first_read_(first_read) {}
+    Inspector(Context& context, InstanceState& state, TimePoint first_read)
+        : context_(context), state_(state), first_read_(first_read) {}
 
     Result<void> run() {
         TRY(read_processes());
-        if (std::ranges::any_of(facts_.picture.nodes,
+        if (std::ranges::any_of(state_.nodes,
                                 [](const auto& node) { return node.view && node.view->link_up == false; }))
             TRY(context_.loop().pause(Deadline::after(write_rate_interval)));
         TRY(read_commands());
-        const auto certificates = context_.fleet().certificates(nodes_, Deadline::after(inspection_round_timeout));
-        for (size_t i = 0; i < nodes_.size(); i++) of(*nodes_[i]).certificate = certificates[i];
+        const std::vector<const fleet::Node*> inspected(nodes_.begin(), nodes_.end());
+        const auto certificates = context_.fleet().certificates(inspected, Deadline::after(inspection_round_timeout));
+        for (size_t i = 0; i < nodes_.size(); i++) nodes_[i]->certificate = certificates[i];
         TRY(probe_announced_addresses());
         read_logs();
         return {};
     }
 
   private:
-    Inspection& of(const fleet::Node& node) { return facts_.inspections.at(node.name); }
-
     Result<std::vector<fleet::Outcome>> ask(const std::vector<fleet::Call>& calls,
                                             Millis timeout = inspection_round_timeout) {
         return context_.fleet().exec_unless_interrupted(calls, Deadline::after(timeout));
     }
 
-    bool fell_silent(const fleet::Node& node) const {
-        const failover::NodeFacts* surveyed = facts_.find(node.name);
-        return surveyed != nullptr && !surveyed->view;
-    }
-
-    bool may_stall(const fleet::Node& node) const {
-        const std::optional<size_t> i = facts_.index_of(node.name);
-        return i && facts_.picture.nodes[*i].view && facts_.picture.nodes[*i].view->link_up == false;
-    }
-
+    // read_details() has inspected the nodes. This adds the Sentinels, and gives stalled replicas more time.
     Result<void> read_processes() {
+        std::vector<ProcessState*> asked;
+        for (NodeState& node : state_.nodes) {
+            if (node.is_inspected)
+                nodes_.push_back(&node);
+            else if (node.first_view && node.first_view->link_up == false)
+                asked.push_back(&node);
+        }
+        const bool stalls = !asked.empty();
+        for (SentinelState& sentinel : state_.sentinels)
+            if (sentinel.view) asked.push_back(&sentinel);
         std::vector<fleet::Call> calls;
-        const auto add = [&](const std::vector<fleet::Node>& nodes, const auto& states) {
-            for (size_t i = 0; i < nodes.size(); i++) {
-                const fleet::Node& node = nodes[i];
-                if (!states[i].view || fell_silent(node)) facts_.inspections.erase(node.name);
-                if (facts_.inspections.contains(node.name))
-                    nodes_.push_back(&node);
-                else if (states[i].view && (!fell_silent(node) || may_stall(node)))
-                    calls.push_back({&node, inspection_requests(node.kind)});
-            }
-        };
-        add(facts_.instance.nodes, facts_.picture.nodes);
-        add(facts_.instance.sentinels, facts_.picture.sentinels);
-        const bool stalls = std::ranges::any_of(calls, [&](const fleet::Call& call) { return may_stall(*call.node); });
+        calls.reserve(asked.size());
+        for (const ProcessState* process : asked) calls.push_back({process, inspection_requests(process->kind)});
         TRY_ASSIGN(const auto outcomes, ask(calls, stalls ? stalled_replica_timeout : inspection_round_timeout));
-        for (size_t i = 0; i < calls.size(); i++)
-            if (Result<Inspection> found = outcomes[i].replies.and_then(read_inspection)) {
-                facts_.inspections.emplace(calls[i].node->name, std::move(*found));
-                nodes_.push_back(calls[i].node);
-            }
+        for (size_t i = 0; i < asked.size(); i++)
+            if (outcomes[i].replies && read_inspection(*outcomes[i].replies, *asked[i])) nodes_.push_back(asked[i]);
+        if (!stalls) return {};
+        for (NodeState& node : state_.nodes)
+            if (node.is_inspected && !node.view) node.view = node.first_view;
+        model::rejoin(state_);
         return {};
     }
 
     Result<void> read_commands() {
-        std::set<std::string> names = health::commands_of_links();
-        for (const auto& [node, found] : facts_.inspections)
-            for (std::string& name : redis::commands_run(found.info)) names.insert(std::move(name));
-        for (const char* name : health::implied_commands()) names.insert(name);
+        std::set<std::string> names = rules::commands_of_links();
+        for (const ProcessState* process : nodes_)
+            for (std::string& name : redis::commands_run(process->info)) names.insert(std::move(name));
+        for (const char* name : rules::implied_commands()) names.insert(name);
         for (const std::string& name : std::set(names)) names.insert(name.substr(0, name.find('|')));
         std::vector<fleet::Call> calls;
         calls.reserve(nodes_.size());
@@ -102,12 +92,12 @@ class Inspector {
         TRY_ASSIGN(const std::vector<fleet::Outcome> outcomes, ask(calls));
         for (size_t i = 0; i < calls.size(); i++) {
             if (!outcomes[i].replies) continue;
-            Inspection& found = of(*nodes_[i]);
+            ProcessState& found = *nodes_[i];
             const std::vector<Value>& entries = outcomes[i].replies->front().elements;
             if (auto entry = entries.begin(); entries.size() == names.size())
                 for (const std::string& name : names) found.commands.emplace(name, read_command_entry(*entry++));
-            const auto before = found.counter("master_repl_offset");
-            // The comparison of replicas needs a reading that is later than the picture's.
+            const auto before = redis::count_of(found.info_before, "master_repl_offset");
+            // The comparison of replicas needs a reading that is later than first_view.
             if (auto info = redis::read_info(outcomes[i].replies->back(), "server")) found.info = std::move(*info);
             const auto after = found.counter("master_repl_offset");
             if (before && after && elapsed >= write_rate_interval)
@@ -119,24 +109,24 @@ class Inspector {
     // Only on the node's own host: another announced host may be reachable from other places than this one.
     Result<void> probe_announced_addresses() {
         std::vector<fleet::Node> addresses;
-        for (size_t i = 0; i < facts_.instance.nodes.size(); i++) {
-            fleet::Node node = facts_.instance.nodes[i];
-            if (!node.pod.empty() || !facts_.inspections.contains(node.name)) continue;
-            const Inspection& found = of(node);
-            const redis::AttachedReplica announced = redis::as_announced(found.settings, *facts_.picture.nodes[i].view);
+        std::vector<NodeState*> announcing;
+        for (NodeState& node : state_.nodes) {
+            if (!node.pod.empty() || !node.view || !node.settings) continue;
+            const redis::AttachedReplica announced = redis::as_announced(*node.settings, *node.view);
             const bool is_local = announced.host.empty() || announced.host == node.address.host ||
-                                  (topology::is_loopback(announced.host) && topology::is_loopback(node.address.host));
-            if (!is_local || (announced.host.empty() && found.number("replica-announce-port").value_or(0) == 0))
+                                  (model::is_loopback(announced.host) && model::is_loopback(node.address.host));
+            if (!is_local || (announced.host.empty() && node.number("replica-announce-port").value_or(0) == 0))
                 continue;
-            node.address = {announced.host.empty() ? node.address.host : announced.host, announced.port};
-            addresses.push_back(std::move(node));
+            addresses.emplace_back(node).address = {announced.host.empty() ? node.address.host : announced.host,
+                                                    announced.port};
+            announcing.push_back(&node);
         }
         std::vector<fleet::Call> calls;
         calls.reserve(addresses.size());
         for (const fleet::Node& node : addresses) calls.push_back({&node, {{"INFO", "server"}}, {}, true});
         TRY_ASSIGN(const std::vector<fleet::Outcome> outcomes, ask(calls));
         for (size_t i = 0; i < calls.size(); i++) {
-            Inspection& found = of(addresses[i]);
+            ProcessState& found = *announcing[i];
             const auto& replies = outcomes[i].replies;
             if (!replies && fleet::is_refused(replies.error())) found.announced = AnnouncedAddress::nothing;
             if (!replies || replies->front().is_error()) continue;
@@ -151,12 +141,12 @@ class Inspector {
     void read_logs() {
         constexpr size_t most_logs = 16;
         std::map<std::string, std::unique_ptr<kube::PodLog>> logs;
-        for (const health::Link& link : health::links_of(facts_))
+        for (const rules::Link& link : rules::links_of(state_))
             for (const fleet::Node* node : {link.from.node, link.to.node}) {
                 if (!link.is_in_trouble() || node == nullptr || logs.size() == most_logs) continue;
-                const kube::Pod* pod = pod_of(facts_.instance, *node);
+                const kube::Pod* pod = pod_of(state_, *node);
                 kube::Client* client = context_.fleet().client_of(*node);
-                if (pod == nullptr || client == nullptr || !facts_.inspections.contains(node->name)) continue;
+                if (pod == nullptr || client == nullptr || state_.inspected(node->name) == nullptr) continue;
                 kube::LogQuestion question{node->ns, node->pod, container_of(*pod, *node)};
                 question.tail = 100;
                 question.since_seconds = 60;
@@ -164,20 +154,21 @@ class Inspector {
             }
         const auto all_ended = [&] { return std::ranges::all_of(logs, [](auto& log) { return log.second->ended(); }); };
         (void)context_.loop().run(all_ended, Deadline::after(inspection_round_timeout));
-        for (const auto& [name, log] : logs)
-            for (kube::LogLine& line : log->take()) facts_.inspections.at(name).log.push_back(std::move(line.text));
+        for (ProcessState* process : nodes_)
+            if (const auto log = logs.find(process->name); log != logs.end())
+                for (kube::LogLine& line : log->second->take()) process->log.push_back(std::move(line.text));
     }
 
     Context& context_;
-    failover::Facts& facts_;
-    std::vector<const fleet::Node*> nodes_;  // those with an inspection
+    InstanceState& state_;
+    std::vector<ProcessState*> nodes_;  // those that were inspected
     TimePoint first_read_;
 };
 
 }  // namespace
 
-Result<void> inspect(Context& context, failover::Facts& facts, TimePoint details_read) {
-    return Inspector(context, facts, details_read).run();
+Result<void> inspect(Context& context, InstanceState& state, TimePoint details_read) {
+    return Inspector(context, state, details_read).run();
 }
 
 }  // namespace redisctl::observe

@@ -4,7 +4,7 @@
 #include "fleet/grouping.h"
 #include "kube/reads.h"
 #include "kube/resource.h"
-#include "topology/pod_scripts.h"
+#include "rules/pod_scripts.h"
 
 #include <algorithm>
 #include <set>
@@ -16,48 +16,47 @@ namespace redisctl::observe {
 namespace {
 
 using changes::LeaseLock;
-using failover::Facts;
 
 using Workload = std::pair<std::string, std::string>;  // kind, name
 
-std::set<Workload> workloads_of(const Facts& facts) {
+std::set<Workload> controllers_of(const InstanceState& state) {
     std::set<Workload> result;
-    for (const kube::Pod* pod : facts.instance.pods)
+    for (const kube::Pod* pod : state.pods)
         if (const kube::OwnerReference* owner = fleet::controller_of(*pod)) result.insert({owner->kind, owner->name});
     return result;
 }
 
-std::vector<std::string> terminating_among(const std::vector<kube::Pod>& pods, const Facts& facts) {
-    const std::set<Workload> workloads = workloads_of(facts);
+std::vector<std::string> terminating_among(const std::vector<kube::Pod>& pods, const InstanceState& state) {
+    const std::set<Workload> workloads = controllers_of(state);
     std::vector<std::string> names;
     for (const kube::Pod& pod : pods) {
         const kube::OwnerReference* owner = fleet::controller_of(pod);
-        if (pod.meta.terminating && pod.meta.ns == facts.instance.ns && owner != nullptr &&
+        if (pod.meta.terminating && pod.meta.ns == state.ns && owner != nullptr &&
             workloads.count({owner->kind, owner->name}) > 0)
             names.push_back(pod.meta.name);
     }
     return names;
 }
 
-bool covers(const kube::DisruptionBudget& budget, const fleet::Instance& instance) {
-    return std::ranges::any_of(instance.pods,
+bool covers(const kube::DisruptionBudget& budget, const InstanceState& state) {
+    return std::ranges::any_of(state.pods,
                                [&](const kube::Pod* pod) { return budget.selector.selects(pod->meta.labels); });
 }
 
 // What patching the scripts that depend on another pod needs.
-std::vector<kube::Access> script_access(const fleet::Instance& instance) {
+std::vector<kube::Access> script_access(const InstanceState& state) {
     std::set<std::string> config_maps;
     std::vector<kube::Access> needed;
-    for (const kube::Pod* pod : instance.pods) {
+    for (const kube::Pod* pod : state.pods) {
         std::set<std::string> own;
-        for (const auto& probe : topology::dependent_probes(instance, *pod)) own.insert(probe.script.config_map);
-        for (const auto& start : topology::start_scripts(instance, *pod)) own.insert(start.script.config_map);
+        for (const auto& probe : rules::dependent_probes(state, *pod)) own.insert(probe.script.config_map);
+        for (const auto& start : rules::start_scripts(state, *pod)) own.insert(start.script.config_map);
         own.erase("");
-        if (!own.empty()) needed.push_back(kube::access_to("patch", kube::resource::pods, instance.ns, pod->meta.name));
+        if (!own.empty()) needed.push_back(kube::access_to("patch", kube::resource::pods, state.ns, pod->meta.name));
         config_maps.merge(own);
     }
     for (const std::string& name : config_maps)
-        needed.push_back(kube::access_to("patch", kube::resource::config_maps, instance.ns, name));
+        needed.push_back(kube::access_to("patch", kube::resource::config_maps, state.ns, name));
     return needed;
 }
 
@@ -71,26 +70,25 @@ auto taken(Reading& reading, const Result<void>& waited) -> decltype(reading.tak
 }  // namespace
 
 Result<void> read_kubernetes(kube::Client& client, const std::vector<kube::Pod>& pods, const AccessNeeded& needed,
-                               Facts& facts, Deadline deadline) {
-    failover::KubernetesFacts found;
-    found.terminating = terminating_among(pods, facts);
-    if (const auto left = client.credential_seconds(); left && *left < failover::shortest_credential_seconds) {
+                             InstanceState& state, Deadline deadline) {
+    model::KubernetesState found;
+    found.terminating = terminating_among(pods, state);
+    if (const auto left = client.credential_seconds(); left && *left < model::shortest_credential_seconds) {
         // What cannot be renewed is told as it is; it is still good for the questions below.
         (void)client.refresh(client.identity_number());
     }
     found.credential_seconds = client.credential_seconds();
 
-    const std::string& ns = facts.instance.ns;
+    const std::string& ns = state.ns;
     std::vector<kube::Reading<kube::StatefulSet>> sets;
-    for (const auto& [kind, name] : workloads_of(facts))
+    for (const auto& [kind, name] : controllers_of(state))
         if (kind == "StatefulSet") sets.push_back(kube::read_stateful_set(client, ns, name, deadline));
     std::vector<std::pair<std::string, kube::Reading<kube::K8sNode>>> machines;
     std::set<std::string> names;
-    for (const fleet::Node& node : facts.instance.nodes)
+    for (const NodeState& node : state.nodes)
         if (!node.k8s_node.empty() && names.insert(node.k8s_node).second)
             machines.emplace_back(node.k8s_node, kube::read_k8s_node(client, node.k8s_node, deadline));
-    kube::Reading<kube::Lease> lease =
-        kube::read_lease(client, ns, LeaseLock::lease_name(facts.instance.name), deadline);
+    kube::Reading<kube::Lease> lease = kube::read_lease(client, ns, LeaseLock::lease_name(state.name), deadline);
     const auto budgets = kube::list_disruption_budgets(client, ns);
     const Result<void> waited = client.loop().run(
         [&] {
@@ -101,6 +99,7 @@ Result<void> read_kubernetes(kube::Client& client, const std::vector<kube::Pod>&
         deadline);
     if (!waited && waited.error().code == ErrorCode::interrupted) return fail(waited.error());
 
+    found.workloads = std::vector<kube::StatefulSet>();
     for (auto& reading : sets) {
         Result<kube::StatefulSet> set = taken(reading, waited);
         if (!set) found.workloads = fail(set.error());
@@ -109,16 +108,18 @@ Result<void> read_kubernetes(kube::Client& client, const std::vector<kube::Pod>&
     for (auto& [name, reading] : machines) found.k8s_nodes.emplace(name, taken(reading, waited));
     if (Result<kube::Lease> held = taken(lease, waited); held)
         found.lock_holder = LeaseLock::may_have_expired(*held) ? "" : held->holder;
-    else if (held.error().code != ErrorCode::not_found)
+    else if (held.error().code == ErrorCode::not_found)
+        found.lock_holder = std::string();
+    else
         found.lock_holder = fail(held.error());
     found.budgets = taken(*budgets, waited);
     if (found.budgets)
-        std::erase_if(*found.budgets, [&](const kube::DisruptionBudget& one) { return !covers(one, facts.instance); });
+        std::erase_if(*found.budgets, [&](const kube::DisruptionBudget& one) { return !covers(one, state); });
     if (needed) {
-        TRY_ASSIGN(found.reviews, kube::review_access(client, needed(facts), deadline));
-        TRY_ASSIGN(found.script_reviews, kube::review_access(client, script_access(facts.instance), deadline));
+        TRY_ASSIGN(found.reviews, kube::review_access(client, needed(state), deadline));
+        TRY_ASSIGN(found.script_reviews, kube::review_access(client, script_access(state), deadline));
     }
-    facts.kubernetes = std::move(found);
+    state.kubernetes = std::move(found);
     return {};
 }
 

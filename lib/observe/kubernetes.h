@@ -5,11 +5,11 @@
 
 #include "base/result.h"
 #include "base/time.h"
-#include "health/facts.h"
 #include "kube/access_review.h"
 #include "kube/api_error.h"
 #include "kube/client.h"
 #include "kube/objects.h"
+#include "model/instance_state.h"
 
 #include <functional>
 #include <vector>
@@ -17,12 +17,12 @@
 namespace redisctl::observe {
 
 // What a change will ask of the API server, by what is known of its instance.
-using AccessNeeded = std::function<std::vector<kube::Access>(const failover::Facts&)>;
+using AccessNeeded = std::function<std::vector<kube::Access>(const InstanceState&)>;
 
-// Fills facts.kubernetes; after the nodes are read. `pods`: all that were listed (fleet::Inventory::pods), because those that
-// are being deleted belong to no instance. A credential that would end too soon is renewed first, where it can be: not
-// in the middle of the switch. Errors: interrupted; what could not be read says why in the facts.
+// Fills state.kubernetes; after the nodes are read. `pods`: all that were listed (fleet::Inventory::pods), because
+// those that are being deleted belong to no instance. A credential that would end too soon is renewed first, where it
+// can be: not in the middle of the switch. Errors: interrupted; what could not be read says why in the facts.
 Result<void> read_kubernetes(kube::Client& client, const std::vector<kube::Pod>& pods, const AccessNeeded& needed,
-                               failover::Facts& facts, Deadline deadline);
+                             InstanceState& state, Deadline deadline);
 
 }  // namespace redisctl::observe

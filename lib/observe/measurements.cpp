@@ -1,11 +1,13 @@
 #include "observe/measurements.h"
 
+#include "model/addresses.h"
+#include "model/join.h"
+#include "model/replication.h"
 #include "net/own_address.h"
 #include "observe/details.h"
 #include "observe/node_requests.h"
 #include "redis/client_list.h"
 #include "redis/reply_error.h"
-#include "topology/addresses.h"
 
 #include <algorithm>
 #include <functional>
@@ -17,11 +19,9 @@ namespace redisctl::observe {
 
 namespace {
 
-using failover::Company;
-using failover::Facts;
-using failover::Latency;
-using failover::NodeFacts;
-using failover::OffsetSample;
+using model::Connections;
+using model::Latency;
+using model::OffsetSample;
 
 // Logins are new connections to nodes that have just answered: they get all the time that a port-forward may take.
 constexpr Millis login_limit{6'000};
@@ -34,10 +34,11 @@ constexpr int64_t survey_pings = 20;
 
 class Survey {
   public:
-    Survey(fleet::Fleet& fleet, Facts& facts, Deadline deadline) : fleet_(fleet), facts_(facts), deadline_(deadline) {}
+    Survey(fleet::Fleet& fleet, InstanceState& state, Deadline deadline)
+        : fleet_(fleet), state_(state), deadline_(deadline) {}
 
     Result<void> run(net::Loop& loop, Timings timings) {
-        for (NodeFacts& node : facts_.nodes)
+        for (NodeState& node : state_.nodes)
             if (node.view) node.earlier = sample(*node.view, now());
         TRY(logins());
         if (timings == Timings::measured) {
@@ -49,7 +50,7 @@ class Survey {
         }
         TRY(let_ended_runs_leave(loop));
         TRY(look_again());
-        find_master(facts_);
+        model::rejoin(state_);
         return find_external_addresses();
     }
 
@@ -81,8 +82,8 @@ class Survey {
     // Indices of the nodes that answered so far.
     std::vector<size_t> present() const {
         std::vector<size_t> result;
-        for (size_t i = 0; i < facts_.nodes.size(); i++)
-            if (facts_.nodes[i].view) result.push_back(i);
+        for (size_t i = 0; i < state_.nodes.size(); i++)
+            if (state_.nodes[i].view) result.push_back(i);
         return result;
     }
 
@@ -91,7 +92,7 @@ class Survey {
         const std::vector<size_t> nodes = present();
         std::vector<fleet::Call> calls;
         calls.reserve(nodes.size());
-        for (const size_t i : nodes) calls.push_back({&facts_.instance.nodes[i], requests});
+        for (const size_t i : nodes) calls.push_back({&state_.nodes[i], requests});
         TRY_ASSIGN(std::vector<fleet::Outcome> outcomes, ask(calls));
         std::map<size_t, fleet::Outcome> by_node;
         for (size_t i = 0; i < nodes.size(); i++) by_node.emplace(nodes[i], std::move(outcomes[i]));
@@ -100,23 +101,23 @@ class Survey {
 
     // What a replica says when it connects, with the password of `from`, as `from` will do when `to` is its master. An
     // empty password is tried too: a server that wants none says so.
-    void add_login(std::vector<fleet::Call>& calls, const NodeFacts& from, size_t to) const {
+    void add_login(std::vector<fleet::Call>& calls, const NodeState& from, size_t to) const {
         redis::Login login;
-        if (const std::string* user = setting(from, "masteruser")) login.user = *user;
-        login.password = from.settings->master_password;
+        if (const std::string* user = from.find_setting("masteruser")) login.user = *user;
+        login.password = from.link_password;
         login.found = login.password.empty();
-        calls.push_back({&facts_.instance.nodes[to], {{"PING"}, {"REPLCONF", "capa", "psync2"}}, std::move(login)});
+        calls.push_back({&state_.nodes[to], {{"PING"}, {"REPLCONF", "capa", "psync2"}}, std::move(login)});
     }
 
     // Each with the master: the master at the node, and the node at the master.
     void add_logins(std::vector<fleet::Call>& calls, std::vector<Take>& take) {
-        const auto master = facts_.index_of(facts_.master);
-        if (!master || !facts_.nodes[*master].view) return;
+        const auto master = state_.index_of(state_.masters.current);
+        if (!master || !state_.nodes[*master].view) return;
         for (const size_t i : present()) {
-            NodeFacts& node = facts_.nodes[i];
+            NodeState& node = state_.nodes[i];
             if (i == *master) continue;
-            if (facts_.nodes[*master].settings) {
-                add_login(calls, facts_.nodes[*master], i);
+            if (state_.nodes[*master].settings) {
+                add_login(calls, state_.nodes[*master], i);
                 take.emplace_back([&node](const Replies& replies) { node.admits_master = admitted(replies); });
             }
             if (node.settings) {
@@ -139,14 +140,14 @@ class Survey {
 
     Result<void> measure_latency(net::Loop& loop) {
         const TimePoint until = SteadyClock::now() + sample_spacing;
-        std::vector<std::vector<Micros>> took(facts_.nodes.size());
+        std::vector<std::vector<Micros>> took(state_.nodes.size());
         for (int64_t i = 0; i < survey_pings; i++) {
             TRY_ASSIGN(const auto outcomes, ask_present({redis::Request{"PING"}}));
             for (const auto& [node, outcome] : outcomes) {
                 if (outcome.replies)
                     took[node].push_back(outcome.took);
                 else  // it answered a moment ago
-                    facts_.nodes[node].view = fail(outcome.replies.error());
+                    update_view(state_.nodes[node], fail(outcome.replies.error()));
             }
             const Millis each = std::chrono::duration_cast<Millis>(until - SteadyClock::now()) / (survey_pings - i);
             if (each > Millis(0)) TRY(loop.pause(Deadline::after(each)));
@@ -156,7 +157,7 @@ class Survey {
             if (times.empty()) continue;
             std::sort(times.begin(), times.end());
             const size_t nearest_rank = (times.size() * 95 + 99) / 100 - 1;
-            facts_.nodes[n].latency = Latency{times.size(), times.front(), times[nearest_rank]};
+            state_.nodes[n].latency = Latency{times.size(), times.front(), times[nearest_rank]};
         }
         return {};
     }
@@ -181,7 +182,7 @@ class Survey {
         TRY_ASSIGN(const QuitCounts after, count_quits());
         for (const auto& [node, calls] : after.calls)
             if (const auto first = before.calls.find(node); first != before.calls.end() && calls - first->second >= 2)
-                facts_.nodes[node].health_check_interval =
+                state_.nodes[node].health_check_interval =
                     std::chrono::ceil<Millis>(after.at - before.at) / (calls - first->second);
         return {};
     }
@@ -189,24 +190,23 @@ class Survey {
     // A loopback address leads to this machine, or into a tunnel. If no client shows another address of the node, this
     // machine's own is tried: it counts if the same process answers there.
     Result<void> find_external_addresses() {
-        if (!spans_machines(facts_)) return {};
+        if (!spans_machines(state_)) return {};
         for (const size_t i : present()) {
-            const fleet::Node& node = facts_.instance.nodes[i];
-            NodeFacts& known = facts_.nodes[i];
-            if (!node.pod.empty() || !topology::is_loopback(node.address.host)) continue;
-            if (known.company) known.external_address = known.company->local_address;
+            NodeState& node = state_.nodes[i];
+            if (!node.pod.empty() || !model::is_loopback(node.address.host)) continue;
+            if (node.connections) node.external_address = node.connections->local_address;
             const auto remote = std::ranges::find_if(
-                facts_.instance.nodes, [](const fleet::Node& one) { return !topology::is_loopback(one.address.host); });
-            if (known.external_address || remote == facts_.instance.nodes.end()) continue;
+                state_.nodes, [](const fleet::Node& one) { return !model::is_loopback(one.address.host); });
+            if (node.external_address || remote == state_.nodes.end()) continue;
             const Result<net::Route> route = net::route_to(remote->address);
-            if (!route || known.view->tcp_port != node.address.port) continue;
+            if (!route || node.view->tcp_port != node.address.port) continue;
             fleet::Node candidate = node;
             candidate.address.host = route->own;
             TRY_ASSIGN(const std::vector<fleet::Outcome> outcomes,
                        ask({{.node = &candidate, .requests = redis::node_view_requests(), .alone = true}}));
             const auto view =
                 outcomes[0].replies ? redis::parse_node_view(*outcomes[0].replies) : fail(outcomes[0].replies.error());
-            if (view && view->run_id == known.view->run_id) known.external_address = candidate.address;
+            if (view && view->run_id == node.view->run_id) node.external_address = candidate.address;
         }
         return {};
     }
@@ -215,11 +215,11 @@ class Survey {
         const Deadline end = Deadline::after(ended_runs_leave_in).earlier(deadline_);
         while (!end.passed()) {
             std::vector<fleet::Call> calls;
-            std::vector<Company*> companies;
+            std::vector<Connections*> companies;
             for (const size_t i : present()) {
-                Result<Company>& company = facts_.nodes[i].company;
+                Result<Connections>& company = state_.nodes[i].connections;
                 if (!company || company->operations.empty()) continue;
-                calls.push_back({&facts_.instance.nodes[i], {{"CLIENT", "LIST"}}});
+                calls.push_back({&state_.nodes[i], {{"CLIENT", "LIST"}}});
                 companies.push_back(&*company);
             }
             if (calls.empty()) break;
@@ -245,27 +245,27 @@ class Survey {
     Result<void> look_again() {
         TRY_ASSIGN(const auto outcomes, ask_present(last_questions()));
         for (const auto& [i, outcome] : outcomes) {
-            NodeFacts& node = facts_.nodes[i];
-            node.view = outcome.replies ? read_last(*outcome.replies, node) : fail(outcome.replies.error());
+            NodeState& node = state_.nodes[i];
+            update_view(node, outcome.replies ? read_last(*outcome.replies, node) : fail(outcome.replies.error()));
             if (node.view) node.later = sample(*node.view, now());
         }
         return {};
     }
 
     fleet::Fleet& fleet_;
-    Facts& facts_;
+    InstanceState& state_;
     Deadline deadline_;
     TimePoint started_ = SteadyClock::now();
 };
 
 }  // namespace
 
-Result<void> measure(net::Loop& loop, fleet::Fleet& fleet, Facts& facts, Timings timings, Deadline deadline) {
-    return Survey(fleet, facts, deadline).run(loop, timings);
+Result<void> measure(net::Loop& loop, fleet::Fleet& fleet, InstanceState& state, Timings timings, Deadline deadline) {
+    return Survey(fleet, state, deadline).run(loop, timings);
 }
 
-Result<void> try_logins(fleet::Fleet& fleet, Facts& facts, Deadline deadline) {
-    return Survey(fleet, facts, deadline).logins();
+Result<void> try_logins(fleet::Fleet& fleet, InstanceState& state, Deadline deadline) {
+    return Survey(fleet, state, deadline).logins();
 }
 
 }  // namespace redisctl::observe

@@ -4,7 +4,7 @@
 #include "base/result.h"
 #include "base/time.h"
 #include "fleet/fleet.h"
-#include "health/facts.h"
+#include "model/instance_state.h"
 #include "net/loop.h"
 
 namespace redisctl::observe {
@@ -13,9 +13,9 @@ namespace redisctl::observe {
 enum class Timings { skipped, measured };
 
 // Follows read_details(), takes 300 ms, and ends with a new view of each node. Errors: interrupted.
-Result<void> measure(net::Loop& loop, fleet::Fleet& fleet, failover::Facts& facts, Timings timings, Deadline deadline);
+Result<void> measure(net::Loop& loop, fleet::Fleet& fleet, InstanceState& state, Timings timings, Deadline deadline);
 
-// Renews admits_master and admitted_by_master after facts.master was changed. Errors: interrupted.
-Result<void> try_logins(fleet::Fleet& fleet, failover::Facts& facts, Deadline deadline);
+// Renews admits_master and admitted_by_master after masters.current was changed. Errors: interrupted.
+Result<void> try_logins(fleet::Fleet& fleet, InstanceState& state, Deadline deadline);
 
 }  // namespace redisctl::observe

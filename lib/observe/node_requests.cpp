@@ -2,13 +2,14 @@
 
 #include "base/text.h"
 #include "changes/lock/lock.h"
+#include "model/addresses.h"
+#include "model/replication.h"
 #include "net/endpoint.h"
 #include "redis/acl.h"
 #include "redis/client_list.h"
 #include "redis/command_facts.h"
 #include "redis/reply_error.h"
 #include "redis/sensitive.h"
-#include "topology/addresses.h"
 
 #include <fmt/core.h>
 
@@ -19,15 +20,14 @@ namespace redisctl::observe {
 
 namespace {
 
-using failover::Ability;
-using failover::at_least;
-using failover::Company;
-using failover::NodeFacts;
-using failover::Settings;
+using model::Ability;
+using model::at_least;
+using model::Connections;
 using redis::Request;
 using redis::Value;
 
-// A command that a switch sends: as Facts call it, and a harmless form for ACL DRYRUN, which checks the arguments too.
+// A command that a switch sends: its key in NodeState::abilities, and a harmless form for ACL DRYRUN, which checks the
+// arguments too.
 struct Needed {
     std::string_view key;
     std::vector<std::string> example;
@@ -97,73 +97,80 @@ Result<redis::NodeView> read_view(const Value& all, const Value& role) {
 }
 
 // Of our own list; what has subcommands is renamed as a whole.
-std::map<std::string, Ability, std::less<>>::const_iterator of_same_command(const NodeFacts& facts, const Needed& one) {
+std::map<std::string, Ability, std::less<>>::const_iterator of_same_command(const NodeState& node, const Needed& one) {
     const std::string_view command = one.key.substr(0, one.key.find('|'));
-    return std::ranges::find_if(facts.abilities, [&](const auto& ability) {
+    return std::ranges::find_if(node.abilities, [&](const auto& ability) {
         return std::string_view(ability.first).substr(0, ability.first.find('|')) == command;
     });
 }
 
-void read_allowed_commands(const Value& reply, NodeFacts& facts) {
+void read_allowed_commands(const Value& reply, NodeState& node) {
     const auto commands = reply.as_array();
     if (!commands || (*commands)->size() != needed().size()) return;  // unknown, all of them
-    const bool everybody_may = at_least(redis::text_of(facts.info, "redis_version"), "6.0") == false;
+    const bool everybody_may = at_least(redis::text_of(node.info, "redis_version"), "6.0") == false;
     const Ability known = everybody_may ? Ability::yes : Ability::unknown;
     for (size_t i = 0; i < needed().size(); i++) {
         const Value& command = (**commands)[i];
         const std::string key(needed()[i].key);
-        facts.abilities[key] = command.is_nil() ? Ability::missing : known;
-        facts.categories[key] = read_command_entry(command).categories;
+        node.abilities[key] = command.is_nil() ? Ability::missing : known;
+        node.categories[key] = read_command_entry(command).categories;
     }
     for (const Needed& one : needed_by_sentinels())
-        if (of_same_command(facts, one)->second == Ability::missing)
-            facts.sentinel_abilities[std::string(one.key)] = Ability::missing;
+        if (of_same_command(node, one)->second == Ability::missing)
+            node.sentinel_abilities[std::string(one.key)] = Ability::missing;
 }
 
-Result<std::vector<std::string>> read_modules(const Value& reply, const Value& statistics,
-                                              const redis::NodeView& view) {
-    TRY_ASSIGN(const std::set<std::string> all, read_module_names(reply));
-    std::vector<std::string> names(all.begin(), all.end());
+Result<std::vector<std::string>> writing_modules(const NodeState& node, const Value& statistics) {
+    if (!node.modules) return fail(node.modules.error());
+    std::vector<std::string> names(node.modules->begin(), node.modules->end());
     const auto text = statistics.as_text();
     if (!text) return names;
     // A write during a pause crashes the server. Of the modules that come with Redis 8, two write outside a client's
     // command: vectorset from the thread of VADD … CAS, and search when a temporary index expires.
     const std::string lines = lower(*text);
     if (lines.find("cmdstat_vadd:") == std::string::npos) std::erase(names, "vectorset");
-    if (view.server != "redis" || at_least(view.version, "8.0") != true) return names;
+    if (node.view->server != "redis" || at_least(node.view->version, "8.0") != true) return names;
     if (lines.find("search_number_of_indexes:0\r") != std::string::npos) std::erase(names, "search");
     for (const char* name : {"bf", "timeseries", "ReJSON"}) std::erase(names, name);
     return names;
 }
 
-Result<Company> read_company(const Value& clients, const Value& listeners, std::string_view own_name) {
-    TRY_ASSIGN(const std::vector<redis::ConnectedClient> list, redis::read_client_list(clients));
-    Company company;
-    for (const redis::ConnectedClient& client : list) {
+Result<Connections> read_connections(const NodeState& node, const Value& listeners, std::string_view own_name) {
+    if (!node.clients) return fail(node.clients.error());
+    Connections found;
+    for (const redis::ConnectedClient& client : *node.clients) {
         if (client.type != "normal") continue;
-        if (!company.local_address)
+        if (!found.local_address)
             if (const auto local = net::parse_host_port(client.local_address, 0);
-                local && local->port != 0 && !topology::is_loopback(local->host))
-                company.local_address = *local;
+                local && local->port != 0 && !model::is_loopback(local->host))
+                found.local_address = *local;
         if (client.name.starts_with("sentinel-")) {
-            company.sentinels.push_back(printable(client.name));
-            if (!client.user.empty()) company.sentinel_users.push_back(printable(client.user));
+            found.sentinels.push_back(printable(client.name));
+            if (!client.user.empty()) found.sentinel_users.push_back(printable(client.user));
         } else if (names_operation(client.name) && client.name != own_name &&
                    // The server keeps the connections of a vanished machine for a quarter of an hour.
                    Millis(1000 * client.idle_seconds.value_or(0)) < changes::lock_lifetime)
-            company.operations.push_back(client.name);
+            found.operations.push_back(client.name);
     }
-    for (auto* names : {&company.operations, &company.sentinels, &company.sentinel_users}) {
+    for (auto* names : {&found.operations, &found.sentinels, &found.sentinel_users}) {
         std::sort(names->begin(), names->end());
         names->erase(std::unique(names->begin(), names->end()), names->end());
     }
     if (const auto pair = listeners.as_array(); pair && (*pair)->size() == 2)
-        if (const auto count = (**pair)[1].as_integer()) company.listeners = *count;
-    return company;
+        if (const auto count = (**pair)[1].as_integer()) found.listeners = *count;
+    return found;
 }
 
-bool has_dry_run(const NodeFacts& facts) {
-    return at_least(redis::text_of(facts.info, "redis_version"), "7.0") == true;
+void read_settings(const std::vector<Value>& replies, ProcessState& process) {
+    process.settings = redis::read_pairs(replies[reply_to::config], "CONFIG GET");
+    if (!process.settings) return;
+    if (auto hidden = redis::read_pairs(replies[reply_to::save_delay], "CONFIG GET")) process.settings->merge(*hidden);
+    process.link_password = Secret(process.setting("masterauth") + process.setting("sentinel-pass"));
+    std::erase_if(*process.settings, [](const auto& setting) { return redis::is_secret_parameter(setting.first); });
+}
+
+bool has_dry_run(const NodeState& node) {
+    return at_least(redis::text_of(node.info, "redis_version"), "7.0") == true;
 }
 
 // Of ACL GETUSER: "-@all +info"; nullopt when it was not told.
@@ -175,26 +182,26 @@ std::optional<std::string> rules_of(const Value& user) {
     return std::nullopt;
 }
 
-void read_rules(const Value& user, NodeFacts& facts) {
+void read_rules(const Value& user, NodeState& node) {
     const std::optional<std::string> rules = rules_of(user);
     if (!rules) return;
-    for (auto& [key, can] : facts.abilities)
+    for (auto& [key, can] : node.abilities)
         if (can == Ability::unknown)
-            can = redis::rules_permit(*rules, key, facts.categories[key]) ? Ability::yes : Ability::denied;
+            can = redis::rules_permit(*rules, key, node.categories[key]) ? Ability::yes : Ability::denied;
 }
 
 // All users must be permitted it.
-void take_for_sentinels(NodeFacts& facts, const Needed& one, Ability said) {
-    const auto [can, first] = facts.sentinel_abilities.try_emplace(std::string(one.key), Ability::yes);
+void take_for_sentinels(NodeState& node, const Needed& one, Ability said) {
+    const auto [can, first] = node.sentinel_abilities.try_emplace(std::string(one.key), Ability::yes);
     if (said != Ability::yes && can->second != Ability::missing) can->second = said;
 }
 
-void read_sentinel_rules(const Value& user, NodeFacts& facts) {
+void read_sentinel_rules(const Value& user, NodeState& node) {
     const std::optional<std::string> rules = rules_of(user);
     if (!rules) return;
     for (const Needed& one : needed_by_sentinels()) {
-        const auto& categories = facts.categories[of_same_command(facts, one)->first];
-        take_for_sentinels(facts, one,
+        const auto& categories = node.categories[of_same_command(node, one)->first];
+        take_for_sentinels(node, one,
                            redis::rules_permit(*rules, one.key, categories) ? Ability::yes : Ability::denied);
     }
 }
@@ -211,9 +218,9 @@ Ability said_by(const Value& reply) {
     return reply.is_error() ? Ability::unknown : Ability::denied;
 }
 
-const std::vector<std::string>& sentinel_users(const NodeFacts& facts) {
+const std::vector<std::string>& sentinel_users(const NodeState& node) {
     static const std::vector<std::string> none;
-    return facts.company ? facts.company->sentinel_users : none;
+    return node.connections ? node.connections->sentinel_users : none;
 }
 
 bool is_unrestricted(const redis::AclUsers& users, const std::string& name) {
@@ -224,22 +231,22 @@ bool is_unrestricted(const redis::AclUsers& users, const std::string& name) {
 }
 
 // If ACL LIST shows that redisctl and the Sentinels may run everything, the server need not be asked for each command.
-void allow_unrestricted_users(const Value& acl_list, NodeFacts& facts) {
-    const Result<redis::AclUsers> users = redis::read_acl_users(acl_list);
-    if (!users || facts.abilities.empty() || !is_unrestricted(*users, facts.user)) return;
-    for (const std::string& name : sentinel_users(facts))
+void allow_unrestricted_users(NodeState& node) {
+    const auto& users = node.users;
+    if (!users || node.abilities.empty() || !is_unrestricted(*users, node.own_user)) return;
+    for (const std::string& name : sentinel_users(node))
         if (!is_unrestricted(*users, name)) return;
-    for (auto& [command, can] : facts.abilities)
+    for (auto& [command, can] : node.abilities)
         if (can == Ability::unknown) can = Ability::yes;
-    if (sentinel_users(facts).empty()) return;
-    for (const Needed& one : needed_by_sentinels()) take_for_sentinels(facts, one, Ability::yes);
+    if (sentinel_users(node).empty()) return;
+    for (const Needed& one : needed_by_sentinels()) take_for_sentinels(node, one, Ability::yes);
 }
 
 }  // namespace
 
 // [name, arity, [flag…], first key, last key, step, [category…], …]
-health::CommandEntry read_command_entry(const Value& entry) {
-    health::CommandEntry command;
+model::CommandEntry read_command_entry(const Value& entry) {
+    model::CommandEntry command;
     command.exists = redis::is_known(entry);
     if (entry.elements.size() > 2) {
         command.writes = std::ranges::count(entry.elements[2].elements, "write", &Value::text) > 0;
@@ -264,13 +271,6 @@ Result<std::set<std::string>> read_module_names(const Value& reply) {
     return names;
 }
 
-Result<Settings> read_settings(const Value& reply) {
-    TRY_ASSIGN(redis::InfoFields values, redis::read_pairs(reply, "CONFIG GET"));
-    Secret password(redis::text_of(values, "masterauth") + redis::text_of(values, "sentinel-pass"));
-    std::erase_if(values, [](const auto& setting) { return redis::is_secret_parameter(setting.first); });
-    return Settings{std::move(values), std::move(password)};
-}
-
 std::vector<Request> inspection_requests(fleet::NodeKind kind) {
     std::vector<Request> requests{
         {"INFO", "all"},    {"CONFIG", "GET", "*"},
@@ -285,19 +285,17 @@ std::vector<Request> inspection_requests(fleet::NodeKind kind) {
     return requests;
 }
 
-Result<health::Inspection> read_inspection(const std::vector<Value>& replies) {
-    health::Inspection found;
-    TRY_ASSIGN(found.info, redis::read_info(replies[reply_to::info], "server"));
-    Settings settings = read_settings(replies[reply_to::config]).value_or(Settings());
-    found.settings = std::move(settings.values);
-    found.settings.merge(redis::read_pairs(replies[reply_to::save_delay], "CONFIG GET").value_or(redis::InfoFields()));
-    found.link_password = std::move(settings.master_password);
-    if (!replies[reply_to::whoami].is_error()) found.own_user = replies[reply_to::whoami].text;
-    found.users = redis::read_acl_users(replies[reply_to::users]);
-    found.denials = redis::read_acl_log(replies[reply_to::denials]);
-    found.clients = redis::read_client_list(replies[reply_to::clients]).value_or(std::vector<redis::ConnectedClient>());
-    found.modules = read_module_names(replies[reply_to::modules]);
-    return found;
+Result<void> read_inspection(const std::vector<Value>& replies, ProcessState& process) {
+    TRY_ASSIGN(process.info, redis::read_info(replies[reply_to::info], "server"));
+    process.info_before = process.info;
+    read_settings(replies, process);
+    if (!replies[reply_to::whoami].is_error()) process.own_user = replies[reply_to::whoami].text;
+    process.users = redis::read_acl_users(replies[reply_to::users]);
+    process.denials = redis::read_acl_log(replies[reply_to::denials]);
+    process.clients = redis::read_client_list(replies[reply_to::clients]);
+    process.modules = read_module_names(replies[reply_to::modules]);
+    process.is_inspected = true;
+    return {};
 }
 
 std::vector<Request> detail_requests() {
@@ -309,70 +307,68 @@ std::vector<Request> detail_requests() {
     return requests;
 }
 
-Result<NodeFacts> read_node_facts(const std::vector<Value>& replies, std::string_view own_name) {
+Result<void> read_node_details(const std::vector<Value>& replies, std::string_view own_name, NodeState& node) {
     constexpr size_t expected = reply_to::count;
     if (replies.size() != expected)
         return fail(ErrorCode::protocol,
                     fmt::format("the node sent {} replies to {} requests", replies.size(), expected));
-    NodeFacts facts;
-    TRY_ASSIGN(facts.view, read_view(replies[reply_to::info], replies[reply_to::role]));
-    TRY_ASSIGN(facts.info, redis::read_info(replies[reply_to::info], "server"));
-    if (!replies[reply_to::whoami].is_error()) facts.user = replies[reply_to::whoami].text;
-    read_allowed_commands(replies[reply_to::commands], facts);
-    facts.modules = read_modules(replies[reply_to::modules], replies[reply_to::module_info], *facts.view);
-    facts.company = read_company(replies[reply_to::clients], replies[reply_to::listeners], own_name);
-    facts.settings = read_settings(replies[reply_to::config]);
-    allow_unrestricted_users(replies[reply_to::users], facts);
-    return facts;
+    TRY_ASSIGN(redis::NodeView view, read_view(replies[reply_to::info], replies[reply_to::role]));
+    TRY(read_inspection(replies, node));
+    update_view(node, std::move(view));
+    read_allowed_commands(replies[reply_to::commands], node);
+    node.writing_modules = writing_modules(node, replies[reply_to::module_info]);
+    node.connections = read_connections(node, replies[reply_to::listeners], own_name);
+    allow_unrestricted_users(node);
+    return {};
 }
 
-std::vector<Request> permission_questions(const NodeFacts& facts) {
+std::vector<Request> permission_questions(const NodeState& node) {
     const auto is_unknown = [](const auto& entry) { return entry.second == Ability::unknown; };
-    if (!facts.view || facts.user.empty() || std::ranges::none_of(facts.abilities, is_unknown)) return {};
+    if (!node.view || node.own_user.empty() || std::ranges::none_of(node.abilities, is_unknown)) return {};
     std::vector<Request> questions;
-    if (!has_dry_run(facts)) {
-        questions.push_back({"ACL", "GETUSER", facts.user});
-        for (const std::string& user : sentinel_users(facts)) questions.push_back({"ACL", "GETUSER", user});
+    if (!has_dry_run(node)) {
+        questions.push_back({"ACL", "GETUSER", node.own_user});
+        for (const std::string& user : sentinel_users(node)) questions.push_back({"ACL", "GETUSER", user});
         return questions;
     }
     for (const Needed& one : needed())
-        if (ability(facts, one.key) != Ability::missing) questions.push_back(dry_run(facts.user, one));
-    for (const std::string& user : sentinel_users(facts))
+        if (ability(node, one.key) != Ability::missing) questions.push_back(dry_run(node.own_user, one));
+    for (const std::string& user : sentinel_users(node))
         for (const Needed& one : needed_by_sentinels()) questions.push_back(dry_run(user, one));
     return questions;
 }
 
-void read_permissions(const std::vector<Value>& replies, NodeFacts& facts) {
+void read_permissions(const std::vector<Value>& replies, NodeState& node) {
     if (replies.empty()) return;
-    if (!has_dry_run(facts)) {
-        read_rules(replies.front(), facts);
-        for (size_t i = 1; i < replies.size(); i++) read_sentinel_rules(replies[i], facts);
+    if (!has_dry_run(node)) {
+        read_rules(replies.front(), node);
+        for (size_t i = 1; i < replies.size(); i++) read_sentinel_rules(replies[i], node);
         return;
     }
     size_t next = 0;
     for (const Needed& one : needed()) {
-        Ability& can = facts.abilities[std::string(one.key)];
+        Ability& can = node.abilities[std::string(one.key)];
         if (can == Ability::missing || next == replies.size()) continue;
         const Ability said = said_by(replies[next++]);
         if (said != Ability::unknown) can = said;
     }
-    for (size_t i = 0; i < sentinel_users(facts).size(); i++)
+    for (size_t i = 0; i < sentinel_users(node).size(); i++)
         for (const Needed& one : needed_by_sentinels()) {
             if (next == replies.size()) return;
-            take_for_sentinels(facts, one, said_by(replies[next++]));
+            take_for_sentinels(node, one, said_by(replies[next++]));
         }
 }
 
 std::vector<Request> last_questions() {
-    return {{"INFO"}, {"ROLE"}};
+    return {{"INFO", "all"}, {"ROLE"}};
 }
 
-Result<redis::NodeView> read_last(const std::vector<Value>& replies, NodeFacts& facts) {
+Result<redis::NodeView> read_last(const std::vector<Value>& replies, NodeState& node) {
     if (replies.size() != 2)
         return fail(ErrorCode::protocol, "expected two replies from the node, one to INFO and one to ROLE");
     TRY_ASSIGN(redis::NodeView view, read_view(replies[0], replies[1]));
     TRY_ASSIGN(redis::InfoFields info, redis::read_info(replies[0], "server"));
-    facts.info_before = std::exchange(facts.info, std::move(info));
+    node.info = std::move(info);
     return view;
 }
 

@@ -2,10 +2,10 @@
 #pragma once
 
 #include "base/result.h"
-#include "health/facts.h"
+#include "model/instance_state.h"
 #include "observe/kubernetes.h"
+#include "observe/roles.h"
 #include "session/context.h"
-#include "session/look.h"
 
 #include <vector>
 
@@ -27,26 +27,14 @@ struct Options {
     AccessNeeded access = {};  // for Depth::preflight
 };
 
-struct Observation {
-    Look roles;                              // as `status` shows them; it owns the pods that `instances` point to
-    std::vector<failover::Facts> instances;  // those in the scope, in the order of roles.pictures
-};
-
-// Starts again if a role changes meanwhile. Errors: those of look(); not_found if the scope is empty or ambiguous.
+// Starts again if a role changes meanwhile. Errors: those of observe::roles(); not_found if the scope is empty or
+// ambiguous.
 Result<Observation> observe(Context& context, const Options& options);
 
-// The facts of an instance at Depth::roles.
-failover::Facts facts_of(fleet::Instance instance, topology::Picture picture);
+// Adds the details of the known members to a state at Depth::roles. Errors: interrupted.
+Result<void> add_details(Context& context, InstanceState& state);
 
-// Adds the details of the known members to facts at Depth::roles. Errors: interrupted.
-Result<void> add_details(Context& context, failover::Facts& facts);
-
-// observe() with Scope::one.
-struct OneInstance {
-    Look roles;
-    failover::Facts facts;
-};
-Result<OneInstance> roles_of_one(Context& context);
-Result<OneInstance> for_change(Context& context, const AccessNeeded& access);
+// observe() with Depth::preflight and Scope::one.
+Result<InstanceState> for_change(Context& context, const AccessNeeded& access);
 
 }  // namespace redisctl::observe

@@ -1,12 +1,14 @@
 #include "observe/sentinel_group.h"
 
 #include "fleet/finder.h"
+#include "model/addresses.h"
+#include "model/join.h"
+#include "model/lag.h"
+#include "observe/members/reported_nodes.h"
 #include "redis/sentinel_memory.h"
-#include "session/reported_nodes.h"
+#include "rules/evaluate.h"
+#include "rules/findings.h"
 #include "session/views.h"
-#include "topology/addresses.h"
-#include "topology/join.h"
-#include "topology/lag.h"
 
 #include <fmt/core.h>
 
@@ -18,131 +20,91 @@ namespace redisctl::observe {
 
 namespace {
 
-using Memories = std::vector<Result<redis::SentinelMemory>>;
-
-// One for each Sentinel of the instance.
-Memories memories_of(const topology::Picture& picture) {
-    const Error unrelated{
-        ErrorCode::not_found, "it is not monitoring this instance's master", {}, {}, "WATCHES_NOTHING"};
-    Memories memories;
-    for (const topology::SentinelPicture& sentinel : picture.sentinels)
-        memories.push_back(!sentinel.master ? fail(sentinel.error.value_or(unrelated))
-                           : sentinel.master->memory
-                               ? Result<redis::SentinelMemory>(*sentinel.master->memory)
-                               : fail(ErrorCode::server, "it refuses SENTINEL REPLICAS or SENTINEL SENTINELS"));
-    return memories;
-}
-
 // The live master of another system that this Sentinel watches; empty when it watches ours, or nobody's.
-std::string foreign_master(const redis::SentinelView& view, const fleet::Node& sentinel,
-                           const fleet::Instance& instance, const topology::Picture& picture,
-                           const topology::Council& council) {
+std::string foreign_master(const SentinelState& sentinel, const InstanceState& state) {
     std::string foreign;
-    const topology::NodePicture* ours = picture.node(council.master);
-    for (const redis::SentinelMaster& master : view.masters) {
-        if (!master.port || redis::has_flag(master.flags, "s_down") || redis::has_flag(master.flags, "disconnected"))
-            continue;
+    const NodeState* ours = state.node(state.masters.expected);
+    for (const redis::SentinelMaster& master : sentinel.view->masters) {
+        if (!master.port || redis::is_unreachable(master.flags)) continue;
         const net::HostPort address = as_we_see(master.host, master.port, sentinel);
         foreign = net::to_string(address);
-        for (size_t i = 0; i < instance.nodes.size(); i++) {
-            if (!known_as(instance.nodes[i], address)) continue;
-            const topology::NodePicture& node = picture.nodes[i];
-            if (!node.is_master() || !ours || !ours->view || topology::related_histories(*node.view, *ours->view))
+        for (const NodeState& node : state.nodes) {
+            if (!known_as(node, address)) continue;
+            if (!node.is_master() || !ours || !ours->view || model::related_histories(*node.view, *ours->view))
                 return {};
         }
     }
     return foreign;
 }
 
-// Plain hosts: what the Sentinels of the instance's master remember and nobody named. Those that answer, each process
-// once, are added. One that watches another master remembers that one's Sentinels, and they are not ours.
-// Nor is one that nobody named and that watches another system's master; it is added to `owners`.
-bool add_remembered(Context& context, fleet::Instance& instance, topology::Picture& picture, AddressOwners& owners) {
-    const Memories memories = memories_of(picture);
-    const topology::Council council = topology::compare(instance, picture, memories, owners.other_than(instance));
-    std::vector<fleet::Node> nodes, sentinels;
-    const auto add = [](std::vector<fleet::Node>& to, const std::vector<fleet::Node>& known,
-                        const redis::Remembered& told, const fleet::Node& speaker, fleet::NodeKind kind) {
-        if (told.host.empty() || !told.port || *told.port == 0) return;
-        const net::HostPort address = as_we_see(told.host, told.port, speaker);
-        if (!any_known_as(known, address) && !any_known_as(to, address)) to.push_back(fleet::host_node(address, kind));
+// A Sentinel that monitors another master lists that master's processes, so its lists do not count.
+fleet::Instance listed_only_by_sentinels(const InstanceState& state) {
+    fleet::Instance listed;
+    const auto add = [&](const redis::Remembered& entry, const SentinelState& source, fleet::NodeKind kind) {
+        if (entry.host.empty() || entry.port.value_or(0) == 0) return;
+        const net::HostPort address = as_we_see(entry.host, entry.port, source);
+        const auto has_address = [&](const fleet::Node* node) { return known_as(*node, address); };
+        std::vector<fleet::Node>& nodes = kind == fleet::NodeKind::redis ? listed.nodes : listed.sentinels;
+        if (std::ranges::none_of(state.processes(), has_address) && !any_known_as(nodes, address))
+            nodes.push_back(fleet::host_node(address, kind));
     };
-    for (size_t i = 0; i < memories.size(); i++) {
-        if (!memories[i] || !council.members[i].on_master) continue;
-        const fleet::Node& speaker = instance.sentinels[i];
-        for (const redis::Remembered& told : memories[i]->sentinels)
-            add(sentinels, instance.sentinels, told, speaker, fleet::NodeKind::sentinel);
-        for (const redis::Remembered& told : memories[i]->replicas)
-            add(nodes, instance.nodes, told, speaker, fleet::NodeKind::redis);
+    for (const SentinelState& sentinel : state.sentinels) {
+        if (!sentinel.group.on_master) continue;
+        for (const auto& entry : sentinel.group.sentinels) add(entry.told, sentinel, fleet::NodeKind::sentinel);
+        for (const auto& entry : sentinel.group.replicas) add(entry.told, sentinel, fleet::NodeKind::redis);
     }
-    if (nodes.empty() && sentinels.empty()) return false;
+    return listed;
+}
 
-    Views views = topology::reported_views(picture);
+// Adds each listed process that responds. A Sentinel of another instance's master is added to `owners` instead.
+bool add_remembered(Context& context, InstanceState& state, AddressOwners& owners) {
+    model::compare_sentinels(state, owners.other_than(state));
+    std::vector<fleet::Instance> listed{listed_only_by_sentinels(state)};
+    if (listed.front().nodes.empty() && listed.front().sentinels.empty()) return false;
+    std::vector<Views> views(1);
+    ask_views(context, listed, views);
+    const InstanceState strays = model::with_views(listed.front(), views.front());
+
     std::set<std::string> run_ids;
-    for (const auto& view : views.nodes)
-        if (view) run_ids.insert(view->run_id);
-    for (const auto& view : views.sentinels)
-        if (view) run_ids.insert(view->run_id);
-    std::vector<fleet::Instance> asked(1);
-    asked.front().nodes = std::move(nodes);
-    asked.front().sentinels = std::move(sentinels);
-    std::vector<Views> answers(1);
-    ask_views(context, asked, answers);
-    bool added = false;
-    const auto keep = [&](auto& answered, std::vector<fleet::Node>& from, auto& all, std::vector<fleet::Node>& to) {
-        for (size_t i = 0; i < answered.size(); i++) {
-            if (!answered[i] || !run_ids.insert(answered[i]->run_id).second) continue;
-            all.push_back(std::move(answered[i]));
-            to.push_back(std::move(from[i]));
-            added = true;
-        }
+    const auto is_new = [&](const auto& process) {
+        return process.view && run_ids.insert(process.view->run_id).second;
     };
-    for (size_t i = 0; i < answers.front().sentinels.size(); i++) {
-        Result<redis::SentinelView>& view = answers.front().sentinels[i];
-        if (!view) continue;
-        const fleet::Node& node = asked.front().sentinels[i];
-        const std::string foreign = foreign_master(*view, node, instance, picture, council);
-        if (foreign.empty()) continue;
-        owners.add_foreign(node.address, fmt::format("a Sentinel of {}", foreign));
-        view = fail(ErrorCode::not_found, "it belongs to another instance");
+    std::ranges::for_each(state.nodes, is_new);
+    std::ranges::for_each(state.sentinels, is_new);
+    const size_t known = run_ids.size();
+    for (const SentinelState& sentinel : strays.sentinels) {
+        if (!sentinel.view) continue;
+        if (const std::string foreign = foreign_master(sentinel, state); !foreign.empty())
+            owners.add_foreign(sentinel.address, fmt::format("a Sentinel of {}", foreign));
+        else if (is_new(sentinel))
+            state.sentinels.push_back(sentinel);
     }
-    keep(answers.front().nodes, asked.front().nodes, views.nodes, instance.nodes);
-    keep(answers.front().sentinels, asked.front().sentinels, views.sentinels, instance.sentinels);
-    if (added) picture = picture_of(context, instance, views);
-    return added;
+    std::ranges::copy_if(strays.nodes, std::back_inserter(state.nodes), is_new);
+    if (run_ids.size() == known) return false;
+    state = rules::evaluate(std::move(state), {}, context.globals().system);
+    return true;
 }
 
 // A short name ("redis-2") is another pod in every namespace.
 bool is_whole(const std::string& host, const std::string& ns) {
-    return !topology::is_host_name(host) || (host + ".").find("." + ns + ".") != std::string::npos;
-}
-
-Views unasked(const fleet::Instance& instance) {
-    const Error why{ErrorCode::not_found, "it was not queried", {}, {}, {}};
-    Views views;
-    views.nodes.assign(instance.nodes.size(), fail(why));
-    views.sentinels.assign(instance.sentinels.size(), fail(why));
-    return views;
+    return !model::is_host_name(host) || (host + ".").find("." + ns + ".") != std::string::npos;
 }
 
 }  // namespace
 
-AddressOwners::AddressOwners(const Look& seen) {
-    const fleet::Inventory& inventory = seen.found.inventory;
-    for (size_t i = 0; i < seen.pictures.size(); i++)
-        add(inventory.instances[i], topology::reported_views(seen.pictures[i]));
-    for (const fleet::Instance& instance : inventory.unselected) add(instance, unasked(instance));
+AddressOwners::AddressOwners(const Observation& seen) {
+    for (const InstanceState& state : seen.instances) add(state);
+    for (const fleet::Instance& instance : seen.found.inventory.unselected) add(InstanceState(instance));
 }
 
-void AddressOwners::add(const fleet::Instance& instance, const Views& views) {
-    Owner owner{instance.full_name(),
-                instance.ns,
+void AddressOwners::add(const InstanceState& state) {
+    Owner owner{state.full_name(),
+                state.ns,
+                state.names(),
                 {},
-                {},
-                {instance, views},
-                topology::AddressBook::of_sentinels(instance, views)};
-    for (const fleet::Node& node : instance.nodes) owner.nodes.push_back(node.name);
-    for (const fleet::Node& node : instance.sentinels) owner.sentinels.push_back(node.name);
+                model::AddressBook(state),
+                model::AddressBook::of_sentinels(state)};
+    for (const SentinelState& node : state.sentinels) owner.sentinels.push_back(node.name);
     owners_.push_back(std::move(owner));
 }
 
@@ -150,11 +112,11 @@ void AddressOwners::add_foreign(const net::HostPort& address, std::string descri
     foreign_[net::to_string(address)] = std::move(description);
 }
 
-topology::Whose AddressOwners::other_than(const fleet::Instance& own) const {
+model::OwnerOf AddressOwners::other_than(const InstanceState& own) const {
     return [this, own_name = own.full_name()](const std::string& host, int64_t port) -> std::string {
         const auto foreign = foreign_.find(net::to_string({host, static_cast<uint16_t>(port)}));
         if (foreign != foreign_.end()) return foreign->second;
-        if (topology::is_loopback(host)) return {};
+        if (model::is_loopback(host)) return {};
         const fleet::Node nobody;
         for (const Owner& one : owners_) {
             if (one.name == own_name || !is_whole(host, one.ns)) continue;
@@ -166,30 +128,24 @@ topology::Whose AddressOwners::other_than(const fleet::Instance& own) const {
     };
 }
 
-void add_stray_members(Context& context, fleet::Instance& instance, topology::Picture& picture, AddressOwners& owners) {
+void add_stray_members(Context& context, InstanceState& state, AddressOwners& owners) {
     constexpr int rounds = 3;  // an added Sentinel can list further ones
     for (int i = 0; i < rounds && !context.in_kubernetes(); i++)
-        if (!add_remembered(context, instance, picture, owners)) break;
+        if (!add_remembered(context, state, owners)) break;
 }
 
-void compare_sentinels(failover::Facts& facts, const AddressOwners& owners) {
-    const topology::Picture& picture = facts.picture;
-    topology::Refusals refusals;
-    for (size_t i = 0; i < facts.nodes.size(); i++)
-        if (std::string why = failover::why_no_orders(facts.nodes[i]); !why.empty())
-            refusals.emplace(picture.nodes[i].name, std::move(why));
-    const topology::Whose whose = owners.other_than(facts.instance);
-    facts.council = topology::compare(facts.instance, picture, memories_of(picture), whose, refusals);
+void judge_sentinel_group(InstanceState& state, const AddressOwners& owners) {
+    const model::OwnerOf whose = owners.other_than(state);
+    model::compare_sentinels(state, whose);
 
-    std::vector<Finding>& findings = facts.sentinel_findings;
-    findings = topology::find_about_council(facts.instance, picture, facts.council, whose);
+    std::vector<Finding>& findings = state.sentinel_group.findings;
+    findings = rules::find_about_sentinel_group(state, whose);
     // Those of `status` about single Sentinels.
-    for (const Finding& finding : picture.findings) {
+    for (const Finding& finding : state.findings) {
         const auto is_same = [&](const Finding& other) {
             return other.code == finding.code && other.node == finding.node;
         };
-        if (std::ranges::count(picture.sentinels, finding.node, &topology::SentinelPicture::name) > 0 &&
-            std::ranges::none_of(findings, is_same))
+        if (state.sentinel(finding.node) != nullptr && std::ranges::none_of(findings, is_same))
             findings.push_back(finding);
     }
     critical_first(findings);

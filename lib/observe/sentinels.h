@@ -5,16 +5,16 @@
 #include "base/result.h"
 #include "base/time.h"
 #include "fleet/fleet.h"
-#include "health/facts.h"
+#include "model/instance_state.h"
 
 namespace redisctl::observe {
 
-// Fills facts.sentinels, in the order of instance.sentinels; facts.picture tells under which name they watch it.
+// Sets `details` of each Sentinel.
 // Errors: interrupted; a dead Sentinel is a fact.
-Result<void> read_sentinels(fleet::Fleet& fleet, failover::Facts& facts, Deadline deadline);
+Result<void> read_sentinels(fleet::Fleet& fleet, InstanceState& state, Deadline deadline);
 
 // Fills hello_refusal. A Sentinel checks the permission, and then ignores a hello that lacks its fields (redis
 // src/sentinel.c sentinelProcessHelloMessage), so this changes nothing.
-void probe_hellos(fleet::Fleet& fleet, failover::Facts& facts, Deadline deadline);
+void probe_hellos(fleet::Fleet& fleet, InstanceState& state, Deadline deadline);
 
 }  // namespace redisctl::observe

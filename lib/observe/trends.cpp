@@ -1,9 +1,9 @@
 #include "observe/trends.h"
 
 #include "base/text.h"
-#include "health/trends.h"
 #include "redis/client_list.h"
-#include "topology/findings.h"
+#include "rules/findings.h"
+#include "rules/trends.h"
 
 #include <algorithm>
 #include <utility>
@@ -16,16 +16,15 @@ namespace {
 constexpr Millis trend_interval{1'000}, trend_timeout{3'000};
 
 struct SampledInstance {
-    const fleet::Instance& instance;
-    topology::Picture& picture;
-    std::vector<health::Samples> samples;
-    health::Trends trends = {};
+    InstanceState& state;
+    std::vector<rules::Samples> samples;
+    rules::Trends trends = {};
 };
 
-std::vector<health::Samples> first_samples(const topology::Picture& picture) {
-    std::vector<health::Samples> samples(picture.nodes.size());
+std::vector<rules::Samples> first_samples(const InstanceState& state) {
+    std::vector<rules::Samples> samples(state.nodes.size());
     for (size_t i = 0; i < samples.size(); i++)
-        if (const auto& view = picture.nodes[i].view; view && view->statistics) samples[i] = {*view->statistics};
+        if (const auto& view = state.nodes[i].view; view && view->statistics) samples[i] = {*view->statistics};
     return samples;
 }
 
@@ -33,7 +32,7 @@ std::vector<redis::Request> sample_requests() {
     return {{"INFO", "all"}, {"CLIENT", "LIST", "TYPE", "replica"}, {"CONFIG", "GET", "auto-aof-rewrite-percentage"}};
 }
 
-void add_sample(const std::vector<redis::Value>& replies, health::Samples& samples) {
+void add_sample(const std::vector<redis::Value>& replies, rules::Samples& samples) {
     Result<redis::InfoFields> info = redis::read_info(replies[0], "server");
     if (!info) return;
     // Counters cannot be compared across a restart or a change of role.
@@ -49,12 +48,12 @@ void add_sample(const std::vector<redis::Value>& replies, health::Samples& sampl
 // False if no instance needs another sample.
 Result<bool> sample_suspects(Context& context, std::vector<SampledInstance>& all) {
     std::vector<fleet::Call> calls;
-    std::vector<health::Samples*> asked;
+    std::vector<rules::Samples*> asked;
     TimePoint newest;
     for (SampledInstance& one : all)
         for (size_t i = 0; i < one.samples.size(); i++) {
             if (!one.trends.needs_sample || one.samples[i].empty()) continue;
-            calls.push_back({&one.instance.nodes[i], sample_requests()});
+            calls.push_back({&one.state.nodes[i], sample_requests()});
             asked.push_back(&one.samples[i]);
             newest = std::max(newest, one.samples[i].back().read_at);
         }
@@ -68,36 +67,34 @@ Result<bool> sample_suspects(Context& context, std::vector<SampledInstance>& all
 }
 
 // Another check may have reported the same problem. The more severe finding stays.
-void merge_trends(topology::Picture& picture, const std::vector<Finding>& trends) {
+void merge_trends(InstanceState& state, const std::vector<Finding>& trends) {
     std::vector<Finding> added;
     for (const Finding& trend : trends) {
         const auto is_same = [&](const Finding& other) { return other.code == trend.code && other.node == trend.node; };
-        std::erase_if(picture.findings,
+        std::erase_if(state.findings,
                       [&](const Finding& other) { return is_same(other) && other.severity < trend.severity; });
-        if (std::ranges::none_of(picture.findings, is_same) && std::ranges::none_of(added, is_same))
+        if (std::ranges::none_of(state.findings, is_same) && std::ranges::none_of(added, is_same))
             added.push_back(trend);
     }
-    picture.findings.insert(picture.findings.begin(), added.begin(), added.end());
-    critical_first(picture.findings);
-    topology::judge(picture);
+    state.findings.insert(state.findings.begin(), added.begin(), added.end());
+    critical_first(state.findings);
+    rules::judge(state);
 }
 
 }  // namespace
 
-Result<void> add_trends(Context& context, Look& seen) {
+Result<void> add_trends(Context& context, Observation& seen) {
     std::vector<SampledInstance> all;
-    all.reserve(seen.pictures.size());
-    for (size_t i = 0; i < seen.pictures.size(); i++)
-        all.push_back({seen.found.inventory.instances[i], seen.pictures[i], first_samples(seen.pictures[i])});
+    all.reserve(seen.instances.size());
+    for (InstanceState& state : seen.instances) all.push_back({state, first_samples(state)});
     for (size_t round = 1;; round++) {
         for (SampledInstance& one : all)
-            if (round == 1 || one.trends.needs_sample)
-                one.trends = health::find_trends(one.instance, one.picture, one.samples);
-        if (round == health::max_samples) break;
+            if (round == 1 || one.trends.needs_sample) one.trends = rules::find_trends(one.state, one.samples);
+        if (round == rules::max_samples) break;
         TRY_ASSIGN(const bool sampled, sample_suspects(context, all));
         if (!sampled) break;
     }
-    for (SampledInstance& one : all) merge_trends(one.picture, one.trends.findings);
+    for (SampledInstance& one : all) merge_trends(one.state, one.trends.findings);
     return {};
 }
 

@@ -59,17 +59,17 @@ class PasswordChange {
 
     Result<PasswordFacts> observe(const std::string& user) {
         const std::string own_user = user_or_default(context_.globals().redis.user);
-        const auto needed = [&](const Facts& facts) {
-            if (user.empty() || user == own_user) find_secret(facts.instance);
-            return access(facts);
+        const auto needed = [&](const InstanceState& state) {
+            if (user.empty() || user == own_user) find_secret(state);
+            return access(state);
         };
-        TRY_ASSIGN(one_, observe::for_change(context_, needed));
-        change_.examined(one_.facts.instance, one_.facts.picture);
-        PasswordFacts state{.facts = std::move(one_.facts), .user = user.empty() ? own_user : user, .secret = secret_};
-        TRY(read_since(state));
-        TRY(ask_nodes(state));
-        ask_sentinels(state);
-        return state;
+        TRY_ASSIGN(InstanceState observed, observe::for_change(context_, needed));
+        change_.examined(observed);
+        PasswordFacts input{.state = std::move(observed), .user = user.empty() ? own_user : user, .secret = secret_};
+        TRY(read_since(input));
+        TRY(ask_nodes(input));
+        ask_sentinels(input);
+        return input;
     }
 
     changes::OperationResult nothing_to_do() const { return change_.nothing_to_do(); }
@@ -80,14 +80,14 @@ class PasswordChange {
     }
 
   private:
-    void find_secret(const fleet::Instance& instance) {
-        for (const fleet::Node& node : instance.nodes)
+    void find_secret(const InstanceState& state) {
+        for (const NodeState& node : state.nodes)
             if (const fleet::SecretRef* secret = context_.password_secret(node); secret && !secret_) secret_ = *secret;
     }
 
-    std::vector<kube::Access> access(const Facts& facts) const {
+    std::vector<kube::Access> access(const InstanceState& state) const {
         namespace resource = kube::resource;
-        const std::string &ns = facts.instance.ns, lease = changes::LeaseLock::lease_name(facts.instance.name);
+        const std::string &ns = state.ns, lease = changes::LeaseLock::lease_name(state.name);
         std::vector<kube::Access> needed{kube::access_to("create", resource::leases, ns, ""),
                                          kube::access_to("update", resource::leases, ns, lease)};
         if (secret_) needed.push_back(kube::access_to("patch", resource::secrets, ns, secret_->name));
@@ -95,116 +95,113 @@ class PasswordChange {
     }
 
     // Reads when the second password was added, from the Secret or else from the rotation's journal.
-    Result<void> read_since(PasswordFacts& state) {
+    Result<void> read_since(PasswordFacts& input) {
         if (secret_) {
             const Deadline deadline = Deadline::after(secret_read_timeout);
             TRY_ASSIGN(
                 const kube::SecretObject secret,
                 kube::await(*context_.client(),
-                            kube::read_secret(*context_.client(), state.facts.instance.ns, secret_->name, deadline),
-                            deadline));
+                            kube::read_secret(*context_.client(), input.state.ns, secret_->name, deadline), deadline));
             const auto found = secret.data.find(since_key(secret_->key));
-            if (found != secret.data.end()) state.since = found->second.reveal();
-            return find_secret_readers(state, deadline);
+            if (found != secret.data.end()) input.since = found->second.reveal();
+            return find_secret_readers(input, deadline);
         }
-        const changes::SystemId system = identify(context_, state.facts.instance, state.facts.picture);
+        const changes::SystemId system = identify(context_, input.state);
         const auto is_rotation = [](const changes::JournalSummary& one) { return one.command == rotate; };
         for (const changes::Recorded& recorded :
              changes::read_journals(context_.environment(), changes::all_journals, is_rotation)) {
             if (!changes::concerns(recorded, system)) continue;
-            state.since = recorded.started;
+            input.since = recorded.started;
             break;
         }
         return {};
     }
 
     // Proxies and applications read the Secret too, so all pods of the namespace count.
-    Result<void> find_secret_readers(PasswordFacts& state, Deadline deadline) const {
-        const auto listing = kube::list_pods(*context_.client(), state.facts.instance.ns, "", [](const kube::Pod& pod) {
+    Result<void> find_secret_readers(PasswordFacts& input, Deadline deadline) const {
+        const auto listing = kube::list_pods(*context_.client(), input.state.ns, "", [](const kube::Pod& pod) {
             return pod.phase != "Succeeded" && pod.phase != "Failed";
         });
         TRY_ASSIGN(const std::vector<kube::Pod> pods, kube::await(*context_.client(), *listing, deadline));
-        const std::optional<int64_t> since = parse_rfc3339(state.since);
+        const std::optional<int64_t> since = parse_rfc3339(input.since);
         for (const kube::Pod& pod : pods) {
             const bool at_start = reads_at_start(pod, *secret_);
             if (!at_start && !mounts_secret(pod, *secret_)) continue;
-            state.secret_readers.push_back(pod.meta.name);
+            input.secret_readers.push_back(pod.meta.name);
             if (since && parse_rfc3339(pod.created) <= since &&
                 (at_start || std::time(nullptr) - *since <= mount_delay_seconds))
-                state.pods_to_restart.push_back(pod.meta.name);
+                input.pods_to_restart.push_back(pod.meta.name);
         }
         return {};
     }
 
     // The first request of each call is ACL GETUSER.
-    ProcessLogins logins_of(const PasswordFacts& state, const fleet::Node& node, const fleet::Outcome& outcome) {
+    ProcessLogins logins_of(const PasswordFacts& input, const fleet::Node& node, const fleet::Outcome& outcome) {
         ProcessLogins process{node.name, outcome.replies.and_then([](const std::vector<redis::Value>& replies) {
                                   return redis::read_user_passwords(replies.front());
                               })};
         const redis::Login login = context_.login(node).value_or(std::nullopt).value_or(redis::Login{});
-        if (user_or_default(login.user) == state.user) process.ours = login.password;
+        if (user_or_default(login.user) == input.user) process.ours = login.password;
         return process;
     }
 
-    std::vector<fleet::Outcome> ask_all(const std::vector<fleet::Node>& nodes,
-                                        const std::vector<redis::Request>& requests) {
+    std::vector<fleet::Outcome> ask_all(const auto& nodes, const std::vector<redis::Request>& requests) {
         std::vector<fleet::Call> calls;
         calls.reserve(nodes.size());
         for (const fleet::Node& node : nodes) calls.push_back({&node, requests});
         return context_.ask(calls);
     }
 
-    Result<void> ask_nodes(PasswordFacts& state) {
-        const Facts& facts = state.facts;
-        const std::vector<fleet::Outcome> outcomes = ask_all(facts.instance.nodes, {{"ACL", "GETUSER", state.user},
-                                                                                    {"CONFIG", "GET", "aclfile"},
-                                                                                    {"CLIENT", "LIST"},
-                                                                                    {"CONFIG", "GET", "requirepass"}});
-        const std::optional<int64_t> since = parse_rfc3339(state.since);
+    Result<void> ask_nodes(PasswordFacts& input) {
+        const InstanceState& state = input.state;
+        const std::vector<fleet::Outcome> outcomes = ask_all(state.nodes, {{"ACL", "GETUSER", input.user},
+                                                                           {"CONFIG", "GET", "aclfile"},
+                                                                           {"CLIENT", "LIST"},
+                                                                           {"CONFIG", "GET", "requirepass"}});
+        const std::optional<int64_t> since = parse_rfc3339(input.since);
         for (size_t i = 0; i < outcomes.size(); i++) {
-            NodeLogins node{logins_of(state, facts.instance.nodes[i], outcomes[i])};
+            NodeLogins node{logins_of(input, state.nodes[i], outcomes[i])};
             // Nodes that refuse the first password are reached with --to-password-file.
-            node.differs = context_.uses_other_password(facts.instance.nodes[i]);
-            if (const Result<failover::Settings>& settings = facts.nodes[i].settings) {
-                const std::string* user = setting(facts.nodes[i], "masteruser");
-                node.logs_in_as_user = user_or_default(user == nullptr ? "" : *user) == state.user;
-                node.sends = settings->master_password;
+            node.differs = context_.uses_other_password(state.nodes[i]);
+            if (state.nodes[i].settings) {
+                const std::string* user = state.nodes[i].find_setting("masteruser");
+                node.logs_in_as_user = user_or_default(user == nullptr ? "" : *user) == input.user;
+                node.sends = state.nodes[i].link_password;
             }
             if (const auto& replies = outcomes[i].replies) {
                 node.has_acl_file = !redis::config_get_value((*replies)[1]).empty();
                 node.requirepass = Secret(redis::config_get_value((*replies)[3]));
                 TRY_ASSIGN(const auto clients, redis::read_client_list((*replies)[2]));
                 for (const redis::ConnectedClient& client : clients)
-                    if (client.is_application() && user_or_default(client.user) == state.user &&
+                    if (client.is_application() && user_or_default(client.user) == input.user &&
                         (!since || client.age_seconds.value_or(0) > std::time(nullptr) - *since))
                         node.clients_before[client.name.empty() ? client.host() : client.name]++;
             }
-            state.nodes.push_back(std::move(node));
+            input.nodes.push_back(std::move(node));
         }
         return {};
     }
 
-    void ask_sentinels(PasswordFacts& state) {
-        const std::vector<fleet::Node>& sentinels = state.facts.instance.sentinels;
+    void ask_sentinels(PasswordFacts& input) {
+        const std::vector<SentinelState>& sentinels = input.state.sentinels;
         const std::vector<fleet::Outcome> outcomes =
-            ask_all(sentinels, {{"ACL", "GETUSER", state.user},
+            ask_all(sentinels, {{"ACL", "GETUSER", input.user},
                                 {"SENTINEL", "CONFIG", "GET", "sentinel-user"},
                                 {"SENTINEL", "CONFIG", "GET", "sentinel-pass"}});
         for (size_t i = 0; i < outcomes.size(); i++) {
-            SentinelLogins sentinel{logins_of(state, sentinels[i], outcomes[i])};
+            SentinelLogins sentinel{logins_of(input, sentinels[i], outcomes[i])};
             const fleet::SecretRef* secret = context_.password_secret(sentinels[i]);
             sentinel.shared = secret && secret_ && secret->name == secret_->name && secret->key == secret_->key;
             if (const auto& replies = outcomes[i].replies) {
-                sentinel.logs_in_as_user = user_or_default(redis::config_get_value((*replies)[1])) == state.user;
+                sentinel.logs_in_as_user = user_or_default(redis::config_get_value((*replies)[1])) == input.user;
                 sentinel.sends = Secret(redis::config_get_value((*replies)[2]));
             }
-            state.sentinels.push_back(std::move(sentinel));
+            input.sentinels.push_back(std::move(sentinel));
         }
     }
 
     Context& context_;
     changes::Change change_;
-    observe::OneInstance one_;
     std::optional<fleet::SecretRef> secret_;
 };
 
@@ -214,10 +211,10 @@ std::string absolute_path(const std::string& file) {
 }
 
 // A missing file will receive the generated password.
-Result<RotateRequest> request_for(const PasswordOptions& options, const PasswordFacts& state) {
+Result<RotateRequest> request_for(const PasswordOptions& options, const PasswordFacts& input) {
     RotateRequest request{options.file, false, options.sentinels};
     const bool from_stdin = options.file == "-";
-    if (!state.secret && (options.file.empty() || from_stdin))
+    if (!input.secret && (options.file.empty() || from_stdin))
         return fail(ErrorCode::usage, "no file was specified for the new password",
                     "the password is not stored in a Secret, so a file is needed to resume an interrupted rotation",
                     Hint("password rotate", "--new-password-file", "FILE") +
@@ -228,7 +225,7 @@ Result<RotateRequest> request_for(const PasswordOptions& options, const Password
     if (from_stdin || request.file_exists) {
         TRY_ASSIGN(const Secret password, changes::new_password_from(request.file));
         request.needs_quotes = password.reveal().find_first_of(" \t\v\f\"'") != std::string_view::npos;
-    } else if (state.secret) {
+    } else if (input.secret) {
         return fail(ErrorCode::usage, fmt::format("file {} does not exist", options.file), {},
                     "omit --new-password-file to generate a password");
     }
@@ -236,12 +233,12 @@ Result<RotateRequest> request_for(const PasswordOptions& options, const Password
 }
 
 // The password to keep is the one that redisctl logs in with, unless it is another user's.
-Result<FinishRequest> finish_request_for(const PasswordOptions& options, const PasswordFacts& state) {
-    const auto ours = std::ranges::find_if(state.nodes, [](const NodeLogins& node) { return node.user && node.ours; });
-    if (ours != state.nodes.end())
+Result<FinishRequest> finish_request_for(const PasswordOptions& options, const PasswordFacts& input) {
+    const auto ours = std::ranges::find_if(input.nodes, [](const NodeLogins& node) { return node.user && node.ours; });
+    if (ours != input.nodes.end())
         return FinishRequest{{.node = ours->name}, *ours->ours, options.trial, options.overrides};
     if (options.file.empty() || options.file == "-")
-        return fail(ErrorCode::usage, fmt::format("no file was specified for the new password of {}", state.user),
+        return fail(ErrorCode::usage, fmt::format("no file was specified for the new password of {}", input.user),
                     "the file specifies which of the user's two passwords to keep; the other is removed",
                     Hint::again("--new-password-file", "FILE"));
     TRY_ASSIGN(Secret password, changes::new_password_from(options.file));
@@ -253,34 +250,34 @@ Result<FinishRequest> finish_request_for(const PasswordOptions& options, const P
 Result<changes::Ended> rotate_password(Context& context, const PasswordOptions& options,
                                        changes::ChangeObserver& observer) {
     PasswordChange change(context, observer, rotate);
-    TRY_ASSIGN(const PasswordFacts state, change.observe(options.user));
-    TRY_ASSIGN(const RotateRequest request, request_for(options, state));
-    return change.run(plan_rotate(state, request), rotate_checks(state, request));
+    TRY_ASSIGN(const PasswordFacts input, change.observe(options.user));
+    TRY_ASSIGN(const RotateRequest request, request_for(options, input));
+    return change.run(plan_rotate(input, request), rotate_checks(input, request));
 }
 
 Result<changes::Ended> finish_rotation(Context& context, const PasswordOptions& options,
                                        changes::ChangeObserver& observer) {
     PasswordChange change(context, observer, "password rotate --finish");
-    TRY_ASSIGN(const PasswordFacts state, change.observe(options.user));
+    TRY_ASSIGN(const PasswordFacts input, change.observe(options.user));
     const auto has_two = [](const ProcessLogins& process) { return process.count() > 1; };
-    if (std::ranges::none_of(state.nodes, has_two) && std::ranges::none_of(state.sentinels, has_two) &&
-        (!state.secret || state.since.empty()))
+    if (std::ranges::none_of(input.nodes, has_two) && std::ranges::none_of(input.sentinels, has_two) &&
+        (!input.secret || input.since.empty()))
         return change.nothing_to_do();
-    TRY_ASSIGN(const FinishRequest request, finish_request_for(options, state));
-    TRY_ASSIGN(std::vector<Check> checks, finish_checks(state, request));
-    return change.run(plan_finish(state, request), std::move(checks));
+    TRY_ASSIGN(const FinishRequest request, finish_request_for(options, input));
+    TRY_ASSIGN(std::vector<Check> checks, finish_checks(input, request));
+    return change.run(plan_finish(input, request), std::move(checks));
 }
 
 Result<changes::Ended> sync_passwords(Context& context, const PasswordOptions& options,
                                       changes::ChangeObserver& observer) {
     PasswordChange change(context, observer, "password sync");
-    TRY_ASSIGN(const PasswordFacts state, change.observe(options.user));
-    if (std::ranges::all_of(state.nodes, &NodeLogins::differs))
+    TRY_ASSIGN(const PasswordFacts input, change.observe(options.user));
+    if (std::ranges::all_of(input.nodes, &NodeLogins::differs))
         return fail(ErrorCode::usage, "all nodes reject the password that redisctl tried first", {},
                     "pass the password that the nodes should use with --password-file FILE");
-    std::vector<Check> checks = common_checks(state);
-    if (!needs_password_sync(state) && std::ranges::none_of(checks, changes::refuses)) return change.nothing_to_do();
-    return change.run(plan_password_sync(state), std::move(checks));
+    std::vector<Check> checks = common_checks(input);
+    if (!needs_password_sync(input) && std::ranges::none_of(checks, changes::refuses)) return change.nothing_to_do();
+    return change.run(plan_password_sync(input), std::move(checks));
 }
 
 }  // namespace redisctl::password

@@ -17,12 +17,12 @@ namespace redisctl::password {
 namespace {
 
 // Kubernetes creates the files anew with each pod.
-changes::Send save_users(const failover::Facts& facts, const std::vector<std::string>& nodes) {
+changes::Send save_users(const InstanceState& state, const std::vector<std::string>& nodes) {
     changes::Send send;
     for (const std::string& node : nodes) {
-        const health::Inspection& inspection = *facts.inspection_of(node);
-        if (!facts.instance.ns.empty() || redis::text_of(inspection.info, "config_file").empty()) continue;
-        if (!facts.index_of(node))
+        const ProcessState& inspection = *state.inspected(node);
+        if (!state.ns.empty() || redis::text_of(inspection.info, "config_file").empty()) continue;
+        if (!state.index_of(node))
             send.to.push_back({node, {{"ACL", "SAVE"}, {"SENTINEL", "FLUSHCONFIG"}}});
         else if (inspection.setting("aclfile").empty())
             send.to.push_back({node, {{"CONFIG", "REWRITE"}}});
@@ -32,14 +32,14 @@ changes::Send save_users(const failover::Facts& facts, const std::vector<std::st
     return send;
 }
 
-Result<const health::Inspection*> source_of_users(const failover::Facts& facts, const std::string& like,
-                                                  const std::vector<std::string>& users) {
+Result<const ProcessState*> source_of_users(const InstanceState& state, const std::string& like,
+                                            const std::vector<std::string>& users) {
     if (like.empty())
-        return fail(ErrorCode::refused, "cannot determine which node to copy the users from", facts.why_no_master,
+        return fail(ErrorCode::refused, "cannot determine which node to copy the users from", state.masters.why_unknown,
                     Hint::again("--like", "NODE"));
-    if (!facts.index_of(like) && std::ranges::count(facts.instance.sentinels, like, &fleet::Node::name) == 0)
-        return fail(unknown_node(like, facts.names()));
-    const health::Inspection* source = facts.inspection_of(like);
+    if (!state.index_of(like) && std::ranges::count(state.sentinels, like, &fleet::Node::name) == 0)
+        return fail(unknown_node(like, state.names()));
+    const ProcessState* source = state.inspected(like);
     if (source == nullptr) return fail(ErrorCode::unreachable, like + " does not respond", {}, Hint("status"));
     TRY(source->users);
     for (const std::string& user : users)
@@ -54,21 +54,21 @@ Result<const health::Inspection*> source_of_users(const failover::Facts& facts, 
 Result<changes::Ended> copy_users(Context& context, const std::vector<std::string>& users, std::string like,
                                   changes::ChangeObserver& observer) {
     changes::Change change(context, "password sync", observer);
-    TRY_ASSIGN(observe::OneInstance one, observe::for_change(context, failover::access_for({})));
-    const failover::Facts& facts = one.facts;
-    change.examined(facts.instance, facts.picture);
-    if (like.empty()) like = facts.master;
-    TRY_ASSIGN(const health::Inspection* source, source_of_users(facts, like, users));
+    TRY_ASSIGN(InstanceState state, observe::for_change(context, failover::access_for({})));
+    change.examined(state);
+    if (like.empty()) like = state.masters.current;
+    TRY_ASSIGN(const ProcessState* source, source_of_users(state, like, users));
 
-    changes::Plan plan = failover::begin_plan(facts, "password sync", {});
+    changes::Plan plan = failover::begin_plan(state, "password sync", {});
     std::vector<std::string> targets;
-    for (const fleet::Node& node : facts.index_of(like) ? facts.instance.nodes : facts.instance.sentinels) {
-        const health::Inspection* found = facts.inspection_of(node.name);
-        if (found == nullptr) plan.notes.push_back(node.name + " does not respond, so its users are unchanged");
+    for (const ProcessState* node : state.processes()) {
+        if (node->kind != source->kind) continue;
+        const ProcessState* found = state.inspected(node->name);
+        if (found == nullptr) plan.notes.push_back(node->name + " does not respond, so its users are unchanged");
         const auto is_same = [&](const std::string& user) {
             return found->user(user) != nullptr && *found->user(user) == *source->user(user);
         };
-        if (found != nullptr && !std::ranges::all_of(users, is_same)) targets.push_back(node.name);
+        if (found != nullptr && !std::ranges::all_of(users, is_same)) targets.push_back(node->name);
     }
     if (targets.empty()) return change.nothing_to_do();
     // A plan stores no password hashes, so it cannot restore the previous users.
@@ -77,7 +77,7 @@ Result<changes::Ended> copy_users(Context& context, const std::vector<std::strin
         changes::CopyUsers{like, users, targets});
     copy.achieved =
         printable(fmt::format("{} copied to {} from {}", fmt::join(users, ", "), fmt::join(targets, ", "), like));
-    if (changes::Send save = save_users(facts, targets); !save.to.empty())
+    if (changes::Send save = save_users(state, targets); !save.to.empty())
         changes::add_step(plan, "persist", "Save the users, so that a restart keeps them.", "", std::move(save))
             .essential = false;
     else

@@ -3,7 +3,7 @@
 #include "base/shell_words.h"
 #include "changes/plan/steps.h"
 #include "failover/switch_input.h"
-#include "topology/system_traits.h"
+#include "model/system_traits.h"
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>
@@ -17,47 +17,45 @@ namespace redisctl::password {
 
 namespace {
 
-using topology::SentinelPicture;
-
 constexpr int64_t reconnect_ms = 10'000;  // how long a Sentinel may take to reconnect with a new password
 
 class PlanBuilder {
   public:
-    PlanBuilder(const PasswordFacts& state, std::string command, PasswordAt new_password)
-        : state_(state), new_password_(std::move(new_password)) {
-        plan_ = begin_plan(state.facts, std::move(command), state.facts.master);
+    PlanBuilder(const PasswordFacts& input, std::string command, PasswordAt new_password)
+        : input_(input), new_password_(std::move(new_password)) {
+        plan_ = begin_plan(input.state, std::move(command), input.state.masters.current);
         plan_.master = std::exchange(plan_.to, {});
-        for (const SentinelPicture& sentinel : state.facts.picture.sentinels) plan_.sentinels.push_back(sentinel.name);
+        for (const SentinelState& sentinel : input.state.sentinels) plan_.sentinels.push_back(sentinel.name);
     }
 
     Plan& plan() { return plan_; }
 
-    const std::string& name(size_t i) const { return state_.nodes[i].name; }
+    const std::string& name(size_t i) const { return input_.nodes[i].name; }
 
     // Where the node's current password is found.
     PasswordAt old_password(const std::string& node) const {
-        return state_.secret ? PasswordAt{.secret = state_.secret->name, .key = old_key()} : PasswordAt{.node = node};
+        return input_.secret ? PasswordAt{.secret = input_.secret->name, .key = old_key()} : PasswordAt{.node = node};
     }
-    std::string old_key() const { return state_.secret->key + ".old"; }
+    std::string old_key() const { return input_.secret->key + ".old"; }
 
     void store(const RotateRequest& request) {
         KeepPassword action{new_password_, request.file, {}, {}, {}};
-        if (state_.secret) {
-            action.used = state_.secret->key;
+        if (input_.secret) {
+            action.used = input_.secret->key;
             action.before = old_key();
-            action.since = since_key(state_.secret->key);
+            action.since = since_key(input_.secret->key);
         } else if (request.file_exists) {
             return;
         } else {
             action.from.clear();
         }
         Step& step = add_step(plan_, "keep-password",
-                              state_.secret ? "Store the new password in the Secret, next to the current one."
+                              input_.secret ? "Store the new password in the Secret, next to the current one."
                                             : fmt::format("Save a new password in {}.", new_password_.file),
                               "", action);
         step.already = step.after = {PasswordKept{new_password_}};
-        if (!state_.secret) return;
-        step.undo = {CopyKeys{state_.secret->name, {{action.at.key, ""}, {action.before, ""}, {action.since, ""}}}};
+        if (!input_.secret) return;
+        step.undo = {CopyKeys{input_.secret->name, {{action.at.key, ""}, {action.before, ""}, {action.since, ""}}}};
         step.undone = {PasswordKept{new_password_, false}};
     }
 
@@ -70,7 +68,7 @@ class PlanBuilder {
         for (const size_t i : nodes) {
             step.after.emplace_back(accepts_new(name(i), true));
             step.undone.emplace_back(accepts_new(name(i), false));
-            if (state_.nodes[i].count() == 0)
+            if (input_.nodes[i].count() == 0)
                 open.to.push_back({name(i), {set_user("nopass")}});
             else
                 others.push_back(name(i));
@@ -90,11 +88,11 @@ class PlanBuilder {
         for (const size_t i : nodes) {
             const PasswordAt own{.node = name(i), .setting = "masterauth"};
             step.after.emplace_back(SamePassword{own, new_password_});
-            if (state_.nodes[i].sends.empty()) {
+            if (input_.nodes[i].sends.empty()) {
                 none.to.push_back({name(i), {config_set("masterauth", "")}});
                 step.undone.emplace_back(SettingIs{name(i), "masterauth", ""});
             } else {
-                SendPassword& undo = old[state_.nodes[i].differs];
+                SendPassword& undo = old[input_.nodes[i].differs];
                 undo.to.push_back({name(i), {config_set("masterauth", "…")}});
                 undo.password = old_password(name(i));
                 step.undone.emplace_back(SamePassword{own, undo.password});
@@ -109,7 +107,7 @@ class PlanBuilder {
     void auth_pass() {
         SendPassword set{{}, new_password_}, undo{{}, old_password(plan_.master)};
         std::vector<Condition> connected;
-        for (const SentinelPicture& sentinel : state_.facts.picture.sentinels) {
+        for (const SentinelState& sentinel : input_.state.sentinels) {
             if (!sentinel.master) continue;
             const std::string& master = sentinel.master->name;
             for (SendPassword* send : {&set, &undo})
@@ -128,14 +126,14 @@ class PlanBuilder {
     // user.
     void rotate_sentinels() {
         SendPassword add_new{{}, new_password_}, use_new{{}, new_password_},
-            use_old{{}, old_password(state_.sentinels.front().name)};
+            use_old{{}, old_password(input_.sentinels.front().name)};
         Send use_none, save;
         Step accepts;
         std::vector<std::string> names;
         const auto sentinel_pass = [](std::string value) {
             return Words{"SENTINEL", "CONFIG", "SET", "sentinel-pass", std::move(value)};
         };
-        for (const SentinelLogins& sentinel : state_.sentinels) {
+        for (const SentinelLogins& sentinel : input_.sentinels) {
             add_new.to.push_back({sentinel.name, saved_on_sentinel(set_user(">…"))});
             accepts.after.emplace_back(accepts_new(sentinel.name, true));
             accepts.undone.emplace_back(accepts_new(sentinel.name, false));
@@ -174,7 +172,7 @@ class PlanBuilder {
     }
 
     void put_in_secret() {
-        const fleet::SecretRef& secret = *state_.secret;
+        const fleet::SecretRef& secret = *input_.secret;
         const PasswordAt used{.secret = secret.name, .key = secret.key};
         Step& step = add_step(plan_, "secret",
                               "Activate the new password in the Secret, for new pods and for clients that read it.", "",
@@ -186,13 +184,13 @@ class PlanBuilder {
 
     // Sets the password to keep, because the old one is not known.
     Step& remove_old_password(const std::string& node, bool is_sentinel) {
-        const Words reset{"ACL", "SETUSER", state_.user, "resetpass", ">…"};
+        const Words reset{"ACL", "SETUSER", input_.user, "resetpass", ">…"};
         std::vector<Words> commands = is_sentinel ? saved_on_sentinel(reset) : std::vector<Words>{reset};
         // requirepass alone is not enough: Redis 7 ignores a value that it already has, as after a rolled-back trial.
-        if (!is_sentinel && state_.user == "default") commands.push_back(config_set("requirepass", "…"));
+        if (!is_sentinel && input_.user == "default") commands.push_back(config_set("requirepass", "…"));
         Step& step = add_step(plan_, "one-password-" + node, fmt::format("Remove the old password from {}.", node),
                               node, SendPassword{{{node, commands}}, new_password_});
-        step.already = step.after = {OnePassword{node, state_.user}};
+        step.already = step.after = {OnePassword{node, input_.user}};
         step.commits = commit_step(plan_) == nullptr;
         return step;
     }
@@ -202,9 +200,9 @@ class PlanBuilder {
     void try_without_old_password(const std::string& node, const std::string& holder, Millis duration) {
         Step& step = remove_old_password(node, false);
         step.commits = false;
-        step.before = {OnePassword{holder, state_.user, false}};
+        step.before = {OnePassword{holder, input_.user, false}};
         step.undo = {copy_passwords(holder, node)};
-        step.undone = {OnePassword{node, state_.user, false}};
+        step.undone = {OnePassword{node, input_.user, false}};
         watch_logins(node, duration);
     }
 
@@ -214,11 +212,11 @@ class PlanBuilder {
             add_step(plan_, "both-passwords-" + replica,
                      fmt::format("Give {} the old password back, so that the next step can be undone.", replica),
                      replica, copy_passwords(plan_.master, replica));
-        restore.already = restore.after = {OnePassword{replica, state_.user, false}};
+        restore.already = restore.after = {OnePassword{replica, input_.user, false}};
         try_without_old_password(plan_.master, replica, duration);
         Step& last = remove_old_password(replica, false);
         last.id = "finish-" + replica;
-        last.already.emplace_back(OnePassword{plan_.master, state_.user});  // also tells it from the replica's trial
+        last.already.emplace_back(OnePassword{plan_.master, input_.user});  // also tells it from the replica's trial
     }
 
     // Without a replica, a disabled user holds the hashes of both passwords during the trial.
@@ -230,7 +228,7 @@ class PlanBuilder {
         };
         Step& keep = add_step(plan_, "both-passwords-" + master,
                               fmt::format("Copy both password hashes to the disabled user {}, for the undo.", holder),
-                              master, copy_hashes(state_.user, holder));
+                              master, copy_hashes(input_.user, holder));
         keep.after = {OnePassword{master, holder, false}};
         keep.undo = {send_to(master, {remove_holder})};
         keep.undone = {OnePassword{master, holder}};
@@ -238,8 +236,8 @@ class PlanBuilder {
         Step& trial = remove_old_password(master, false);
         trial.commits = false;
         std::get<SendPassword>(trial.action).to.front().commands.resize(1);
-        trial.undo = {copy_hashes(holder, state_.user)};
-        trial.undone = {OnePassword{master, state_.user, false}};
+        trial.undo = {copy_hashes(holder, input_.user)};
+        trial.undone = {OnePassword{master, input_.user, false}};
         watch_logins(master, duration);
 
         Step& last = remove_old_password(master, false);
@@ -250,7 +248,7 @@ class PlanBuilder {
     }
 
     void clean_secret() {
-        const std::string &name = state_.secret->name, &key = state_.secret->key;
+        const std::string &name = input_.secret->name, &key = input_.secret->key;
         Step& step = add_step(plan_, "clean-secret", "Remove the old password from the Secret.", "",
                               CopyKeys{name, {{kept_key(key), ""}, {old_key(), ""}, {since_key(key), ""}}});
         step.already = step.after = {PasswordKept{{.secret = name, .key = kept_key(key)}, false},
@@ -260,7 +258,7 @@ class PlanBuilder {
     // Only for plain hosts: pods read the Secret at every start.
     void persist() {
         Send send = save_commands();
-        for (size_t i = 0; plan_.ns.empty() && i < state_.facts.nodes.size(); i++)
+        for (size_t i = 0; plan_.ns.empty() && i < input_.state.nodes.size(); i++)
             if (!has_file(i))
                 plan_.notes.push_back(
                     fmt::format("{} has no configuration file: a restart restores the old password", name(i)));
@@ -272,19 +270,19 @@ class PlanBuilder {
 
   private:
     CopyUsers copy_passwords(const std::string& from, const std::string& to) const {
-        return {.from = from, .users = {state_.user}, .to = {to}, .only_passwords = true};
+        return {.from = from, .users = {input_.user}, .to = {to}, .only_passwords = true};
     }
 
     void watch_logins(const std::string& node, Millis duration) {
         add_step(
             plan_, node == plan_.master ? "trial-master" : "trial",
             fmt::format("Watch {} for failed logins, such as a proxy's health check, and stop if one occurs.", node),
-            node, WatchLogins{node, state_.user, duration.count()});
+            node, WatchLogins{node, input_.user, duration.count()});
     }
 
-    Words set_user(std::string rule) const { return {"ACL", "SETUSER", state_.user, std::move(rule)}; }
+    Words set_user(std::string rule) const { return {"ACL", "SETUSER", input_.user, std::move(rule)}; }
     LogsIn accepts_new(const std::string& node, bool accepted) const {
-        return {node, new_password_, accepted, state_.user};
+        return {node, new_password_, accepted, input_.user};
     }
 
     // FLUSHCONFIG writes no users where there is an ACL file (redis src/config.c rewriteConfigUserOption).
@@ -295,15 +293,15 @@ class PlanBuilder {
     }
 
     bool has_file(size_t i) const {
-        const Result<redis::NodeView>& view = state_.facts.nodes[i].view;
+        const Result<redis::NodeView>& view = input_.state.nodes[i].view;
         return view && !view->config_file.empty();
     }
 
     Send save_commands() const {
         Send send;
-        for (size_t i = 0; plan_.ns.empty() && i < state_.facts.nodes.size(); i++) {
+        for (size_t i = 0; plan_.ns.empty() && i < input_.state.nodes.size(); i++) {
             std::vector<Words> commands;
-            if (state_.nodes[i].has_acl_file) commands.push_back({"ACL", "SAVE"});
+            if (input_.nodes[i].has_acl_file) commands.push_back({"ACL", "SAVE"});
             if (has_file(i)) commands.push_back({"CONFIG", "REWRITE"});
             if (!commands.empty()) send.to.push_back({name(i), std::move(commands)});
         }
@@ -314,7 +312,7 @@ class PlanBuilder {
     Action remove_new_password(const std::vector<std::string>& nodes) const {
         SendPassword undo{{}, new_password_};
         for (const std::string& node : nodes) undo.to.push_back({node, {set_user(">…"), set_user("<…")}});
-        if (!state_.secret) undo.spared = {.node = nodes.front()};
+        if (!input_.secret) undo.spared = {.node = nodes.front()};
         return undo;
     }
 
@@ -334,15 +332,15 @@ class PlanBuilder {
         plan_.steps.push_back(std::move(step));
     }
 
-    const PasswordFacts& state_;
+    const PasswordFacts& input_;
     const PasswordAt new_password_;
     Plan plan_;
 };
 
-std::vector<size_t> answering_nodes(const PasswordFacts& state, auto&& wanted) {
+std::vector<size_t> answering_nodes(const PasswordFacts& input, auto&& wanted) {
     std::vector<size_t> nodes;
-    for (size_t i = 0; i < state.nodes.size(); i++)
-        if (state.facts.nodes[i].view && !state.nodes[i].lacks_user() && wanted(i)) nodes.push_back(i);
+    for (size_t i = 0; i < input.nodes.size(); i++)
+        if (input.state.nodes[i].view && !input.nodes[i].lacks_user() && wanted(i)) nodes.push_back(i);
     return nodes;
 }
 
@@ -352,16 +350,16 @@ bool has_other_masterauth(const NodeLogins& node) {
 }
 
 // Whether redisctl logs in with the password that is replaced, and so knows it.
-bool knows_old_password(const PasswordFacts& state, const RotateRequest& request) {
+bool knows_old_password(const PasswordFacts& input, const RotateRequest& request) {
     const auto is_known = [](const ProcessLogins& process) { return !process.user || process.ours.has_value(); };
-    return std::ranges::all_of(state.nodes, is_known) &&
-           (!rotates_sentinels(state, request) || std::ranges::all_of(state.sentinels, is_known));
+    return std::ranges::all_of(input.nodes, is_known) &&
+           (!rotates_sentinels(input, request) || std::ranges::all_of(input.sentinels, is_known));
 }
 
 // Adds the trials, and returns the nodes that still have the old password after them. `nodes` ends with the master.
-std::vector<size_t> add_trials(PlanBuilder& builder, const PasswordFacts& state, const FinishRequest& request,
+std::vector<size_t> add_trials(PlanBuilder& builder, const PasswordFacts& input, const FinishRequest& request,
                                const std::vector<size_t>& nodes) {
-    const NodeLogins& master = state.nodes[nodes.back()];
+    const NodeLogins& master = input.nodes[nodes.back()];
     if (nodes.size() == 1) {
         builder.try_single_master(request.trial);
         return {};
@@ -375,41 +373,41 @@ std::vector<size_t> add_trials(PlanBuilder& builder, const PasswordFacts& state,
     return {std::next(nodes.begin()), std::prev(nodes.end())};
 }
 
-Hint finish_line(const PasswordFacts& state, const RotateRequest& request, const std::string& file) {
+Hint finish_line(const PasswordFacts& input, const RotateRequest& request, const std::string& file) {
     Hint::Words words{"--finish"};
     const auto is_ours = [](const ProcessLogins& process) { return process.user && process.ours; };
-    const bool on_nodes = std::ranges::any_of(state.nodes, is_ours);
-    if (!on_nodes) words.insert(words.end(), {"--acl-user", state.user});
+    const bool on_nodes = std::ranges::any_of(input.nodes, is_ours);
+    if (!on_nodes) words.insert(words.end(), {"--acl-user", input.user});
     if (!file.empty()) words.insert(words.end(), {on_nodes ? "--password-file" : "--new-password-file", file});
-    if (!file.empty() && rotates_sentinels(state, request) && std::ranges::any_of(state.sentinels, is_ours))
+    if (!file.empty() && rotates_sentinels(input, request) && std::ranges::any_of(input.sentinels, is_ours))
         words.insert(words.end(), {"--sentinel-password-file", file});
     return Hint("password rotate", words);
 }
 
-void add_notes(Plan& plan, const PasswordFacts& state, const RotateRequest& request, const PasswordAt& new_password) {
-    if (state.secret) {
-        const std::string_view value = topology::traits_of(plan.system).password_value;
+void add_notes(Plan& plan, const PasswordFacts& input, const RotateRequest& request, const PasswordAt& new_password) {
+    if (input.secret) {
+        const std::string_view value = model::traits_of(plan.system).password_value;
         plan.notes.push_back(
             value.empty() ? fmt::format("also change the password in the source from which Secret {} is generated",
-                                        state.secret->name)
+                                        input.secret->name)
                           : fmt::format("if the chart's values contain the password ({}), change it there too: helm "
                                         "upgrade would restore the old one",
                                         value));
         plan.notes.emplace_back("a pod that restarts accepts only the new password: update the clients first");
-        if (!state.secret_readers.empty())
-            plan.notes.push_back(fmt::format("these pods read Secret {}: {}", state.secret->name,
-                                             fmt::join(state.secret_readers, ", ")));
+        if (!input.secret_readers.empty())
+            plan.notes.push_back(fmt::format("these pods read Secret {}: {}", input.secret->name,
+                                             fmt::join(input.secret_readers, ", ")));
     } else if (!plan.ns.empty()) {
         plan.notes.emplace_back(
             "no Secret with this password was found: change the password wherever the pods read it from, or a restart "
             "will restore the old one");
     }
-    if (!new_password.file.empty() && knows_old_password(state, request))
+    if (!new_password.file.empty() && knows_old_password(input, request))
         plan.notes.push_back(fmt::format("afterwards, log in with --password-file {}", shell_word(new_password.file)));
-    if (std::ranges::any_of(state.nodes, [](const NodeLogins& node) { return node.count() == 0; }))
+    if (std::ranges::any_of(input.nodes, [](const NodeLogins& node) { return node.count() == 0; }))
         plan.notes.emplace_back("clients without a password are refused when they reconnect");
     else
-        plan.notes.emplace_back("the old password is accepted until " + finish_line(state, request, new_password.file));
+        plan.notes.emplace_back("the old password is accepted until " + finish_line(input, request, new_password.file));
 }
 
 }  // namespace
@@ -420,16 +418,17 @@ bool PasswordFacts::is_on_nodes() const {
 
 std::set<std::string> PasswordFacts::sentinel_users() const {
     std::set<std::string> users;
-    for (const NodeFacts& node : facts.nodes)
-        if (node.company)
-            for (const std::string& name : node.company->sentinel_users) users.insert(name.empty() ? "default" : name);
+    for (const NodeState& node : state.nodes)
+        if (node.connections)
+            for (const std::string& name : node.connections->sentinel_users)
+                users.insert(name.empty() ? "default" : name);
     if (users.empty()) users.insert("default");
     return users;
 }
 
-bool rotates_sentinels(const PasswordFacts& state, const RotateRequest& request) {
-    return !state.sentinels.empty() &&
-           (request.sentinels || !state.is_on_nodes() || std::ranges::any_of(state.sentinels, &SentinelLogins::shared));
+bool rotates_sentinels(const PasswordFacts& input, const RotateRequest& request) {
+    return !input.sentinels.empty() &&
+           (request.sentinels || !input.is_on_nodes() || std::ranges::any_of(input.sentinels, &SentinelLogins::shared));
 }
 
 std::string kept_key(const std::string& key) {
@@ -440,56 +439,56 @@ std::string since_key(const std::string& key) {
     return key + ".since";
 }
 
-Plan plan_rotate(const PasswordFacts& state, const RotateRequest& request) {
-    const PasswordAt new_password = state.secret
-                                        ? PasswordAt{.secret = state.secret->name, .key = kept_key(state.secret->key)}
+Plan plan_rotate(const PasswordFacts& input, const RotateRequest& request) {
+    const PasswordAt new_password = input.secret
+                                        ? PasswordAt{.secret = input.secret->name, .key = kept_key(input.secret->key)}
                                         : PasswordAt{.file = request.file};
-    PlanBuilder builder(state, "password rotate", new_password);
+    PlanBuilder builder(input, "password rotate", new_password);
     builder.store(request);
-    builder.accept(answering_nodes(state, [](size_t) { return true; }));
-    builder.masterauth(answering_nodes(state, [&](size_t i) { return state.nodes[i].logs_in_as_user; }));
-    if (rotates_sentinels(state, request)) builder.rotate_sentinels();
-    if (state.is_on_nodes() && state.sentinel_users().contains(state.user)) builder.auth_pass();
-    if (state.secret) builder.put_in_secret();
-    if (state.is_on_nodes()) builder.persist();
-    if (!knows_old_password(state, request)) builder.commit_after_accepting();
-    add_notes(builder.plan(), state, request, new_password);
+    builder.accept(answering_nodes(input, [](size_t) { return true; }));
+    builder.masterauth(answering_nodes(input, [&](size_t i) { return input.nodes[i].logs_in_as_user; }));
+    if (rotates_sentinels(input, request)) builder.rotate_sentinels();
+    if (input.is_on_nodes() && input.sentinel_users().contains(input.user)) builder.auth_pass();
+    if (input.secret) builder.put_in_secret();
+    if (input.is_on_nodes()) builder.persist();
+    if (!knows_old_password(input, request)) builder.commit_after_accepting();
+    add_notes(builder.plan(), input, request, new_password);
     return std::move(builder.plan());
 }
 
-Plan plan_finish(const PasswordFacts& state, const FinishRequest& request) {
-    PlanBuilder builder(state, "password rotate --finish", request.location);
-    std::vector<size_t> nodes = answering_nodes(state, [&](size_t i) { return state.nodes[i].count() > 1; });
+Plan plan_finish(const PasswordFacts& input, const FinishRequest& request) {
+    PlanBuilder builder(input, "password rotate --finish", request.location);
+    std::vector<size_t> nodes = answering_nodes(input, [&](size_t i) { return input.nodes[i].count() > 1; });
     std::ranges::stable_partition(nodes,
-                                  [&](size_t i) { return state.facts.nodes[i].view->role != redis::Role::master; });
-    const bool on_master = !nodes.empty() && builder.name(nodes.back()) == state.facts.master;
-    if (on_master && request.trial > Millis(0)) nodes = add_trials(builder, state, request, nodes);
+                                  [&](size_t i) { return input.state.nodes[i].view->role != redis::Role::master; });
+    const bool on_master = !nodes.empty() && builder.name(nodes.back()) == input.state.masters.current;
+    if (on_master && request.trial > Millis(0)) nodes = add_trials(builder, input, request, nodes);
     for (const size_t i : nodes) builder.remove_old_password(builder.name(i), false);
     // A Sentinel that lacks the new password was not part of the rotation.
-    for (const SentinelLogins& sentinel : state.sentinels)
+    for (const SentinelLogins& sentinel : input.sentinels)
         if (sentinel.count() > 1 && sentinel.user->has(request.password))
             builder.remove_old_password(sentinel.name, true);
-    if (state.secret) builder.clean_secret();
-    if (state.is_on_nodes()) builder.persist();
+    if (input.secret) builder.clean_secret();
+    if (input.is_on_nodes()) builder.persist();
     return std::move(builder.plan());
 }
 
-bool needs_password_sync(const PasswordFacts& state) {
-    return std::ranges::any_of(state.nodes,
+bool needs_password_sync(const PasswordFacts& input) {
+    return std::ranges::any_of(input.nodes,
                                [](const NodeLogins& node) { return node.differs || has_other_masterauth(node); });
 }
 
-Plan plan_password_sync(const PasswordFacts& state) {
-    const auto others = answering_nodes(state, [&](size_t i) { return !state.nodes[i].differs; });
+Plan plan_password_sync(const PasswordFacts& input) {
+    const auto others = answering_nodes(input, [&](size_t i) { return !input.nodes[i].differs; });
     // If none of them answers, the nodes-answer check refuses the plan.
-    const PasswordAt new_password{.node = state.facts.instance.nodes[others.empty() ? 0 : others.front()].name};
-    PlanBuilder builder(state, "password sync", new_password);
-    builder.accept(answering_nodes(state, [&](size_t i) { return state.nodes[i].differs; }));
-    builder.masterauth(answering_nodes(state, [&](size_t i) {
-        return state.nodes[i].differs ? state.nodes[i].logs_in_as_user : has_other_masterauth(state.nodes[i]);
+    const PasswordAt new_password{.node = input.state.nodes[others.empty() ? 0 : others.front()].name};
+    PlanBuilder builder(input, "password sync", new_password);
+    builder.accept(answering_nodes(input, [&](size_t i) { return input.nodes[i].differs; }));
+    builder.masterauth(answering_nodes(input, [&](size_t i) {
+        return input.nodes[i].differs ? input.nodes[i].logs_in_as_user : has_other_masterauth(input.nodes[i]);
     }));
     // A Sentinel that was refused logs in again only when it reconnects, which setting its password makes it do.
-    if (std::ranges::any_of(state.nodes, &NodeLogins::differs) && state.sentinel_users().contains(state.user))
+    if (std::ranges::any_of(input.nodes, &NodeLogins::differs) && input.sentinel_users().contains(input.user))
         builder.auth_pass();
     builder.persist();
     return std::move(builder.plan());

@@ -4,8 +4,9 @@
 
 #include "changes/plan/check.h"
 #include "changes/plan/plan.h"
+#include "failover/switch_options.h"
 #include "fleet/node.h"
-#include "health/facts.h"
+#include "model/instance_state.h"
 #include "redis/acl.h"
 
 #include <cstddef>
@@ -42,10 +43,10 @@ struct SentinelLogins : ProcessLogins {
 };
 
 struct PasswordFacts {
-    Facts facts;
+    InstanceState state;
     std::string user = "default";
-    std::vector<NodeLogins> nodes = {};            // in the order of facts.nodes
-    std::vector<SentinelLogins> sentinels = {};    // in the order of facts.picture.sentinels
+    std::vector<NodeLogins> nodes = {};            // in the order of state.nodes
+    std::vector<SentinelLogins> sentinels = {};    // in the order of state.sentinels
     std::optional<fleet::SecretRef> secret = {};   // where the pods and redisctl read the password, if anywhere
     std::string since = {};                        // when the second password was added; empty: unknown
     std::vector<std::string> secret_readers = {};  // all pods of the namespace that read it
@@ -73,24 +74,24 @@ struct FinishRequest {
 };
 
 // Whether the rotation changes the password that the Sentinels themselves ask for.
-bool rotates_sentinels(const PasswordFacts& state, const RotateRequest& request);
+bool rotates_sentinels(const PasswordFacts& input, const RotateRequest& request);
 
 // The Secret keys that hold the new password and the time of the rotation until the old password is removed.
 std::string kept_key(const std::string& key);
 std::string since_key(const std::string& key);
 
 // The checks of every password change. Sync has no others.
-std::vector<Check> common_checks(const PasswordFacts& state);
+std::vector<Check> common_checks(const PasswordFacts& input);
 
-std::vector<Check> rotate_checks(const PasswordFacts& state, const RotateRequest& request);
-Plan plan_rotate(const PasswordFacts& state, const RotateRequest& request);
+std::vector<Check> rotate_checks(const PasswordFacts& input, const RotateRequest& request);
+Plan plan_rotate(const PasswordFacts& input, const RotateRequest& request);
 
 // Errors: usage, for a check that cannot be overridden.
-Result<std::vector<Check>> finish_checks(const PasswordFacts& state, const FinishRequest& request);
-Plan plan_finish(const PasswordFacts& state, const FinishRequest& request);
+Result<std::vector<Check>> finish_checks(const PasswordFacts& input, const FinishRequest& request);
+Plan plan_finish(const PasswordFacts& input, const FinishRequest& request);
 
 // Sync adds the common password to the nodes that refuse it, and corrects every masterauth that differs.
-bool needs_password_sync(const PasswordFacts& state);
-Plan plan_password_sync(const PasswordFacts& state);
+bool needs_password_sync(const PasswordFacts& input);
+Plan plan_password_sync(const PasswordFacts& input);
 
 }  // namespace redisctl::password

@@ -64,9 +64,9 @@ done
 give_up "redis-check-aof finds no damage that it can repair"
 )sh";
 
-std::string setting_of_other_nodes(const failover::Facts& facts, std::string_view name) {
-    for (const failover::NodeFacts& node : facts.nodes)
-        if (const std::string* value = failover::setting(node, name)) return *value;
+std::string setting_of_other_nodes(const InstanceState& state, std::string_view name) {
+    for (const NodeState& node : state.nodes)
+        if (const std::string* value = node.find_setting(name)) return *value;
     return {};
 }
 
@@ -75,9 +75,8 @@ const kube::Volume* volume_of(const kube::Pod& pod, const kube::VolumeMount& mou
     return volume == pod.volumes.end() ? nullptr : &*volume;
 }
 
-std::string likely_data_directory(const failover::Facts& facts, const kube::Pod& pod,
-                                  const kube::Container& container) {
-    const std::string of_others = setting_of_other_nodes(facts, "dir");
+std::string likely_data_directory(const InstanceState& state, const kube::Pod& pod, const kube::Container& container) {
+    const std::string of_others = setting_of_other_nodes(state, "dir");
     const std::string of_arguments(fleet::option(fleet::words(container), "--dir"));
     for (const std::string& directory : {of_arguments, of_others, std::string("/data")})
         if (!directory.empty() && mount_of(container, directory) != nullptr) return directory;
@@ -90,12 +89,12 @@ std::string likely_data_directory(const failover::Facts& facts, const kube::Pod&
 
 }  // namespace
 
-Result<DataFiles> locate_data_files(const failover::Facts& facts, const fleet::Node& node, const std::string& given) {
-    const kube::Pod& pod = *pod_of(facts.instance, node);
+Result<DataFiles> locate_data_files(const InstanceState& state, const fleet::Node& node, const std::string& given) {
+    const kube::Pod& pod = *pod_of(state, node);
     const auto container = std::ranges::find(pod.containers, container_of(pod, node), &kube::Container::name);
     const bool has_container = container != pod.containers.end();
     const std::string directory =
-        given.empty() && has_container ? likely_data_directory(facts, pod, *container) : given;
+        given.empty() && has_container ? likely_data_directory(state, pod, *container) : given;
     const kube::VolumeMount* mount = has_container && !directory.empty() ? mount_of(*container, directory) : nullptr;
     if (mount == nullptr)
         return fail(Error{ErrorCode::refused, fmt::format("cannot find the data volume of {}", node.name),
@@ -106,7 +105,7 @@ Result<DataFiles> locate_data_files(const failover::Facts& facts, const fleet::N
     DataFiles files{container->name, mount->volume, directory, fmt::format("/{}/{}", mount->sub_path, below_mount)};
     files.outlives_pod = volume != nullptr && (!volume->pvc.empty() || volume->type == "hostPath");
     for (const char* name : {"appenddirname", "appendfilename", "dbfilename"})
-        if (std::string value = setting_of_other_nodes(facts, name); !value.empty()) files.names.push_back(value);
+        if (std::string value = setting_of_other_nodes(state, name); !value.empty()) files.names.push_back(value);
     return files;
 }
 

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "base/result.h"
-#include "health/facts.h"
 #include "kube/ephemeral_container.h"
+#include "model/instance_state.h"
 
 #include <cstdint>
 #include <string>
@@ -21,7 +21,7 @@ struct DataFiles {
 
 // The crashed server cannot be asked, so the directory is `given`, or that of the other nodes, or /data, or the only
 // PVC. Errors: refused, if it is on no volume.
-Result<DataFiles> locate_data_files(const failover::Facts& facts, const fleet::Node& node, const std::string& given);
+Result<DataFiles> locate_data_files(const InstanceState& state, const fleet::Node& node, const std::string& given);
 
 // The directory below the data directory that receives the original files.
 std::string aside_directory(const std::string& operation);

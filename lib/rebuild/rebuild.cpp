@@ -7,16 +7,16 @@
 #include "failover/checks/pre_checks.h"
 #include "guard/attach.h"
 #include "guard/guard.h"
-#include "health/crash_loop.h"
 #include "kube/changes.h"
+#include "model/data_difference.h"
+#include "observe/crash_loop.h"
 #include "observe/observe.h"
+#include "observe/roles.h"
 #include "rebuild/data_files.h"
 #include "rebuild/rebuild_checks.h"
 #include "redis/keyspace.h"
-#include "session/look.h"
 #include "session/node_container.h"
 #include "session/node_names.h"
-#include "topology/data_difference.h"
 
 #include <fmt/core.h>
 
@@ -42,20 +42,20 @@ class Rebuild {
           change_(context, "rebuild", observer) {}
 
     Result<changes::Ended> run() {
-        TRY_ASSIGN(observed_, observe::for_change(context_, std::bind_front(&Rebuild::access_needed, this)));
-        const std::optional<size_t> index = facts().index_of(options_.node);
-        if (!index) return fail(unknown_node(options_.node, facts().names()));
-        change_.examined(facts().instance, facts().picture);
-        node_ = facts().instance.nodes[*index];
+        TRY_ASSIGN(state_, observe::for_change(context_, std::bind_front(&Rebuild::access_needed, this)));
+        const std::optional<size_t> index = state().index_of(options_.node);
+        if (!index) return fail(unknown_node(options_.node, state().names()));
+        change_.examined(state());
+        node_ = state().nodes[*index];
         if (const std::optional<Error> why = why_not_rebuildable(*index)) return change_.refuse(*why);
-        Result<DataFiles> files = locate_data_files(facts(), node_, options_.data_directory);
+        Result<DataFiles> files = locate_data_files(state(), node_, options_.data_directory);
         if (!files) return change_.refuse(files.error());
         files_ = std::move(*files);
-        if (const topology::NodePicture* source = source_for(facts(), node_.name)) source_ = source->name;
+        if (const NodeState* source = source_for(state(), node_.name)) source_ = source->name;
 
         changes::Plan plan = change_.empty_plan();
-        const auto fatal = health::read_fatal_line(context_, facts().instance, node_);
-        plan.checks = rebuild_checks(facts(), node_.name, fatal, action_);
+        const auto fatal = observe::read_fatal_line(context_, state(), node_);
+        plan.checks = rebuild_checks(state(), node_.name, fatal, action_);
         TRY(failover::apply_overrides(plan.checks, options_.overrides, overridable_rebuild_checks()));
         if (!files_.outlives_pod)
             plan.notes.emplace_back(
@@ -70,25 +70,24 @@ class Rebuild {
     }
 
   private:
-    const failover::Facts& facts() const { return observed_.facts; }
+    const InstanceState& state() const { return state_; }
     std::string aside_path() const { return files_.directory + "/" + aside_directory(change_.id()); }
 
-    std::vector<kube::Access> access_needed(const failover::Facts& seen) const {
-        const std::string& ns = seen.instance.ns;
-        return {
-            kube::ephemeral_container_access(ns, options_.node),
-            kube::access_to("delete", kube::resource::pods, ns, options_.node),
-            kube::access_to("update", kube::resource::leases, ns, changes::LeaseLock::lease_name(seen.instance.name))};
+    std::vector<kube::Access> access_needed(const InstanceState& seen) const {
+        const std::string& ns = seen.ns;
+        return {kube::ephemeral_container_access(ns, options_.node),
+                kube::access_to("delete", kube::resource::pods, ns, options_.node),
+                kube::access_to("update", kube::resource::leases, ns, changes::LeaseLock::lease_name(seen.name))};
     }
 
     std::optional<Error> why_not_rebuildable(size_t index) const {
-        const Result<redis::NodeView>& view = facts().nodes[index].view;
+        const Result<redis::NodeView>& view = state().nodes[index].view;
         if (view && view->loading != true)
             return Error{ErrorCode::refused, fmt::format("{} is running", node_.name),
                          "rebuild is for a pod that cannot start",
                          view->role == redis::Role::replica ? Hint("resync-replica", node_.name) : Hint("status"),
                          "NOT_CRASHING"};
-        if (health::is_crashing(facts().instance, node_)) return std::nullopt;
+        if (observe::is_crashing(state(), node_)) return std::nullopt;
         return Error{ErrorCode::refused, fmt::format("{} is not in a crash loop", node_.name),
                      view ? "it is loading its data" : view.error().message, Hint("status"), "NOT_CRASHING"};
     }
@@ -137,10 +136,10 @@ class Rebuild {
         std::optional<int64_t> exit_code;
         const changes::WaitOptions wait{"the files were not handled", options_.timeout, "NOT_SETTLED", logs};
         TRY(changes::wait_until(context_, wait, [&]() -> Result<std::string> {
-            TRY_ASSIGN(kube::EphemeralState state,
+            TRY_ASSIGN(kube::EphemeralState status,
                        kube::read_ephemeral_state(client, container, Deadline::after(rebuild_request_timeout)));
-            exit_code = state.exit_code;
-            return std::move(state.pending);
+            exit_code = status.exit_code;
+            return std::move(status.pending);
         }));
         const std::string log =
             kube::read_ephemeral_log(client, container, Deadline::after(rebuild_request_timeout)).value_or("");
@@ -164,25 +163,24 @@ class Rebuild {
     }
 
     Result<void> verify(changes::TaskRun& run) {
-        guard_.observe(facts().instance, facts().picture, {});
+        guard_.observe(state(), {});
         Result<void> verified = run.wait_until(node_.name + " has not recovered", options_.timeout, [&] {
-            const Result<Look> seen = look_at_one(context_);
-            return seen ? still_missing(seen->found.inventory.instances.front(), seen->pictures.front())
-                        : seen.error().message;
+            const Result<Observation> seen = observe::roles_of_one(context_);
+            return seen ? still_missing(seen->state()) : seen.error().message;
         });
         if (!verified) verified.error().hint = Hint("status");
         return verified;
     }
 
     // Empty once the node has recovered.
-    std::string still_missing(const fleet::Instance& instance, const topology::Picture& picture) {
-        const topology::NodePicture* node = picture.node(node_.name);
+    std::string still_missing(const InstanceState& state) {
+        const NodeState* node = state.node(node_.name);
         if (node == nullptr) return fmt::format("pod {} does not exist yet", node_.pod);
-        if (!node->view) return node->error ? node->error->message : "it does not respond";
+        if (!node->view) return node->error() ? node->error()->message : "it does not respond";
         if (node->view->loading == true) return "it is loading its data";
         if (!source_.empty())
-            if (std::string missing = missing_as_replica(instance, picture, *node); !missing.empty()) return missing;
-        const kube::Pod* pod = kube::pod_named(instance.pods, node_.pod);
+            if (std::string missing = missing_as_replica(state, *node); !missing.empty()) return missing;
+        const kube::Pod* pod = kube::pod_named(state.pods, node_.pod);
         if (pod == nullptr || !pod->ready) return "its pod is not Ready";
 
         const int64_t keys = redis::key_count(*node->view);
@@ -191,28 +189,27 @@ class Rebuild {
         return {};
     }
 
-    std::string missing_as_replica(const fleet::Instance& instance, const topology::Picture& picture,
-                                   const topology::NodePicture& node) {
-        guard_.observe(instance, picture, {});
-        const topology::NodePicture* master = picture.node(guard_.master());
+    std::string missing_as_replica(const InstanceState& state, const NodeState& node) {
+        guard_.observe(state, {});
+        const NodeState* master = state.node(guard_.master());
         if (master == nullptr || !master->is_master()) return "the master is unknown";
         if (master == &node) return "it has become the master";
         // Its start command may make it a master, or a replica of the initial master pod.
         if (node.master_node != master->name) {
             const Result<void> attached =
-                guard::attach(context_.fleet(), instance, guard_, {node.name, node.view->run_id, node.is_master()});
+                guard::attach(context_.fleet(), state, guard_, {node.name, node.view->run_id, node.is_master()});
             return attached ? "it is being attached to " + master->name : attached.error().message;
         }
         if (node.view->link_up != true) return "it is syncing from " + master->name;
         if (!node.lag_bytes || *node.lag_bytes > rebuilt_max_lag_bytes) return "it has not caught up";
-        return topology::doubt_about_data(picture, node);
+        return model::doubt_about_data(state, node);
     }
 
     Context& context_;
     const RebuildOptions& options_;
     const FileAction action_;
     changes::Change change_;
-    observe::OneInstance observed_;
+    InstanceState state_;
     fleet::Node node_;
     DataFiles files_;
     std::string source_;  // the master; empty if the node starts from its own files, or empty

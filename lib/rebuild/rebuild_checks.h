@@ -3,7 +3,7 @@
 
 #include "base/result.h"
 #include "changes/plan/check.h"
-#include "health/facts.h"
+#include "model/instance_state.h"
 #include "rebuild/data_files.h"
 #include "redis/fatal_log.h"
 
@@ -16,9 +16,9 @@ namespace redisctl::rebuild {
 const std::vector<std::string_view>& overridable_rebuild_checks();
 
 // The master that the node will sync from; nullptr unless another node is the agreed master, and responds.
-const topology::NodePicture* source_for(const failover::Facts& facts, const std::string& node);
+const NodeState* source_for(const InstanceState& state, const std::string& node);
 
-std::vector<changes::Check> rebuild_checks(const failover::Facts& facts, const std::string& node,
+std::vector<changes::Check> rebuild_checks(const InstanceState& state, const std::string& node,
                                            const Result<redis::FatalLine>& fatal, FileAction action);
 
 }  // namespace redisctl::rebuild

@@ -81,7 +81,7 @@ struct NodeView {
     bool save_failed = false;           // the last save, or the last write of the AOF
 
     // Why a master refuses writes now (NOREPLICAS, MISCONF, OOM), or holds them (PAUSED); empty: nothing says so. Of
-    // more replies than these: session/views, session/refused_writes.
+    // more replies than these: session/views, observe/refused_writes.
     std::string refuses_writes;
     bool may_be_paused = false;   // clients wait, and it is not known for what
     int64_t wanted_replicas = 0;  // min-replicas-to-write, where that is why

@@ -40,6 +40,16 @@ struct SentinelMaster {
 // Is this one of the words of a list of flags? "s_down" is one of "master,s_down"
 bool has_flag(std::string_view flags, std::string_view flag);
 
+// Whether the Sentinel leads a failover of this master.
+inline bool is_failing_over(const SentinelMaster& master) {
+    return has_flag(master.flags, "failover_in_progress");
+}
+
+// Whether the Sentinel considers a master, replica or peer with these flags down, or has no connection to it.
+inline bool is_unreachable(std::string_view flags) {
+    return has_flag(flags, "s_down") || has_flag(flags, "disconnected");
+}
+
 struct SentinelView {
     std::string version, server = "redis", run_id;
     std::optional<int64_t> tcp_port;

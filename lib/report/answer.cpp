@@ -1,7 +1,7 @@
 #include "report/answer.h"
 
 #include "output/output.h"
-#include "topology/causes.h"
+#include "rules/causes.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
@@ -10,18 +10,18 @@
 
 namespace redisctl {
 
-void add_node_errors(output::Document& document, const topology::Picture& picture) {
-    for (const topology::NodePicture& node : picture.nodes)
-        if (node.error) document.add_error({picture.full_name(), node.name, *node.error});
+void add_node_errors(output::Document& document, const InstanceState& state) {
+    for (const NodeState& node : state.nodes)
+        if (node.error()) document.add_error({state.full_name(), node.name, *node.error()});
 }
 
-output::Document begin_document(std::string_view kind, const Context& context, const Look& look) {
+output::Document begin_document(std::string_view kind, const Context& context, const Observation& look) {
     output::Document document(kind, context.kube_context());
-    for (const topology::Picture& picture : look.pictures) {
-        add_node_errors(document, picture);
-        for (const topology::SentinelPicture& sentinel : picture.sentinels)
-            if (sentinel.error) document.add_error({picture.full_name(), sentinel.name, *sentinel.error});
-        document.add_findings(picture.findings, topology::summarize_findings(picture));
+    for (const InstanceState& state : look.instances) {
+        add_node_errors(document, state);
+        for (const SentinelState& sentinel : state.sentinels)
+            if (sentinel.error()) document.add_error({state.full_name(), sentinel.name, *sentinel.error()});
+        document.add_findings(state.findings, rules::summarize_findings(state));
     }
     if (count_answers(look).yes > 0) document.tell_errors_once();
     if (look.found.services_error)
@@ -43,11 +43,11 @@ void Answered::count(const std::optional<Error>& error) {
     missing += error->code == ErrorCode::not_found;
 }
 
-Answered count_answers(const Look& look) {
+Answered count_answers(const Observation& look) {
     Answered answered;
-    for (const topology::Picture& picture : look.pictures) {
-        for (const topology::NodePicture& node : picture.nodes) answered.count(node.error);
-        for (const topology::SentinelPicture& sentinel : picture.sentinels) answered.count(sentinel.error);
+    for (const InstanceState& state : look.instances) {
+        for (const NodeState& node : state.nodes) answered.count(error_of(node.view));
+        for (const SentinelState& sentinel : state.sentinels) answered.count(error_of(sentinel.view));
     }
     return answered;
 }
@@ -73,7 +73,7 @@ Result<ExitCode> print_shown(Context& context, output::Document& document, const
     return shown(answered);
 }
 
-Result<ExitCode> print_judged(Context& context, output::Document& document, const Look& look) {
+Result<ExitCode> print_judged(Context& context, output::Document& document, const Observation& look) {
     TRY(context.output().print(document));
     return judged(count_answers(look), document.findings(), context.globals());
 }

@@ -2,9 +2,9 @@
 #pragma once
 
 #include "base/exit_code.h"
+#include "observe/roles.h"
 #include "output/document.h"
 #include "session/context.h"
-#include "session/look.h"
 
 #include <optional>
 #include <string_view>
@@ -14,10 +14,10 @@ namespace redisctl {
 
 // The document with what every look has in common: errors of nodes that did not answer, findings, and why Services are
 // unknown.
-output::Document begin_document(std::string_view kind, const Context& context, const Look& look);
+output::Document begin_document(std::string_view kind, const Context& context, const Observation& look);
 
 // The errors of the Redis nodes that did not answer; not those of Sentinels.
-void add_node_errors(output::Document& document, const topology::Picture& picture);
+void add_node_errors(output::Document& document, const InstanceState& state);
 
 // The "error" member of a node in a document.
 nlohmann::ordered_json error_or_null(const std::optional<Error>& error, const std::string& node);
@@ -30,7 +30,7 @@ struct Answered {
     size_t denied = 0, spoke = 0, missing = 0;
     void count(const std::optional<Error>& error);
 };
-Answered count_answers(const Look& look);
+Answered count_answers(const Observation& look);
 
 // 0, 7 when some did not answer; when none did: 5 where permission is what is missing, 3 where all are gone,
 // 1 where errors came back, else 4.
@@ -40,6 +40,6 @@ ExitCode judged(const Answered& answered, const std::vector<Finding>& findings, 
 // Prints the document, and returns shown().
 Result<ExitCode> print_shown(Context& context, output::Document& document, const Answered& answered);
 // Prints the document, and judges it and the answers of `look`.
-Result<ExitCode> print_judged(Context& context, output::Document& document, const Look& look);
+Result<ExitCode> print_judged(Context& context, output::Document& document, const Observation& look);
 
 }  // namespace redisctl

@@ -1,24 +1,20 @@
 #include "report/instance_fields.h"
 
+#include "model/system_traits.h"
 #include "report/fields.h"
-#include "topology/system_traits.h"
 
 namespace redisctl {
 
 namespace {
 
-using topology::NodePicture;
-using topology::Picture;
-using topology::SentinelPicture;
-using topology::ServicePicture;
-using topology::Witness;
+using model::Witness;
 
-void node_fields(Fields& out, const NodePicture& node) {
+void node_fields(Fields& out, const NodeState& node) {
     const redis::NodeView& view = or_empty(node.view);
     out.add("name", node.name);
     out.text_or_null("pod", node.pod);
     out.text_or_null("k8sNode", node.k8s_node);
-    out.text_or_null("address", node.address, "host:port");
+    out.text_or_null("address", node.address_text(), "host:port");
     out.text_or_null("version", view.version);
     out.text_or_null("runId", view.run_id);
     out.role(view.role);
@@ -35,16 +31,16 @@ void node_fields(Fields& out, const NodePicture& node) {
     out.add("connectedReplicas", view.connected_replicas);
     out.add("priority", view.priority);
     out.text_or_null("replid", view.replid);
-    out.error(node.error, node.name);
+    out.error(error_of(node.view), node.name);
 }
 
-void sentinel_fields(Fields& out, const SentinelPicture& sentinel) {
+void sentinel_fields(Fields& out, const SentinelState& sentinel) {
     const redis::SentinelView& view = or_empty(sentinel.view);
     const redis::SentinelMaster& master = or_empty(sentinel.master);
     out.add("name", sentinel.name);
     out.text_or_null("pod", sentinel.pod);
     out.text_or_null("k8sNode", sentinel.k8s_node);
-    out.text_or_null("address", sentinel.address, "host:port");
+    out.text_or_null("address", sentinel.address_text(), "host:port");
     out.text_or_null("version", view.version);
     out.text_or_null("runId", view.run_id);
     out.text_or_null("masterName", master.name, "name under which this Sentinel monitors the instance's master");
@@ -57,10 +53,10 @@ void sentinel_fields(Fields& out, const SentinelPicture& sentinel) {
     out.add("knownSentinels", master.known_sentinels, "number of other Sentinels that this Sentinel has discovered");
     out.add("tilt", view.tilt);
     out.text_or_null("flags", master.flags);
-    out.error(sentinel.error, sentinel.name);
+    out.error(error_of(sentinel.view), sentinel.name);
 }
 
-void service_fields(Fields& out, const ServicePicture& service) {
+void service_fields(Fields& out, const ServiceState& service) {
     out.add("name", service.name);
     out.custom("type", service.type, is::service_type());
     out.texts("selector", service.selector, "key=value");
@@ -71,21 +67,21 @@ void service_fields(Fields& out, const ServicePicture& service) {
 
 Json system_schema() {
     Json names = Json::array();
-    for (const topology::SystemTraits& system : topology::known_systems()) names.push_back(system.name);
+    for (const model::SystemTraits& system : model::known_systems()) names.push_back(system.name);
     return {{"enum", names}};
 }
 
-void instance_fields(Fields& out, const Picture& instance) {
+void instance_fields(Fields& out, const InstanceState& instance) {
     out.add("name", instance.name);
     out.text_or_null("namespace", instance.ns, "null without Kubernetes");
     out.custom("system", instance.system, system_schema());
     out.texts("evidence", instance.evidence);
-    out.one_of("health", topology::health_name(instance.health), {"healthy", "degraded", "critical", "unknown"});
-    out.text_or_null("master", instance.master, "null if nodes, Sentinels and Services disagree");
+    out.one_of("health", model::health_name(instance.health), {"healthy", "degraded", "critical", "unknown"});
+    out.text_or_null("master", instance.masters.agreed, "null if nodes, Sentinels and Services disagree");
     out.list("witnesses", witness_fields, instance.witnesses).items_defined_as("Witness");
     out.list("nodes", node_fields, instance.nodes).items_defined_as("Node");
     out.list("sentinels", sentinel_fields, instance.sentinels).items_defined_as("Sentinel");
-    out.list("services", service_fields, instance.services).items_defined_as("Service");
+    out.list("services", service_fields, instance.routes).items_defined_as("Service");
 }
 
 }  // namespace
@@ -96,12 +92,12 @@ void witness_fields(Fields& out, const Witness& witness) {
     out.add("says", witness.says);
 }
 
-Json to_json(const NodePicture& node) {
+Json to_json(const NodeState& node) {
     return fields_of(node_fields, node).json;
 }
 
-Json to_json(const Picture& picture) {
-    return fields_of(instance_fields, picture).json;
+Json to_json(const InstanceState& state) {
+    return fields_of(instance_fields, state).json;
 }
 
 std::vector<std::pair<std::string, Json>> instance_schemas() {

@@ -2,7 +2,7 @@
 // value. What is unknown is null.
 #pragma once
 
-#include "topology/picture.h"
+#include "model/instance_state.h"
 
 #include <nlohmann/json_fwd.hpp>
 
@@ -14,9 +14,9 @@ namespace redisctl {
 
 class Fields;
 
-nlohmann::ordered_json to_json(const topology::Picture& picture);
-nlohmann::ordered_json to_json(const topology::NodePicture& node);
-void witness_fields(Fields& out, const topology::Witness& witness);
+nlohmann::ordered_json to_json(const InstanceState& state);
+nlohmann::ordered_json to_json(const NodeState& node);
+void witness_fields(Fields& out, const model::Witness& witness);
 
 // The schemas of "Instance", "Node", "Sentinel", "Service" and "Witness".
 std::vector<std::pair<std::string, nlohmann::ordered_json>> instance_schemas();

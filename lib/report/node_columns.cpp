@@ -13,10 +13,10 @@ namespace {
 
 using output::Cell;
 using output::Tone;
-using Node = const topology::NodePicture&;
+using Node = const NodeState&;
 
 bool is_replica(Node node) {
-    return node.view && node.view->role == redis::Role::replica;
+    return node.is_replica();
 }
 
 Cell role(Node node) {
@@ -73,17 +73,17 @@ const std::vector<NodeColumn>& all_columns() {
         {numbers("PRIORITY"), told<&NodeView::priority>},
         {{"REPLID"}, [](Node node) -> Cell { return node.view ? node.view->replid.substr(0, 8) : std::string(); }},
         {{"LABEL"}, [](Node node) -> Cell { return node.role_label; }},
-        {{"ADDRESS"}, [](Node node) -> Cell { return node.address; }},
+        {{"ADDRESS"}, [](Node node) -> Cell { return node.address_text(); }},
         {{"K8S-NODE"}, [](Node node) -> Cell { return node.k8s_node; }}};
     return all;
 }
 
 }  // namespace
 
-std::string heading(const topology::Picture& picture) {
-    return fmt::format("{}  {}  {}  {}", picture.full_name(), picture.system,
-                       picture.master.empty() ? "master unknown" : "master " + picture.master,
-                       topology::health_name(picture.health));
+std::string heading(const InstanceState& state) {
+    return fmt::format("{}  {}  {}  {}", state.full_name(), state.system,
+                       state.masters.agreed.empty() ? "master unknown" : "master " + state.masters.agreed,
+                       model::health_name(state.health));
 }
 
 const NodeColumn& node_column(std::string_view title) {

@@ -1,8 +1,8 @@
 // The columns of nodes that tables share, so that a role or a lag looks the same everywhere.
 #pragma once
 
+#include "model/instance_state.h"
 #include "output/table.h"
-#include "topology/picture.h"
 
 #include <string>
 #include <string_view>
@@ -11,11 +11,11 @@
 namespace redisctl {
 
 // "default/redis  sb-replica  master redis-0  healthy"
-std::string heading(const topology::Picture& picture);
+std::string heading(const InstanceState& state);
 
 struct NodeColumn {
     output::Column column;
-    output::Cell (*cell)(const topology::NodePicture& node);
+    output::Cell (*cell)(const NodeState& node);
 };
 
 // By their titles: NODE, ROLE ("?" when it did not answer), MASTER (whom a replica follows), LINK (up, down, sync),
@@ -26,6 +26,6 @@ const NodeColumn& node_column(std::string_view title);
 // "+TITLE": only with -o wide.
 std::vector<NodeColumn> node_columns(const std::vector<std::string_view>& titles);
 output::Table table_of(std::string heading, const std::vector<NodeColumn>& columns);
-std::vector<output::Cell> row_of(const std::vector<NodeColumn>& columns, const topology::NodePicture& node);
+std::vector<output::Cell> row_of(const std::vector<NodeColumn>& columns, const NodeState& node);
 
 }  // namespace redisctl

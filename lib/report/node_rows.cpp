@@ -11,14 +11,15 @@
 
 namespace redisctl {
 
-Answered fill_rows(output::Document& document, const Asked& asked, const FillRow& fill, const FinishItem& finish) {
+Answered fill_rows(output::Document& document, const observe::Asked& asked, const FillRow& fill,
+                   const FinishItem& finish) {
     Answered answered;
     for (size_t i = 0; i < asked.nodes.size();) {
         const fleet::Instance& instance = *asked.nodes[i].instance;
         Json item{{"instance", instance.name}, {"namespace", text_or_null(instance.ns)}, {"nodes", Json::array()}};
         output::Table table{instance.full_name(), {}, {}};
         for (; i < asked.nodes.size() && asked.nodes[i].instance == &instance; i++) {
-            const AskedNode& node = asked.nodes[i];
+            const observe::AskedNode& node = asked.nodes[i];
             Fields row;
             row.add("name", node.node->name).column("NODE");
             const std::optional<Error> error = fill(node, row);
@@ -37,7 +38,7 @@ Answered fill_rows(output::Document& document, const Asked& asked, const FillRow
     return answered;
 }
 
-Result<ExitCode> show_rows(Context& context, const char* kind, const Asked& asked, const FillRow& fill) {
+Result<ExitCode> show_rows(Context& context, const char* kind, const observe::Asked& asked, const FillRow& fill) {
     output::Document document(kind, context.kube_context());
     return print_shown(context, document, fill_rows(document, asked, fill));
 }

@@ -3,10 +3,10 @@
 
 #include "base/exit_code.h"
 #include "base/result.h"
+#include "observe/ask_each.h"
 #include "output/document.h"
 #include "report/answer.h"
 #include "report/fields.h"
-#include "session/ask_each.h"
 
 #include <nlohmann/json_fwd.hpp>
 
@@ -19,13 +19,14 @@ namespace redisctl {
 
 // Writes one item per instance: {"instance", "namespace", "nodes"}. `fill` adds a node's fields between "name" and
 // "error", and returns that error. If it adds no columns, there is no table.
-using FillRow = std::function<std::optional<Error>(const AskedNode& node, Fields& row)>;
+using FillRow = std::function<std::optional<Error>(const observe::AskedNode& node, Fields& row)>;
 // `finish` adds what is known of an instance once all its nodes are read.
 using FinishItem = std::function<void(const fleet::Instance& instance, nlohmann::ordered_json& item)>;
-Answered fill_rows(output::Document& document, const Asked& asked, const FillRow& fill, const FinishItem& finish = {});
+Answered fill_rows(output::Document& document, const observe::Asked& asked, const FillRow& fill,
+                   const FinishItem& finish = {});
 
 // A command whose whole answer is these rows: prints the document of that kind.
-Result<ExitCode> show_rows(Context& context, const char* kind, const Asked& asked, const FillRow& fill);
+Result<ExitCode> show_rows(Context& context, const char* kind, const observe::Asked& asked, const FillRow& fill);
 
 // The schema of such an item.
 template <auto describe>

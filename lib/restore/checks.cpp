@@ -18,9 +18,9 @@ using changes::Verdict;
 
 class RestoreJudge {
   public:
-    RestoreJudge(const RestoreFile& file, const RestoreTarget& target, const topology::Picture& picture,
-                 RestoreMode mode, std::optional<uint64_t> resumed_at)
-        : file_(file), target_(target), picture_(picture), mode_(mode), resumed_at_(resumed_at) {}
+    RestoreJudge(const RestoreFile& file, const RestoreTarget& target, const InstanceState& state, RestoreMode mode,
+                 std::optional<uint64_t> resumed_at)
+        : file_(file), target_(target), state_(state), mode_(mode), resumed_at_(resumed_at) {}
 
     std::vector<Check> all() {
         file();
@@ -44,7 +44,7 @@ class RestoreJudge {
     void add(const char* name, Verdict verdict, std::string value, std::string limit, std::string hint = {},
              bool overridable = false) {
         checks_.push_back(
-            {name, verdict, picture_.master, std::move(value), std::move(limit), std::move(hint), overridable});
+            {name, verdict, state_.masters.agreed, std::move(value), std::move(limit), std::move(hint), overridable});
     }
 
     void file() {
@@ -60,12 +60,12 @@ class RestoreJudge {
         if (!file_.manifest) return;
         const backup::Manifest& manifest = *file_.manifest;
         const std::string name = printable(manifest.full_name());
-        const bool same_name = manifest.instance == picture_.name && manifest.ns == picture_.ns;
+        const bool same_name = manifest.instance == state_.name && manifest.ns == state_.ns;
         const bool same = same_name ? !file_.is_of_namesake : file_.is_of_alias;
         add("origin", same ? Verdict::ok : Verdict::warn,
             file_.is_of_namesake ? fmt::format("a backup of another instance named {}, from {}", name, manifest.time)
                                  : fmt::format("a backup of {}, from {}", name, manifest.time),
-            fmt::format("a backup of {}", picture_.full_name()), same ? "" : "check that it is the right file");
+            fmt::format("a backup of {}", state_.full_name()), same ? "" : "check that it is the right file");
     }
 
     void commands() {
@@ -211,10 +211,9 @@ class RestoreJudge {
     void replicas() {
         std::vector<std::string> bad;
         size_t good = 0;
-        for (const topology::NodePicture& node : picture_.nodes) {
-            if (node.name == picture_.master) continue;
-            if (node.view && node.view->role == redis::Role::replica && node.view->link_up == true &&
-                node.master_node == picture_.master)
+        for (const NodeState& node : state_.nodes) {
+            if (node.name == state_.masters.agreed) continue;
+            if (node.is_replica() && node.view->link_up == true && node.master_node == state_.masters.agreed)
                 good++;
             else
                 bad.push_back(node.name);
@@ -248,7 +247,7 @@ class RestoreJudge {
 
     const RestoreFile& file_;
     const RestoreTarget& target_;
-    const topology::Picture& picture_;
+    const InstanceState& state_;
     RestoreMode mode_;
     std::optional<uint64_t> resumed_at_;
     std::vector<Check> checks_;
@@ -257,10 +256,10 @@ class RestoreJudge {
 }  // namespace
 
 Result<std::vector<Check>> restore_checks(const RestoreFile& file, const RestoreTarget& target,
-                                          const topology::Picture& picture, RestoreMode mode,
+                                          const InstanceState& state, RestoreMode mode,
                                           std::optional<uint64_t> resumed_at,
                                           const std::vector<std::string>& overrides) {
-    std::vector<Check> checks = RestoreJudge(file, target, picture, mode, resumed_at).all();
+    std::vector<Check> checks = RestoreJudge(file, target, state, mode, resumed_at).all();
     for (const std::string& name : overrides) {
         const auto check = std::ranges::find(checks, name, &Check::name);
         if (check == checks.end() || !check->overridable)

@@ -3,9 +3,9 @@
 #pragma once
 
 #include "changes/plan/check.h"
+#include "model/instance_state.h"
 #include "restore/backup_file.h"
 #include "restore/target.h"
-#include "topology/picture.h"
 
 #include <cstdint>
 #include <optional>
@@ -24,7 +24,7 @@ enum class RestoreMode {
 // resumed_at: an interrupted restore continues after so many keys of the file, and deletes nothing.
 // overrides: names of checks. Errors: usage, for a name that no check has, or that cannot be overridden.
 Result<std::vector<changes::Check>> restore_checks(const RestoreFile& file, const RestoreTarget& target,
-                                                   const topology::Picture& picture, RestoreMode mode,
+                                                   const InstanceState& state, RestoreMode mode,
                                                    std::optional<uint64_t> resumed_at,
                                                    const std::vector<std::string>& overrides);
 

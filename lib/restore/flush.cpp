@@ -3,11 +3,11 @@
 #include "base/interrupt.h"
 #include "base/text.h"
 #include "changes/runner/task_run.h"
+#include "observe/info_fields.h"
 #include "redis/command_facts.h"
 #include "redis/info_fields.h"
 #include "redis/reply_error.h"
 #include "restore/unlink_keys.h"
-#include "session/info_fields.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -27,11 +27,11 @@ constexpr Millis flush_in{300'000};
 constexpr Millis replicas_follow_in{30'000};
 
 Result<Holds> read_holds(const Result<std::vector<redis::Value>>& replies) {
-    TRY_ASSIGN(const redis::InfoFields info, info_of(replies, {"keyspace", "clients"}));
+    TRY_ASSIGN(const redis::InfoFields info, observe::info_of(replies, {"keyspace", "clients"}));
     TRY_ASSIGN(const redis::InfoFields keyspace, redis::read_info(replies->at(1), "keyspace"));
     Holds holds;
     holds.keys = redis::keys_by_database(keyspace);
-    const bool master = role_of(info) == redis::Role::master;
+    const bool master = observe::role_of(info) == redis::Role::master;
     holds.offset = redis::count_of(info, master ? "master_repl_offset" : "slave_repl_offset");
     if (!master) holds.link_up = redis::text_of(info, "master_link_status") == "up";
     holds.clients = redis::count_of(info, "connected_clients");
@@ -41,24 +41,25 @@ Result<Holds> read_holds(const Result<std::vector<redis::Value>>& replies) {
 std::vector<fleet::Outcome> ask_all(Context& context, const FlushPlan& plan) {
     std::vector<fleet::Call> calls;
     calls.reserve(plan.nodes.size());
-    for (const FlushedNode& node : plan.nodes) calls.push_back({node.node, info_requests({"keyspace", "clients"})});
+    for (const FlushedNode& node : plan.nodes)
+        calls.push_back({node.node, observe::info_requests({"keyspace", "clients"})});
     return context.ask(calls);
 }
 
 Result<void> find_nodes(FlushPlan& plan) {
-    const topology::Picture& picture = plan.picture();
-    if (picture.master.empty())
-        return fail(Error{ErrorCode::refused, fmt::format("cannot determine the master of {}", picture.full_name()),
+    const InstanceState& state = plan.state();
+    if (state.masters.agreed.empty())
+        return fail(Error{ErrorCode::refused, fmt::format("cannot determine the master of {}", state.full_name()),
                           "only the master can be flushed; the flush is then replicated", Hint("master-info"),
                           "NO_MASTER"});
-    for (const fleet::Node& node : plan.seen.found.inventory.instances.front().nodes) {
-        const auto known = std::ranges::find(picture.nodes, node.name, &topology::NodePicture::name);
-        const bool answered = known != picture.nodes.end() && known->view;
+    for (const fleet::Node& node : plan.seen.state().nodes) {
+        const auto known = std::ranges::find(state.nodes, node.name, &NodeState::name);
+        const bool answered = known != state.nodes.end() && known->view;
         plan.nodes.push_back({&node, answered ? known->view->role : redis::Role::unknown, Holds{}});
-        if (node.name == picture.master) std::swap(plan.nodes.front(), plan.nodes.back());
+        if (node.name == state.masters.agreed) std::swap(plan.nodes.front(), plan.nodes.back());
     }
-    if (plan.nodes.empty() || plan.nodes.front().node->name != picture.master)
-        return fail(Error{ErrorCode::refused, fmt::format("{} is unreachable", picture.master),
+    if (plan.nodes.empty() || plan.nodes.front().node->name != state.masters.agreed)
+        return fail(Error{ErrorCode::refused, fmt::format("{} is unreachable", state.masters.agreed),
                           "it is the master, but it is not among the discovered nodes", Hint("pods"), "NO_MASTER"});
     return {};
 }
@@ -74,7 +75,7 @@ Result<void> choose_flush_command(Context& context, FlushPlan& plan) {
         return {};
     }
     return fail(Error{ErrorCode::refused,
-                      fmt::format("{} is not available on {}", plan.command.front(), plan.picture().master),
+                      fmt::format("{} is not available on {}", plan.command.front(), plan.state().masters.agreed),
                       "rename-command disabled or renamed it, and also SCAN or UNLINK",
                       "enable the commands (in Bitnami's charts: disableCommands), and restart", "COMMAND_DISABLED"});
 }
@@ -87,7 +88,7 @@ Result<std::optional<Error>> send_unlinks(Context& context, const FlushPlan& pla
     const Result<void> deleted = unlink_keys(context, *master, {plan.database}, run, has_sent);
     if (!deleted && !has_sent) return fail(deleted.error());
     if (!deleted) return deleted.error();
-    const fleet::Call call{master, info_requests({"keyspace", "clients"})};
+    const fleet::Call call{master, observe::info_requests({"keyspace", "clients"})};
     if (const Result<Holds> holds = read_holds(context.ask({&call, 1}).front().replies)) flushed_at = holds->offset;
     return std::nullopt;
 }
@@ -145,14 +146,14 @@ Result<FlushPlan> plan_flush(Context& context, std::optional<int64_t> database, 
     plan.database = database;
     plan.command = {database ? "FLUSHDB" : "FLUSHALL"};
     if (in_background) plan.command.emplace_back("ASYNC");
-    TRY_ASSIGN(plan.seen, look_at_one(context));
+    TRY_ASSIGN(plan.seen, observe::roles_of_one(context));
     TRY(find_nodes(plan));
     for (const std::string& node : context.globals().nodes)
-        if (node != plan.picture().master)
-            return fail(
-                Error{ErrorCode::refused, fmt::format("{} is not the master", printable(node)),
-                      fmt::format("a flush deletes the keys on {} and on all its replicas", plan.picture().master),
-                      "omit --node", "NOT_MASTER"});
+        if (node != plan.state().masters.agreed)
+            return fail(Error{
+                ErrorCode::refused, fmt::format("{} is not the master", printable(node)),
+                fmt::format("a flush deletes the keys on {} and on all its replicas", plan.state().masters.agreed),
+                "omit --node", "NOT_MASTER"});
     const std::vector<fleet::Outcome> outcomes = ask_all(context, plan);
     for (size_t i = 0; i < plan.nodes.size(); i++) plan.nodes[i].before = read_holds(outcomes[i].replies);
     TRY(plan.nodes.front().before);
@@ -181,7 +182,7 @@ std::vector<changes::Task> flush_tasks(Context& context, FlushPlan& plan, std::o
     return {{.id = "flush",
              .why = "Delete the keys.",
              .lines = {fmt::format("{}", fmt::join(plan.command, " "))},
-             .node = plan.picture().master,
+             .node = plan.state().masters.agreed,
              .no_return = true,
              .run = flush},
             {.id = "verify", .why = "Wait for the replicas.", .kind = changes::Task::Kind::finishes, .run = verify}};

@@ -4,10 +4,10 @@
 #include "base/result.h"
 #include "changes/runner/task.h"
 #include "fleet/node.h"
+#include "observe/roles.h"
 #include "redis/node_view.h"
 #include "redis/value.h"
 #include "session/context.h"
-#include "session/look.h"
 
 #include <cstdint>
 #include <map>
@@ -32,13 +32,13 @@ struct FlushedNode {
 };
 
 struct FlushPlan {
-    Look seen;
+    Observation seen;
     std::vector<FlushedNode> nodes;   // the master first
     std::optional<int64_t> database;  // nullopt: all
     redis::Request command;           // UNLINK where the flush command is disabled
     bool is_flushed = false;
 
-    const topology::Picture& picture() const { return seen.pictures.front(); }
+    const InstanceState& state() const { return seen.state(); }
     // The keys that it deletes, by database.
     std::map<std::string, int64_t> hit() const;
 };

@@ -74,11 +74,10 @@ bool is_of(const StoppedRestore& stopped, const changes::SystemId& system, const
 }  // namespace
 
 Result<StoppedRestore> find_stopped(const Environment& environment, const changes::SystemId& system,
-                                    const topology::Picture& picture, const RestoreFile& file,
-                                    const RestoreTarget& target) {
+                                    const InstanceState& state, const RestoreFile& file, const RestoreTarget& target) {
     const auto nothing = [&](const std::string& cause) {
         return fail({ErrorCode::refused,
-                     fmt::format("found no interrupted restore of this file for {}", picture.full_name()), cause, "",
+                     fmt::format("found no interrupted restore of this file for {}", state.full_name()), cause, "",
                      "NOTHING_TO_RESUME"});
     };
     std::optional<StoppedRestore> other;
@@ -94,7 +93,7 @@ Result<StoppedRestore> find_stopped(const Environment& environment, const change
         for (const Json& record : records) read(record, stopped);
         if (stopped.sha256.empty() || !is_of(stopped, system, target)) continue;
         if (recorded.running)
-            return fail(Error{ErrorCode::refused, fmt::format("another restore of {} is running", picture.name),
+            return fail(Error{ErrorCode::refused, fmt::format("another restore of {} is running", state.name),
                               fmt::format("operation {} is running", recorded.operation), Hint("history"),
                               reasons::locked});
         if (stopped.sha256 != file.sha256) {

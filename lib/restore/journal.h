@@ -6,9 +6,9 @@
 #include "base/result.h"
 #include "changes/plan/journal.h"
 #include "changes/plan/same_system.h"
+#include "model/instance_state.h"
 #include "restore/checks.h"
 #include "restore/replay.h"
-#include "topology/picture.h"
 
 #include <cstdint>
 #include <optional>
@@ -37,8 +37,7 @@ struct StoppedRestore {
 // why: there is none, it is done, it was of another file, or another one has been there since; refused (LOCKED): it is
 // still at work. `kube_context`: of the instance; empty: none.
 Result<StoppedRestore> find_stopped(const Environment& environment, const changes::SystemId& system,
-                                    const topology::Picture& picture, const RestoreFile& file,
-                                    const RestoreTarget& target);
+                                    const InstanceState& state, const RestoreFile& file, const RestoreTarget& target);
 
 // Its records, on disk when they return. Errors: refused, as of changes::Journal.
 Result<void> note_begin(changes::Journal& journal, const RestoreFile& file, const RestoreTarget& target,

@@ -25,7 +25,7 @@ Result<std::string> still_loading(fleet::Fleet& fleet, const fleet::Node& node) 
 Result<backup::Named> fetch_loaded(Context& context, fleet::Fleet& fleet, const fleet::Node& node,
                                    const std::string& folder, backup::Manifest manifest) {
     const fleet::Call call{&node, redis::node_view_requests()};
-    topology::NodePicture state;
+    NodeState state;
     state.name = node.name;
     TRY_ASSIGN(
         state.view,

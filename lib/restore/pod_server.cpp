@@ -77,8 +77,8 @@ Result<void> TemporaryServer::start(Deadline deadline) {
     return wait_for_data(deadline);
 }
 
-Result<backup::Named> TemporaryServer::fetch(const fleet::Instance& instance, const std::string& folder) {
-    backup::Manifest manifest = backup::manifest_for(context_, instance);
+Result<backup::Named> TemporaryServer::fetch(const InstanceState& state, const std::string& folder) {
+    backup::Manifest manifest = backup::manifest_for(context_, state);
     manifest.id = backup::new_id();
     manifest.file = backup::file_stem(manifest) + ".rdb";
     return fetch_loaded(context_, fleet_, node_, folder, std::move(manifest));

@@ -37,7 +37,7 @@ class TemporaryServer {
     Result<void> start(Deadline deadline);
 
     // After start(): writes its data to `folder` as an RDB with a manifest. Errors: those of receive_rdb().
-    Result<backup::Named> fetch(const fleet::Instance& instance, const std::string& folder);
+    Result<backup::Named> fetch(const InstanceState& state, const std::string& folder);
 
     // All that was made goes, also after Ctrl-C; what could not be removed is told. Again: nothing.
     void remove();

@@ -1,10 +1,10 @@
 #include "restore/replay_writes.h"
 
 #include "base/text.h"
+#include "model/system.h"
+#include "observe/roles.h"
 #include "redis/codec.h"
 #include "redis/replication_log.h"
-#include "session/look.h"
-#include "topology/system.h"
 
 #include <fmt/core.h>
 
@@ -83,14 +83,13 @@ Result<changes::Ended> replay_saved_writes(Context& context, const std::string& 
                                            changes::ChangeObserver& observer) {
     TRY_ASSIGN(const SavedWrites saved, read_saved_writes(path));
     changes::Change change(context, "restore aof --replay", observer);
-    TRY_ASSIGN(const Look seen, look_at_one(context));
-    const topology::Picture& picture = seen.pictures.front();
-    const fleet::Instance& instance = seen.found.inventory.instances.front();
-    change.examined(instance, picture);
-    const auto master = std::ranges::find(instance.nodes, picture.master, &fleet::Node::name);
-    if (master == instance.nodes.end())
-        return change.refuse({ErrorCode::refused, fmt::format("the master of {} is unknown", picture.full_name()), "",
-                              topology::way_to_one_master(picture.system), "NO_MASTER"});
+    TRY_ASSIGN(const Observation seen, observe::roles_of_one(context));
+    const InstanceState& state = seen.state();
+    change.examined(state);
+    const auto master = std::ranges::find(state.nodes, state.masters.agreed, &fleet::Node::name);
+    if (master == state.nodes.end())
+        return change.refuse({ErrorCode::refused, fmt::format("the master of {} is unknown", state.full_name()), "",
+                              model::way_to_one_master(state.system), "NO_MASTER"});
 
     const std::string writes = counted(saved.commands.writes, "write");
     changes::Task task{.id = "write",

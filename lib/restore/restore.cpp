@@ -4,10 +4,10 @@
 #include "backup/identity.h"
 #include "base/reasons.h"
 #include "base/text.h"
+#include "model/system.h"
 #include "restore/journal.h"
 #include "session/identity.h"
 #include "storage/storage.h"
-#include "topology/system.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
@@ -44,7 +44,7 @@ Restore::Restore(Context& context, const RestoreOptions& options, changes::Chang
       replica_timeout_(parse_duration(options.wait).value_or(Millis(60'000))) {}
 
 Result<changes::Ended> Restore::run(const FetchBackup& fetch) {
-    TRY_ASSIGN(const Look seen, look_at_one(context_));
+    TRY_ASSIGN(const Observation seen, observe::roles_of_one(context_));
     Result<void> ready = find_master(seen).and_then(fetch).and_then(std::bind_front(&Restore::load, this));
     if (ready && options_.resume) ready = find_stopped_one();
     if (!ready && ready.error().code == ErrorCode::refused) return change_.refuse(ready.error());
@@ -78,35 +78,34 @@ changes::Check Restore::check_safety_backup() const {
     return check;
 }
 
-Result<RestorePlace> Restore::find_master(const Look& seen) {
-    const topology::Picture& picture = seen.pictures.front();
-    const fleet::Instance& instance = seen.found.inventory.instances.front();
-    change_.examined(instance, picture);
-    if (picture.traits().is_cluster())
-        return fail(Error{ErrorCode::refused, fmt::format("{} is a Redis Cluster", picture.full_name()),
+Result<RestorePlace> Restore::find_master(const Observation& seen) {
+    const InstanceState& state = seen.state();
+    change_.examined(state);
+    if (state.traits().is_cluster())
+        return fail(Error{ErrorCode::refused, fmt::format("{} is a Redis Cluster", state.full_name()),
                           "each master accepts only the keys of its own slots", "redis-cli --cluster import",
                           "CLUSTER_MODE"});
-    const auto node = std::ranges::find(instance.nodes, picture.master, &fleet::Node::name);
-    if (picture.master.empty() || node == instance.nodes.end())
-        return fail(Error{ErrorCode::refused, fmt::format("the master of {} is unknown", picture.full_name()),
+    const auto node = std::ranges::find(state.nodes, state.masters.agreed, &fleet::Node::name);
+    if (state.masters.agreed.empty() || node == state.nodes.end())
+        return fail(Error{ErrorCode::refused, fmt::format("the master of {} is unknown", state.full_name()),
                           "a restore writes to the master, which sends the data to its replicas",
-                          topology::way_to_one_master(picture.system), "NO_MASTER"});
+                          model::way_to_one_master(state.system), "NO_MASTER"});
     seen_ = &seen;
     master_ = &*node;
-    change_.result().to = picture.master;
-    return RestorePlace{seen, instance, picture, *node};
+    change_.result().to = state.masters.agreed;
+    return RestorePlace{seen, state, *node};
 }
 
 Result<void> Restore::load(const backup::Named& source) {
     context_.messages().progress(fmt::format("reading {}", printable(source.path)));
     TRY_ASSIGN(file_, read_restore_file(context_, source, options_.server));
     TRY_ASSIGN(target_, ask_restore_target(context_, *master_, *file_));
-    const fleet::Instance& instance = seen_->found.inventory.instances.front();
-    const backup::Manifest ours = backup::manifest_for(context_, instance);
+    const InstanceState& state = seen_->state();
+    const backup::Manifest ours = backup::manifest_for(context_, state);
     if (source.manifest) {
         const bool has_our_name = source.manifest->full_name() == ours.full_name();
         const bool is_ours = backup::compare_origin(*source.manifest, ours) != backup::Origin::other ||
-                             backup::is_of_earlier_installation(*source.manifest, context_, instance);
+                             backup::is_of_earlier_installation(*source.manifest, context_, state);
         file_->is_of_namesake = has_our_name && !is_ours;
         file_->is_of_alias = !has_our_name && is_ours;
     }
@@ -129,7 +128,7 @@ Result<void> Restore::load(const backup::Named& source) {
 }
 
 Result<std::vector<changes::Check>> Restore::checks() const {
-    return restore_checks(*file_, *target_, seen_->pictures.front(), mode_, resumed_at_, options_.overrides);
+    return restore_checks(*file_, *target_, seen_->state(), mode_, resumed_at_, options_.overrides);
 }
 
 // Builds the command hints, which must work from any directory.
@@ -166,10 +165,8 @@ Result<void> Restore::find_stopped_one() {
         return fail(Error{ErrorCode::refused, "a restore through a local server cannot be resumed",
                           "the server returns the keys in a different order each time", again_, "NOTHING_TO_RESUME"});
     RestoreTarget& target = *target_;
-    const changes::SystemId system =
-        identify(context_, seen_->found.inventory.instances.front(), seen_->pictures.front());
-    Result<StoppedRestore> found =
-        find_stopped(context_.environment(), system, seen_->pictures.front(), *file_, target);
+    const changes::SystemId system = identify(context_, seen_->state());
+    Result<StoppedRestore> found = find_stopped(context_.environment(), system, seen_->state(), *file_, target);
     if (!found && found.error().hint.empty()) found.error().hint = again_;
     TRY_ASSIGN(stopped_, std::move(found));
     const StoppedRestore& stopped = *stopped_;
@@ -272,9 +269,9 @@ Result<std::vector<backup::Named>> newest_of_each_namesake(const backup::Named& 
 
 }  // namespace
 
-Result<backup::Named> backup_of(const Context& context, const fleet::Instance& instance,
+Result<backup::Named> backup_of(const Context& context, const InstanceState& state,
                                 const std::vector<backup::Named>& named) {
-    const backup::Manifest ours = backup::manifest_for(context, instance);
+    const backup::Manifest ours = backup::manifest_for(context, state);
     std::vector<backup::Named> fit;
     for (const backup::Named& one : named) {
         if (backup::is_named_after(one, ours)) {

@@ -6,10 +6,10 @@
 #include "base/result.h"
 #include "changes/runner/change.h"
 #include "changes/runner/observer.h"
+#include "observe/roles.h"
 #include "restore/checks.h"
 #include "restore/journal.h"
 #include "restore/result.h"
-#include "session/look.h"
 #include "storage/file.h"
 
 #include <functional>
@@ -34,9 +34,8 @@ struct RestoreOptions {
 
 // The target of a restore: an instance with exactly one master, and not a Redis Cluster. Valid for the whole restore.
 struct RestorePlace {
-    const Look& seen;
-    const fleet::Instance& instance;
-    const topology::Picture& picture;
+    const Observation& seen;
+    const InstanceState& state;
     const fleet::Node& master;
 };
 
@@ -50,7 +49,7 @@ Result<void> check_restore_options(const RestoreOptions& options);
 
 // One run of a backup may have saved several instances under one id, and each instance has a latest one.
 // Errors: not_found, with the files; those of the storage.
-Result<backup::Named> backup_of(const Context& context, const fleet::Instance& instance,
+Result<backup::Named> backup_of(const Context& context, const InstanceState& state,
                                 const std::vector<backup::Named>& named);
 
 // One restore of keys. A caller whose file is fetched by tasks of its own uses it instead of restore_backup().
@@ -64,7 +63,7 @@ class Restore {
 
     changes::Change& change() { return change_; }
     // Errors: refused, without one master.
-    Result<RestorePlace> find_master(const Look& seen);
+    Result<RestorePlace> find_master(const Observation& seen);
     // Reads the file, and asks the master what it can take. Errors: those of the file and of the master.
     Result<void> load(const backup::Named& source);
     bool is_loaded() const { return target_.has_value(); }
@@ -103,7 +102,7 @@ class Restore {
     changes::Change change_;
     RestoreMode mode_;
     Millis replica_timeout_;
-    const Look* seen_ = nullptr;
+    const Observation* seen_ = nullptr;
     const fleet::Node* master_ = nullptr;
     // For a snapshot, these are known only after the tasks that fetch it have run.
     std::optional<RestoreFile> file_;

@@ -51,7 +51,7 @@ class SnapshotRestore {
     // Runs all possible checks before it creates any object.
     Result<changes::Ended> run() {
         TRY(check_restore_options(restore_options_));
-        TRY_ASSIGN(seen_, look_at_one(context_));
+        TRY_ASSIGN(seen_, observe::roles_of_one(context_));
         if (!context_.in_kubernetes())
             return fail({ErrorCode::refused, "VolumeSnapshots exist only in Kubernetes",
                          "the target runs on plain hosts", Hint("restore rdb", "BACKUP"), "NO_POD"});
@@ -71,23 +71,22 @@ class SnapshotRestore {
     }
 
   private:
-    const topology::Picture& picture() const { return seen_.pictures.front(); }
-    const fleet::Instance& instance() const { return seen_.found.inventory.instances.front(); }
+    const InstanceState& state() const { return seen_.state(); }
 
     Result<void> find_snapshot() {
         const std::string& name = options_.snapshot;
         const Deadline until = Deadline::after(loaded_round);
-        auto read = kube::read_now(*context_.client(), until, kube::read_volume_snapshot, instance().ns, name);
+        auto read = kube::read_now(*context_.client(), until, kube::read_volume_snapshot, state().ns, name);
         if (!read) {
             Error error = kube::snapshot_api_error(std::move(read).error());
             if (error.code == ErrorCode::not_found) {
-                error.message = fmt::format("there is no VolumeSnapshot {} in namespace {}", name, instance().ns);
+                error.message = fmt::format("there is no VolumeSnapshot {} in namespace {}", name, state().ns);
                 error.hint = Hint("snapshot list");
             }
             return fail(std::move(error));
         }
         snapshot_ = std::move(*read);
-        wanted_.ns = instance().ns;
+        wanted_.ns = state().ns;
         wanted_.snapshot = name;
         note_ = note_of(snapshot_);
         if (snapshot_.ready) return {};
@@ -109,13 +108,13 @@ class SnapshotRestore {
     // The model is the snapshot's source node, or else the node that now uses its PVC, or else the master.
     Result<void> find_model() {
         const fleet::Node* model = master_;
-        for (const fleet::Node& node : instance().nodes) {
-            const kube::Pod* pod = pod_of(instance(), node);
+        for (const fleet::Node& node : state().nodes) {
+            const kube::Pod* pod = pod_of(state(), node);
             const bool has_claim = pod != nullptr && !snapshot_.claim.empty() &&
                                    std::ranges::count(pod->volumes, snapshot_.claim, &kube::Volume::pvc) > 0;
             if (note_.node.empty() ? has_claim : node.name == note_.node) model = &node;
         }
-        const kube::Pod* pod = pod_of(instance(), *model);
+        const kube::Pod* pod = pod_of(state(), *model);
         if (pod == nullptr)
             return fail({ErrorCode::refused, fmt::format("{} is not a pod", model->name),
                          "the temporary server needs an existing pod as its template", Hint("pods"), "NO_POD"});
@@ -123,8 +122,8 @@ class SnapshotRestore {
         wanted_.container = container_of(*pod, *model);
         if (note_.mount_path.empty() || note_.directory.empty() || !note_.aof) TRY(ask_model(*model));
         if (note_.server.empty()) {
-            const auto known = std::ranges::find(picture().nodes, model->name, &topology::NodePicture::name);
-            if (known != picture().nodes.end() && known->view) note_.server = known->view->server;
+            const auto known = std::ranges::find(state().nodes, model->name, &NodeState::name);
+            if (known != state().nodes.end() && known->view) note_.server = known->view->server;
         }
         return {};
     }
@@ -132,7 +131,7 @@ class SnapshotRestore {
     // For a snapshot from another tool, assume that the server's current configuration applied when it was taken.
     Result<void> ask_model(const fleet::Node& model) {
         TRY_ASSIGN(const NodeDisk disk, ask_disk(context_, model));
-        TRY_ASSIGN(const NodeVolume volume, read_node_volume(*context_.client(), instance(), model, disk.directory));
+        TRY_ASSIGN(const NodeVolume volume, read_node_volume(*context_.client(), state(), model, disk.directory));
         note_.mount_path = volume.mount_path;
         note_.sub_path = volume.sub_path;
         note_.directory = volume.directory;
@@ -153,7 +152,7 @@ class SnapshotRestore {
         wanted_.storage_class = options_.storage_class;
         if (!snapshot_.claim.empty()) {
             const Deadline until = Deadline::after(loaded_round);
-            const auto claim = kube::read_now(client, until, kube::read_volume_claim, instance().ns, snapshot_.claim);
+            const auto claim = kube::read_now(client, until, kube::read_volume_claim, state().ns, snapshot_.claim);
             if (!claim && claim.error().code != ErrorCode::not_found) return fail(claim.error());
             if (claim) {
                 const std::string& size = claim->capacity.empty() ? claim->requested : claim->capacity;
@@ -165,7 +164,7 @@ class SnapshotRestore {
         if (kube::parse_quantity(wanted_.size).value_or(0) > 0) return {};
         return fail({ErrorCode::refused, fmt::format("cannot determine the volume size of {}", snapshot_.meta.name),
                      "the snapshot does not report it, and its PersistentVolumeClaim no longer exists",
-                     Hint::kubectl("get volumesnapshot", snapshot_.meta.name, "-n", instance().ns, "-o", "yaml"),
+                     Hint::kubectl("get volumesnapshot", snapshot_.meta.name, "-n", state().ns, "-o", "yaml"),
                      "NO_SIZE"});
     }
 
@@ -228,7 +227,7 @@ class SnapshotRestore {
         const std::string above = backup::work_directory(context_.environment());
         TRY_ASSIGN(backup::PrivateFolder folder, backup::PrivateFolder::create(above, "redisctl-restore"));
         folder_.emplace(std::move(folder));
-        TRY_ASSIGN(const backup::Named file, server_->fetch(instance(), folder_->path()));
+        TRY_ASSIGN(const backup::Named file, server_->fetch(state(), folder_->path()));
         if (file.manifest->keys) TRY(check_key_count(file.manifest->total_keys()));
         TRY(restore_.load(file));
         TRY_ASSIGN(const std::vector<changes::Check> checks, restore_.checks());
@@ -260,7 +259,7 @@ class SnapshotRestore {
     const RestoreOptions restore_options_;
     Restore restore_;
     std::unique_ptr<TemporaryServer> server_;
-    Look seen_;
+    Observation seen_;
     kube::VolumeSnapshot snapshot_;
     const fleet::Node* master_ = nullptr;
     int64_t keys_now_ = 0;

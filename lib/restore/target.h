@@ -4,11 +4,11 @@
 
 #include "base/result.h"
 #include "fleet/node.h"
+#include "model/instance_state.h"
 #include "redis/info_fields.h"
 #include "restore/backup_file.h"
 #include "session/context.h"
 #include "session/restore_record.h"
-#include "topology/picture.h"
 
 #include <cstdint>
 #include <map>

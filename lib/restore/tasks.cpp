@@ -67,11 +67,10 @@ void Restore::remove_record(changes::TaskRun& run) {
 }
 
 Result<void> Restore::save_current_data(changes::TaskRun& run) {
-    const fleet::Instance& instance = seen_->found.inventory.instances.front();
-    TRY_ASSIGN(const BackupSource source,
-               choose_source(instance, seen_->pictures.front(), NodeNames{}, false, BackupFrom::best));
+    const InstanceState& state = seen_->state();
+    TRY_ASSIGN(const BackupSource source, choose_source(state, NodeNames{}, false, BackupFrom::best));
     const SaveSettings settings{.dir = safety_dir_, .encodings = {safety_encoding_}, .safety = true};
-    TRY_ASSIGN(const Saved saved, save_rdb(context_, instance, source, settings));
+    TRY_ASSIGN(const Saved saved, save_rdb(context_, state, source, settings));
     result_.safety_backup = saved.path;
     if (!saved.manifest.keys && saved.not_deleted) run.add_warning(*saved.not_deleted);
     return run.journal() ? note_safety_backup(*run.journal(), saved.path, undo_command(saved.path)) : Result<void>{};
@@ -158,12 +157,12 @@ Result<void> Restore::send_keys(changes::TaskRun& run) {
 }
 
 Result<void> Restore::compare(changes::TaskRun& run) {
-    const fleet::Instance& instance = seen_->found.inventory.instances.front();
+    const InstanceState& state = seen_->state();
     std::vector<const fleet::Node*> replicas;
-    for (const topology::NodePicture& seen : seen_->pictures.front().nodes) {
+    for (const NodeState& seen : seen_->state().nodes) {
         if (seen.name == master_->name || seen.master_node != master_->name) continue;
-        const auto node = std::ranges::find(instance.nodes, seen.name, &fleet::Node::name);
-        if (node != instance.nodes.end()) replicas.push_back(&*node);
+        const auto node = std::ranges::find(state.nodes, seen.name, &fleet::Node::name);
+        if (node != state.nodes.end()) replicas.push_back(&*node);
     }
     result_.compared =
         compare_restored(context_, *master_, replicas, *target_, result_.replayed, mode_, replica_timeout_);

@@ -2,7 +2,7 @@
 
 #include "base/reasons.h"
 #include "changes/runner/wait.h"
-#include "topology/data_difference.h"
+#include "model/data_difference.h"
 
 #include <fmt/core.h>
 
@@ -48,7 +48,7 @@ bool has_applied(const Holding& replica, const redis::NodeView& master, std::opt
 // nullopt: the writes of clients between the two replies can explain the difference.
 std::optional<bool> has_same_keys(const Holding& replica, const Holding& master) {
     if (replica.keys == master.keys) return true;
-    if (!replica.view.data || !master.view.data || topology::compare_keys(*master.view.data, *replica.view.data))
+    if (!replica.view.data || !master.view.data || model::compare_keys(*master.view.data, *replica.view.data))
         return false;
     return std::nullopt;
 }

@@ -3,12 +3,12 @@
 #include "base/text.h"
 #include "kube/ownership.h"
 #include "observe/observe.h"
+#include "observe/operators.h"
 #include "redis/command_facts.h"
 #include "sentinels/reset.h"
 #include "sentinels/set.h"
 #include "sentinels/sync.h"
 #include "session/node_container.h"
-#include "session/operators.h"
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>
@@ -38,51 +38,46 @@ class SentinelChange {
         : context_(context), options_(options), change_(context, command, observer, options.parent) {}
 
     // Waits for a running Sentinel failover first: it ends by itself, and no change can begin before that.
-    Result<GroupFacts> observe() {
+    Result<InstanceState> observe() {
         const observe::Options with_sentinels{observe::Depth::details, observe::Scope::with_sentinels};
-        TRY_ASSIGN(state_, observe::observe(context_, with_sentinels));
+        TRY_ASSIGN(observed_, observe::observe(context_, with_sentinels));
         const Millis timeout = std::min(failover_timeout, context_.globals().timeout.value_or(failover_timeout));
         for (const Deadline end = Deadline::after(change_.is_dry_run() ? Millis(0) : timeout);
              is_failing_over() && !end.passed();) {
             context_.messages().progress("waiting until the Sentinels finish their failover");
             TRY(context_.loop().pause(Deadline::after(poll_interval)));
-            TRY_ASSIGN(state_, observe::observe(context_, with_sentinels));
+            TRY_ASSIGN(observed_, observe::observe(context_, with_sentinels));
         }
         context_.messages().progress({});
-        const auto& instances = state_.instances;
+        const auto& instances = observed_.instances;
         if (instances.size() != 1)
             return fail(ErrorCode::not_found,
                         fmt::format("found {} instances with Sentinels, but this command works on one at a time",
                                     instances.size()),
-                        list_choices(instances, [](const failover::Facts& one) { return one.instance.full_name(); }),
-                        Hint::again("--instance", instance().name));
-        GroupFacts facts{instances.front().picture, instances.front().council};
-        if (std::ranges::none_of(facts.picture.sentinels,
-                                 [](const auto& sentinel) { return sentinel.view.has_value(); }))
-            return fail(*facts.picture.sentinels.front().error);
+                        list_choices(instances, &InstanceState::full_name),
+                        Hint::again("--instance", instances.front().name));
+        const InstanceState& state = instances.front();
+        if (std::ranges::none_of(state.sentinels, [](const auto& sentinel) { return sentinel.view.has_value(); }))
+            return fail(*state.sentinels.front().error());
         // A Sentinel that does not answer has an unknown state and is not changed.
-        for (const auto& sentinel : facts.picture.sentinels)
-            if (sentinel.error)
+        for (const auto& sentinel : state.sentinels)
+            if (sentinel.error())
                 result_.report.warnings.push_back(
-                    Error{sentinel.error->code, fmt::format("{} is skipped: it does not respond", sentinel.name),
-                          sentinel.error->message, sentinel.error->hint, std::string(sentinel.error->name())});
-        change_.examined(instance(), facts.picture);
+                    Error{sentinel.error()->code, fmt::format("{} is skipped: it does not respond", sentinel.name),
+                          sentinel.error()->message, sentinel.error()->hint, std::string(sentinel.error()->name())});
+        change_.examined(state);
         for (const std::string& name : options_.sentinels)
-            if (!facts.index_of(name))
+            if (!state.sentinel(name))
                 return fail(ErrorCode::not_found, fmt::format("there is no Sentinel {}", printable(name)),
-                            list_choices(facts.picture.sentinels, &topology::SentinelPicture::name), Hint("sentinel"));
-        return facts;
+                            list_choices(state.sentinels, &SentinelState::name), Hint("sentinel"));
+        return state;
     }
 
     bool is_failing_over() const {
-        return std::ranges::any_of(state_.instances, [](const failover::Facts& facts) {
-            return std::ranges::any_of(facts.picture.sentinels, [](const topology::SentinelPicture& sentinel) {
-                return sentinel.master && redis::has_flag(sentinel.master->flags, "failover_in_progress");
-            });
+        return std::ranges::any_of(observed_.instances, [](const InstanceState& state) {
+            return std::ranges::any_of(state.sentinels, &SentinelState::leads_failover);
         });
     }
-
-    const fleet::Instance& instance() const { return state_.instances.front().instance; }
 
     // `kept`: by name, why an entry that looks stale is not removed.
     changes::OperationResult nothing_to_do(const std::map<std::string, std::string>& kept = {}) {
@@ -101,20 +96,19 @@ class SentinelChange {
     Context& context_;
     const SentinelChangeOptions& options_;
     changes::Change change_;
-    observe::Observation state_;
+    Observation observed_;
     changes::OperationResult& result_ = change_.result();
 };
 
 // The commands that Sentinel needs and the master has renamed; nullopt: the master does not report them.
-std::optional<std::vector<std::string>> renamed_commands(Context& context, const GroupFacts& facts,
-                                                         const fleet::Instance& instance) {
+std::optional<std::vector<std::string>> renamed_commands(Context& context, const InstanceState& state) {
     // The commands that a Sentinel sends to Redis (redis src/sentinel.c sentinelInstanceMapCommand).
     const std::vector<std::string> names{"PING",   "INFO",   "PUBLISH", "SUBSCRIBE", "SLAVEOF",
                                          "CONFIG", "CLIENT", "SCRIPT",  "MULTI",     "EXEC"};
     redis::Request request{"COMMAND", "INFO"};
     request.insert(request.end(), names.begin(), names.end());
-    const auto master = std::ranges::find(instance.nodes, facts.council.master, &fleet::Node::name);
-    if (master == instance.nodes.end()) return std::nullopt;
+    const auto master = std::ranges::find(state.nodes, state.masters.expected, &fleet::Node::name);
+    if (master == state.nodes.end()) return std::nullopt;
     const fleet::Call call{&*master, {request}};
     const std::vector<fleet::Outcome> outcomes = context.ask(std::span(&call, 1));
     if (!outcomes[0].replies) return std::nullopt;
@@ -132,44 +126,44 @@ Result<changes::Ended> reset_sentinels(Context& context, const SentinelChangeOpt
                                        changes::ChangeObserver& observer) {
     const ResetOptions request{options.sentinels, options.overrides, options.timeout};
     SentinelChange change(context, options, observer, "sentinel reset");
-    TRY_ASSIGN(GroupFacts facts, change.observe());
-    for (topology::CouncilMember& member : facts.council.members)
-        for (auto* list : {&member.replicas, &member.sentinels})
-            for (topology::Recalled& entry : *list)
-                if (options.is_gone && options.is_gone(entry.told.host)) entry.standing = topology::Standing::ghost;
-    if (to_reset(facts, request).empty() && unreadable(facts, request).empty())
-        return change.nothing_to_do(silent_replicas(facts));
-    TRY_ASSIGN(std::vector<Check> checks, reset_checks(facts, request));
-    return change.run(plan_reset(facts, request), std::move(checks));
+    TRY_ASSIGN(InstanceState state, change.observe());
+    for (SentinelState& sentinel : state.sentinels)
+        for (auto* list : {&sentinel.group.replicas, &sentinel.group.sentinels})
+            for (model::ListedProcess& entry : *list)
+                if (options.is_gone && options.is_gone(entry.told.host)) entry.standing = model::Standing::ghost;
+    if (to_reset(state, request).empty() && unreadable(state, request).empty())
+        return change.nothing_to_do(silent_replicas(state));
+    TRY_ASSIGN(std::vector<Check> checks, reset_checks(state, request));
+    return change.run(plan_reset(state, request), std::move(checks));
 }
 
 Result<changes::Ended> sync_sentinels(Context& context, const SentinelChangeOptions& options,
                                       changes::ChangeObserver& observer) {
     SentinelChange change(context, options, observer, "sentinel sync");
-    TRY_ASSIGN(const GroupFacts facts, change.observe());
+    TRY_ASSIGN(const InstanceState state, change.observe());
     const Agreement agreement =
-        agreement_of(facts, options.sentinels.empty() ? std::string() : options.sentinels.back());
-    if (in_sync(facts, agreement)) return change.nothing_to_do();
-    const SyncOptions request{options.overrides, options.timeout, renamed_commands(context, facts, change.instance())};
-    TRY_ASSIGN(std::vector<Check> checks, sync_checks(facts, agreement, request));
-    return change.run(plan_sync(facts, agreement, request), std::move(checks));
+        agreement_of(state, options.sentinels.empty() ? std::string() : options.sentinels.back());
+    if (in_sync(state, agreement)) return change.nothing_to_do();
+    const SyncOptions request{options.overrides, options.timeout, renamed_commands(context, state)};
+    TRY_ASSIGN(std::vector<Check> checks, sync_checks(state, agreement, request));
+    return change.run(plan_sync(state, agreement, request), std::move(checks));
 }
 
 Result<changes::Ended> set_on_sentinels(Context& context, const SentinelChangeOptions& options, const std::string& name,
                                         const std::string& value, changes::ChangeObserver& observer) {
     TRY_ASSIGN(const SentinelSetting setting, read_sentinel_setting(name, value));
     SentinelChange change(context, options, observer, "sentinel set");
-    TRY_ASSIGN(const GroupFacts facts, change.observe());
-    if (is_set_everywhere(facts, setting)) return change.nothing_to_do();
-    Plan plan = plan_set(facts, setting);
+    TRY_ASSIGN(const InstanceState state, change.observe());
+    if (is_set_everywhere(state, setting)) return change.nothing_to_do();
+    Plan plan = plan_set(state, setting);
     // For the Spotahome operator the plan already names the exact field.
-    if (context.client() != nullptr && failover_name(change.instance()).empty()) {
+    if (context.client() != nullptr && observe::failover_name(state).empty()) {
         const std::vector<std::string> notes =
-            kube::read_ownership(*context.client(), pods_running(change.instance(), change.instance().sentinels))
+            kube::read_ownership(*context.client(), pods_running(state, state.sentinels))
                 .notes("set " + name + " back");
         plan.notes.insert(plan.notes.begin(), notes.begin(), notes.end());
     }
-    return change.run(std::move(plan), set_checks(facts, setting));
+    return change.run(std::move(plan), set_checks(state, setting));
 }
 
 }  // namespace redisctl::sentinels

@@ -11,41 +11,22 @@
 
 namespace redisctl::sentinels {
 
-using redis::has_flag;
+using model::GroupMember;
+using model::ListedProcess;
+using model::Standing;
 using redis::Role;
-using topology::CouncilMember;
-using topology::NodePicture;
-using topology::Recalled;
-using topology::SentinelPicture;
-using topology::Standing;
 
-const NodePicture* GroupFacts::master() const {
-    const auto found = std::ranges::find(picture.nodes, council.master, &NodePicture::name);
-    return found == picture.nodes.end() ? nullptr : &*found;
-}
-
-std::optional<size_t> GroupFacts::index_of(const std::string& sentinel) const {
-    for (size_t i = 0; i < picture.sentinels.size(); i++)
-        if (picture.sentinels[i].name == sentinel) return i;
-    return std::nullopt;
-}
-
-bool is_unreachable(const redis::SentinelMaster& master) {
-    return has_flag(master.flags, "s_down") || has_flag(master.flags, "disconnected");
-}
-
-void check_stable(const GroupFacts& facts, std::vector<Check>& out) {
-    const NodePicture* master = facts.master();
-    const bool answers = master && master->view && master->view->role == Role::master;
-    Verdicts(out, "master", facts.council.master, "a master that responds", Hint("sentinel check"))
-        .good_if(answers, answers                        ? "responds"
-                          : facts.council.master.empty() ? "cannot determine which node is the master"
-                                                         : "it is unreachable or is no longer a master");
+void check_stable(const InstanceState& state, std::vector<Check>& out) {
+    const NodeState* master = expected_master(state);
+    const bool answers = master && master->is_master();
+    Verdicts(out, "master", state.masters.expected, "a master that responds", Hint("sentinel check"))
+        .good_if(answers, answers                          ? "responds"
+                          : state.masters.expected.empty() ? "cannot determine which node is the master"
+                                                           : "it is unreachable or is no longer a master");
     std::vector<std::string> tilted, failing_over;
-    for (const SentinelPicture& sentinel : facts.picture.sentinels) {
+    for (const SentinelState& sentinel : state.sentinels) {
         if (sentinel.view && sentinel.view->tilt == true) tilted.push_back(sentinel.name);
-        if (sentinel.master && has_flag(sentinel.master->flags, "failover_in_progress"))
-            failing_over.push_back(sentinel.name);
+        if (sentinel.leads_failover()) failing_over.push_back(sentinel.name);
     }
     Verdicts(out, "tilt", join_or(tilted, ""), "no Sentinel in TILT mode", "wait 30 s")
         .good_if(tilted.empty(), tilted.empty() ? "none" : "in TILT mode");
@@ -54,30 +35,29 @@ void check_stable(const GroupFacts& facts, std::vector<Check>& out) {
         .good_if(failing_over.empty(), failing_over.empty() ? "none" : "in progress");
 }
 
-std::vector<Condition> stable_conditions(const GroupFacts& facts) {
+std::vector<Condition> stable_conditions(const InstanceState& state) {
     std::vector<Condition> calm;
-    for (size_t i = 0; i < facts.picture.sentinels.size(); i++) {
-        const SentinelPicture& sentinel = facts.picture.sentinels[i];
-        if (sentinel.master && facts.council.members[i].on_master)
+    for (const SentinelState& sentinel : state.sentinels) {
+        if (sentinel.master && sentinel.group.on_master)
             calm.push_back(SentinelIdle{sentinel.name, sentinel.master->name});
     }
     return calm;
 }
 
-SentinelKnows live_nodes(const GroupFacts& facts, size_t sentinel, const std::string& master_name) {
-    SentinelKnows knows{facts.picture.sentinels[sentinel].name, master_name, {}, {}, true};
-    const auto is_live = [](const Recalled& entry) {
+SentinelKnows live_nodes(const InstanceState& state, size_t sentinel, const std::string& master_name) {
+    SentinelKnows knows{state.sentinels[sentinel].name, master_name, {}, {}, true};
+    const auto is_live = [](const ListedProcess& entry) {
         return entry.standing == Standing::here || (entry.standing == Standing::elsewhere && entry.heard);
     };
-    for (const CouncilMember& member : facts.council.members) {
+    for (const SentinelState& one : state.sentinels) {
+        const GroupMember& member = one.group;
         if (!member.on_master) continue;
-        for (const Recalled& entry : member.replicas)
+        for (const ListedProcess& entry : member.replicas)
             if (is_live(entry) && entry.heard) knows.replicas.emplace(entry.address, entry.told.id);
-        for (const Recalled& entry : member.sentinels) {
+        for (const ListedProcess& entry : member.sentinels) {
             if (!is_live(entry) || entry.node == knows.node) continue;
-            const auto other = entry.node.empty() ? std::nullopt : facts.index_of(entry.node);
-            if (!other || facts.council.members[*other].on_master)
-                knows.sentinels.emplace(entry.address, entry.told.id);
+            const SentinelState* other = state.sentinel(entry.node);
+            if (!other || other->group.on_master) knows.sentinels.emplace(entry.address, entry.told.id);
         }
     }
     return knows;
@@ -95,7 +75,7 @@ SentinelValues to_change(const redis::SentinelMaster& master, const SentinelValu
     return set;
 }
 
-Step& add_settings_step(Plan& plan, const SentinelPicture& sentinel, const SentinelValues& settings,
+Step& add_settings_step(Plan& plan, const SentinelState& sentinel, const SentinelValues& settings,
                         const SentinelValues& before, std::string_view to) {
     const redis::SentinelMaster& master = *sentinel.master;
     const std::string& name = sentinel.name;
@@ -129,11 +109,11 @@ Step& add_discovery_step(Plan& plan, const SentinelKnows& knows, Millis timeout)
     return step;
 }
 
-Plan begin_sentinel_plan(const GroupFacts& facts, std::string command) {
-    Plan plan = plan_about(facts.picture, std::move(command));
-    plan.master = facts.council.master;
+Plan begin_sentinel_plan(const InstanceState& state, std::string command) {
+    Plan plan = plan_about(state, std::move(command));
+    plan.master = state.masters.expected;
     plan.loss_bound = 0;
-    for (const SentinelPicture& sentinel : facts.picture.sentinels) plan.sentinels.push_back(sentinel.name);
+    for (const SentinelState& sentinel : state.sentinels) plan.sentinels.push_back(sentinel.name);
     return plan;
 }
 

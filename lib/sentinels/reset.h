@@ -19,17 +19,17 @@ struct ResetOptions {
 };
 
 // The selected Sentinels that list nodes that are gone or belong to another instance.
-std::vector<size_t> to_reset(const GroupFacts& facts, const ResetOptions& options);
+std::vector<size_t> to_reset(const InstanceState& state, const ResetOptions& options);
 
 // The selected Sentinels that answered, but whose node lists could not be read.
-std::vector<size_t> unreadable(const GroupFacts& facts, const ResetOptions& options);
+std::vector<size_t> unreadable(const InstanceState& state, const ResetOptions& options);
 
 // By name, a note for each silent replica that is kept because it may still come back.
-std::map<std::string, std::string> silent_replicas(const GroupFacts& facts);
+std::map<std::string, std::string> silent_replicas(const InstanceState& state);
 
 // Errors: usage, for a check that cannot be overridden.
-Result<std::vector<Check>> reset_checks(const GroupFacts& facts, const ResetOptions& options);
+Result<std::vector<Check>> reset_checks(const InstanceState& state, const ResetOptions& options);
 
-Plan plan_reset(const GroupFacts& facts, const ResetOptions& options);
+Plan plan_reset(const InstanceState& state, const ResetOptions& options);
 
 }  // namespace redisctl::sentinels

@@ -2,7 +2,7 @@
 
 #include "base/text.h"
 #include "failover/checks/pre_checks_parts.h"
-#include "topology/findings.h"
+#include "rules/findings.h"
 
 #include <fmt/format.h>
 
@@ -11,8 +11,6 @@
 namespace redisctl::sentinels {
 
 namespace {
-
-using topology::SentinelPicture;
 
 bool is_time(std::string_view name) {
     return name == "down-after-milliseconds" || name == "failover-timeout";
@@ -29,16 +27,16 @@ std::string as_value_name(std::string_view name) {
     return out;
 }
 
-std::string revert_note(const topology::Picture& picture, std::string_view name) {
-    if (picture.traits().has_operator())
+std::string revert_note(const InstanceState& state, std::string_view name) {
+    if (state.traits().has_operator())
         return fmt::format(
             "if {} is set in spec.sentinel.customConfig of the RedisFailover, the operator reverts it within 30 s: "
             "change it there too",
             name);
-    if (const std::string_view values = picture.traits().sentinel_values; !values.empty())
+    if (const std::string_view values = state.traits().sentinel_values; !values.empty())
         return fmt::format("a restarted Sentinel pod reloads the chart's values: set {}.{} there too", values,
                            as_value_name(name));
-    if (!picture.ns.empty())
+    if (!state.ns.empty())
         return "a restarted Sentinel pod may reload its initial configuration: update that configuration too";
     return {};
 }
@@ -65,27 +63,26 @@ Result<SentinelSetting> read_sentinel_setting(const std::string& name, const std
     return SentinelSetting{name, std::to_string(*number)};
 }
 
-bool is_set_everywhere(const GroupFacts& facts, const SentinelSetting& setting) {
-    return std::ranges::all_of(facts.picture.sentinels, [&](const SentinelPicture& sentinel) {
+bool is_set_everywhere(const InstanceState& state, const SentinelSetting& setting) {
+    return std::ranges::all_of(state.sentinels, [&](const SentinelState& sentinel) {
         if (!sentinel.master) return false;
         SentinelValues before;
         return to_change(*sentinel.master, {{setting.name, setting.value}}, before).empty();
     });
 }
 
-std::vector<Check> set_checks(const GroupFacts& facts, const SentinelSetting& setting) {
+std::vector<Check> set_checks(const InstanceState& state, const SentinelSetting& setting) {
     std::vector<Check> checks;
-    check_stable(facts, checks);
+    check_stable(state, checks);
     std::vector<std::string> others;
-    for (size_t i = 0; i < facts.picture.sentinels.size(); i++)
-        if (!facts.council.members[i].on_master) others.push_back(facts.picture.sentinels[i].name);
-    const auto count = std::ssize(facts.picture.sentinels);
+    for (const SentinelState& sentinel : state.sentinels)
+        if (!sentinel.group.on_master) others.push_back(sentinel.name);
+    const auto count = std::ssize(state.sentinels);
     Verdicts(checks, "sentinels", "",
              "all Sentinels must respond and monitor the master (the setting is applied to all of them or to none)",
              Hint("sentinel check"))
-        .good_if(others.empty(), others.empty()
-                                     ? fmt::format("all {} monitor the master", count)
-                                     : "not monitoring the master, or not responding: " + topology::some_of(others));
+        .good_if(others.empty(), others.empty() ? fmt::format("all {} monitor the master", count)
+                                                : "not monitoring the master, or not responding: " + some_of(others));
     if (setting.name == "quorum")
         Verdicts(checks, "quorum", "", "at most the number of Sentinels (a higher quorum prevents any failover)",
                  Hint("sentinel set", "quorum", count / 2 + 1))
@@ -94,15 +91,15 @@ std::vector<Check> set_checks(const GroupFacts& facts, const SentinelSetting& se
     return checks;
 }
 
-Plan plan_set(const GroupFacts& facts, const SentinelSetting& setting) {
-    Plan plan = begin_sentinel_plan(facts, "sentinel set");
-    for (const SentinelPicture& sentinel : facts.picture.sentinels) {
+Plan plan_set(const InstanceState& state, const SentinelSetting& setting) {
+    Plan plan = begin_sentinel_plan(state, "sentinel set");
+    for (const SentinelState& sentinel : state.sentinels) {
         if (!sentinel.master) continue;
         SentinelValues before;
         const SentinelValues set = to_change(*sentinel.master, {{setting.name, setting.value}}, before);
         if (!set.empty()) add_settings_step(plan, sentinel, set, before);
     }
-    if (const std::string note = revert_note(facts.picture, setting.name); !note.empty()) plan.notes.push_back(note);
+    if (const std::string note = revert_note(state, setting.name); !note.empty()) plan.notes.push_back(note);
     return plan;
 }
 

@@ -20,10 +20,10 @@ const std::vector<std::string>& sentinel_setting_names();
 Result<SentinelSetting> read_sentinel_setting(const std::string& name, const std::string& value);
 
 // True if every Sentinel watches the master and has this value.
-bool is_set_everywhere(const GroupFacts& facts, const SentinelSetting& setting);
+bool is_set_everywhere(const InstanceState& state, const SentinelSetting& setting);
 
-std::vector<Check> set_checks(const GroupFacts& facts, const SentinelSetting& setting);
+std::vector<Check> set_checks(const InstanceState& state, const SentinelSetting& setting);
 
-Plan plan_set(const GroupFacts& facts, const SentinelSetting& setting);
+Plan plan_set(const InstanceState& state, const SentinelSetting& setting);
 
 }  // namespace redisctl::sentinels

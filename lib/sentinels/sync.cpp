@@ -5,9 +5,9 @@
 #include "changes/plan/steps.h"
 #include "failover/checks/pre_checks.h"
 #include "failover/checks/pre_checks_parts.h"
-#include "topology/addresses.h"
-#include "topology/findings.h"
-#include "topology/sentinel_links.h"
+#include "model/addresses.h"
+#include "rules/findings.h"
+#include "rules/sentinel_links.h"
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>
@@ -20,8 +20,6 @@ namespace redisctl::sentinels {
 namespace {
 
 using redis::SentinelMaster;
-using topology::SentinelPicture;
-using topology::some_of;
 
 constexpr const char* restart_hint = "restart this Sentinel with its own configuration";
 
@@ -42,33 +40,33 @@ struct Correction {
 };
 
 // The Sentinel's entry for the real master, if it lists that node as a replica.
-const redis::Remembered* entry_of_master(const GroupFacts& facts, const SentinelMaster& monitored) {
+const redis::Remembered* entry_of_master(const InstanceState& state, const SentinelMaster& monitored) {
     const auto& replicas = monitored.memory->replicas;
-    const auto entry = std::ranges::find(replicas, facts.master()->view->run_id, &redis::Remembered::id);
+    const auto entry = std::ranges::find(replicas, expected_master(state)->view->run_id, &redis::Remembered::id);
     return entry == replicas.end() ? nullptr : &*entry;
 }
 
 // A hello keeps the Sentinel's settings, and outranks its peers; after MONITOR their higher epoch would win. It spreads
 // to all peers, so it must never reach the Sentinels of another instance.
-bool can_correct_by_hello(const GroupFacts& facts, const SentinelPicture& sentinel, const Agreement& agreement) {
+bool can_correct_by_hello(const InstanceState& state, const SentinelState& sentinel, const Agreement& agreement) {
     if (!sentinel.master || !sentinel.master->memory || sentinel.master->name != agreement.name) return false;
-    if (facts.master() == nullptr || !facts.master()->view) return false;
-    const topology::NodePicture* monitored = facts.picture.node(sentinel.master_node);
-    if (monitored != nullptr && monitored->is_replica()) return monitored->master_node == facts.council.master;
-    return is_unreachable(*sentinel.master) && entry_of_master(facts, *sentinel.master) != nullptr;
+    if (expected_master(state) == nullptr || !expected_master(state)->view) return false;
+    const NodeState* monitored = state.node(sentinel.master_node);
+    if (monitored != nullptr && monitored->is_replica()) return monitored->master_node == state.masters.expected;
+    return redis::is_unreachable(sentinel.master->flags) && entry_of_master(state, *sentinel.master) != nullptr;
 }
 
-std::vector<Correction> corrections(const GroupFacts& facts, const Agreement& agreement) {
+std::vector<Correction> corrections(const InstanceState& state, const Agreement& agreement) {
     std::vector<Correction> fixes;
-    for (size_t i = 0; i < facts.picture.sentinels.size(); i++) {
-        const SentinelPicture& sentinel = facts.picture.sentinels[i];
+    for (size_t i = 0; i < state.sentinels.size(); i++) {
+        const SentinelState& sentinel = state.sentinels[i];
         if (!sentinel.view) continue;
         Correction fix;
         fix.sentinel = i;
-        const bool wrong_address = topology::names_loopback(sentinel) && !topology::is_loopback(agreement.host);
+        const bool wrong_address = rules::names_loopback(sentinel) && !model::is_loopback(agreement.host);
         const bool is_right =
-            facts.council.members[i].on_master && sentinel.master->name == agreement.name && !wrong_address;
-        fix.by_hello = !is_right && !wrong_address && can_correct_by_hello(facts, sentinel, agreement);
+            state.sentinels[i].group.on_master && sentinel.master->name == agreement.name && !wrong_address;
+        fix.by_hello = !is_right && !wrong_address && can_correct_by_hello(state, sentinel, agreement);
         if (is_right || fix.by_hello) {
             fix.set = to_change(*sentinel.master, agreement.settings, fix.before);
             if (!fix.set.empty() || fix.by_hello) fixes.push_back(std::move(fix));
@@ -78,7 +76,7 @@ std::vector<Correction> corrections(const GroupFacts& facts, const Agreement& ag
         // Masters that it watches under other names belong to other instances, and stay.
         for (const SentinelMaster& master : sentinel.view->masters)
             if (master.name == agreement.name ||
-                (facts.council.members[i].on_master && master.name == sentinel.master->name))
+                (state.sentinels[i].group.on_master && master.name == sentinel.master->name))
                 fix.old.push_back(master);
         fixes.push_back(std::move(fix));
     }
@@ -87,28 +85,28 @@ std::vector<Correction> corrections(const GroupFacts& facts, const Agreement& ag
 
 // Counts the Sentinels whose master is merely outdated, which is no vote against the real one. They watch a replica of
 // the master, or an address that neither they nor redisctl can reach, as after all pods got new addresses.
-std::map<std::string, size_t> out_of_date(const GroupFacts& facts) {
+std::map<std::string, size_t> out_of_date(const InstanceState& state) {
     std::map<std::string, size_t> outdated;
-    const auto& nodes = facts.picture.nodes;
-    for (const SentinelPicture& sentinel : facts.picture.sentinels) {
-        if (!sentinel.view || !sentinel.master || facts.council.master.empty()) continue;
-        const auto node = std::ranges::find(nodes, sentinel.master_node, &topology::NodePicture::name);
+    const auto& nodes = state.nodes;
+    for (const SentinelState& sentinel : state.sentinels) {
+        if (!sentinel.view || !sentinel.master || state.masters.expected.empty()) continue;
+        const auto node = std::ranges::find(nodes, sentinel.master_node, &NodeState::name);
         if (node == nodes.end() || !node->view) {
-            if (is_unreachable(*sentinel.master)) outdated["an unreachable address"]++;
-        } else if (node->view->role == redis::Role::replica && node->master_node == facts.council.master) {
+            if (redis::is_unreachable(sentinel.master->flags)) outdated["an unreachable address"]++;
+        } else if (node->view->role == redis::Role::replica && node->master_node == state.masters.expected) {
             outdated[node->name + ", which is a replica of the master"]++;
         }
     }
     return outdated;
 }
 
-void check_majority(const GroupFacts& facts, const Agreement& agreement, std::vector<Check>& out) {
+void check_majority(const InstanceState& state, const Agreement& agreement, std::vector<Check>& out) {
     const auto answering = static_cast<size_t>(std::ranges::count_if(
-        facts.picture.sentinels, [](const SentinelPicture& sentinel) { return sentinel.view.has_value(); }));
-    const std::string master = facts.council.master.empty() ? "the master" : facts.council.master;
+        state.sentinels, [](const SentinelState& sentinel) { return sentinel.view.has_value(); }));
+    const std::string master = state.masters.expected.empty() ? "the master" : state.masters.expected;
     std::string value = fmt::format("{} of {} responding Sentinels monitor {}", agreement.agreeing, answering, master);
     size_t in_favor = agreement.agreeing;
-    for (const auto& [what, count] : out_of_date(facts)) {
+    for (const auto& [what, count] : out_of_date(state)) {
         in_favor += count;
         value += fmt::format("; {} monitor {}", count, what);
     }
@@ -117,9 +115,9 @@ void check_majority(const GroupFacts& facts, const Agreement& agreement, std::ve
     out.back().overridable = !agreement.name.empty();
 }
 
-void check_remonitor(const GroupFacts& facts, const Agreement& agreement, const Correction& fix,
+void check_remonitor(const InstanceState& state, const Agreement& agreement, const Correction& fix,
                      std::vector<Check>& out) {
-    const SentinelPicture& sentinel = facts.picture.sentinels[fix.sentinel];
+    const SentinelState& sentinel = state.sentinels[fix.sentinel];
     std::set<std::string> scripts;
     for (const SentinelMaster& master : fix.old) scripts.insert(master.scripts.begin(), master.scripts.end());
     Verdicts(out, "scripts", sentinel.name,
@@ -134,30 +132,30 @@ void check_remonitor(const GroupFacts& facts, const Agreement& agreement, const 
         .good_if(lacks.empty(),
                  lacks.empty() ? "none" : fmt::format("the other Sentinels have a {}", fmt::join(lacks, " and a ")));
     out.back().overridable = true;
-    const bool elsewhere = topology::is_loopback(agreement.host) && !sentinel.pod.empty();
+    const bool elsewhere = model::is_loopback(agreement.host) && !sentinel.pod.empty();
     Verdicts(out, "address", sentinel.name, "an address that all Sentinels can use", Hint("sentinel"))
         .good_if(!elsewhere, fmt::format("{}:{}", agreement.host, agreement.port));
 }
 
 // Sends the hellos, and verifies that no corrected Sentinel is overruled by a peer.
-void add_master_announcement(Plan& plan, const GroupFacts& facts, const Agreement& agreement,
+void add_master_announcement(Plan& plan, const InstanceState& state, const Agreement& agreement,
                              const std::vector<Correction>& fixes) {
-    NotifySentinels notice{{}, agreement.name, facts.council.master, 0, true};
+    NotifySentinels notice{{}, agreement.name, state.masters.expected, 0, true};
     notice.addresses = {fmt::format("{}:{}", agreement.host, agreement.port)};
     notice.stable_ms = 2'500;  // Sentinels send their own hellos every two seconds
-    for (const SentinelPicture& sentinel : facts.picture.sentinels) {
-        const bool is_on_master = sentinel.master && sentinel.master_node == facts.council.master;
-        if (is_on_master || can_correct_by_hello(facts, sentinel, agreement))
+    for (const SentinelState& sentinel : state.sentinels) {
+        const bool is_on_master = sentinel.master && sentinel.master_node == state.masters.expected;
+        if (is_on_master || can_correct_by_hello(state, sentinel, agreement))
             notice.epoch = std::max(notice.epoch, sentinel.master->config_epoch.value_or(0) + 1);
     }
     std::vector<Condition> unchanged;
     std::vector<std::string> notified;
     for (const Correction& fix : fixes) {
-        const SentinelPicture& sentinel = facts.picture.sentinels[fix.sentinel];
+        const SentinelState& sentinel = state.sentinels[fix.sentinel];
         if (fix.remonitor) notice.words.emplace_back().sentinel = sentinel.name;
         if (!fix.by_hello) continue;
         NotifySentinels::Hello hello = hello_for(sentinel.name, *sentinel.master, sentinel.master->memory->sentinels);
-        const redis::Remembered* entry = entry_of_master(facts, *sentinel.master);
+        const redis::Remembered* entry = entry_of_master(state, *sentinel.master);
         hello.host = entry != nullptr ? entry->host : agreement.host;
         hello.port = entry != nullptr ? entry->port.value_or(0) : agreement.port;
         notice.addresses.push_back(fmt::format("{}:{}", hello.host, hello.port));
@@ -166,7 +164,7 @@ void add_master_announcement(Plan& plan, const GroupFacts& facts, const Agreemen
         notified.push_back(sentinel.name);
     }
     if (notice.words.empty()) return;
-    const std::string& master = facts.council.master;
+    const std::string& master = state.masters.expected;
     if (notified.empty()) {
         add_step(plan, "sentinels-agree", fmt::format("Check that the Sentinels keep reporting {}.", master), "",
                  notice);
@@ -175,7 +173,7 @@ void add_master_announcement(Plan& plan, const GroupFacts& facts, const Agreemen
     Step& step = add_step(plan, "tell-sentinels",
                           fmt::format("Notify the Sentinels that {} is the master; their settings are kept.", master),
                           "", notice);
-    step.before = {SameProcess{master, facts.master()->view->run_id}, RoleIs{master, "master"}};
+    step.before = {SameProcess{master, expected_master(state)->view->run_id}, RoleIs{master, "master"}};
     // A hello is not taken back, so the change counts as rolled back only if no Sentinel has accepted it.
     step.undo = {Wait{}};
     step.undone = std::move(unchanged);
@@ -184,26 +182,26 @@ void add_master_announcement(Plan& plan, const GroupFacts& facts, const Agreemen
 
 }  // namespace
 
-Agreement agreement_of(const GroupFacts& facts, const std::string& like) {
+Agreement agreement_of(const InstanceState& state, const std::string& like) {
     Agreement agreement;
     SentinelValues preferred;
-    for (const SentinelPicture& sentinel : facts.picture.sentinels)
+    for (const SentinelState& sentinel : state.sentinels)
         if (sentinel.name == like && sentinel.master) preferred = settings_of(*sentinel.master);
-    const auto& members = facts.council.members;
-    const bool none_on_master = std::ranges::none_of(members, &topology::CouncilMember::on_master);
+    const bool none_on_master =
+        std::ranges::none_of(state.sentinels, &model::GroupMember::on_master, &SentinelState::group);
     size_t voters = 0;
     std::map<std::string, size_t> names, addresses, scripts;
     std::map<std::string, std::map<std::string, size_t>> values;
-    for (size_t i = 0; i < facts.picture.sentinels.size(); i++) {
-        const SentinelPicture& sentinel = facts.picture.sentinels[i];
+    for (const SentinelState& sentinel : state.sentinels) {
         // A deleted pod's address belongs to no node, but its Sentinels still have the name and the settings.
-        const bool is_outdated = sentinel.master && (!sentinel.master_node.empty() || is_unreachable(*sentinel.master));
-        if (!members[i].on_master && !(none_on_master && is_outdated)) continue;
+        const bool is_outdated =
+            sentinel.master && (!sentinel.master_node.empty() || redis::is_unreachable(sentinel.master->flags));
+        if (!sentinel.group.on_master && !(none_on_master && is_outdated)) continue;
         const SentinelMaster& master = *sentinel.master;
         voters++;
-        if (members[i].on_master) agreement.agreeing++;
+        if (sentinel.group.on_master) agreement.agreeing++;
         names[master.name]++;
-        if (members[i].on_master && !topology::names_loopback(sentinel))
+        if (sentinel.group.on_master && !rules::names_loopback(sentinel))
             addresses[fmt::format("{} {}", master.host, master.port.value_or(0))]++;
         for (const auto& [name, value] : settings_of(master)) values[name][value]++;
         for (const std::string& script : master.scripts) scripts[script]++;
@@ -215,10 +213,9 @@ Agreement agreement_of(const GroupFacts& facts, const std::string& like) {
     if (most != addresses.end()) {
         agreement.host = most->first.substr(0, most->first.find(' '));
         agreement.port = parse_int(most->first.substr(most->first.find(' ') + 1)).value_or(0);
-    } else if (const topology::NodePicture* master = facts.master(); master && voters > 0) {
-        const size_t colon = master->address.rfind(':');
-        agreement.host = master->address.substr(0, colon);
-        agreement.port = parse_int(master->address.substr(colon + 1)).value_or(0);
+    } else if (const NodeState* master = expected_master(state); master && voters > 0) {
+        agreement.host = master->address.host;
+        agreement.port = master->address.port;
     }
     for (const auto& [name, votes] : values) {
         const std::string value = majority(votes, voters);
@@ -234,29 +231,26 @@ Agreement agreement_of(const GroupFacts& facts, const std::string& like) {
     return agreement;
 }
 
-bool in_sync(const GroupFacts& facts, const Agreement& agreement) {
-    return agreement.undecided.empty() && corrections(facts, agreement).empty();
+bool in_sync(const InstanceState& state, const Agreement& agreement) {
+    return agreement.undecided.empty() && corrections(state, agreement).empty();
 }
 
-Result<std::vector<Check>> sync_checks(const GroupFacts& facts, const Agreement& agreement,
+Result<std::vector<Check>> sync_checks(const InstanceState& state, const Agreement& agreement,
                                        const SyncOptions& options) {
     std::vector<Check> checks;
-    check_stable(facts, checks);
-    check_majority(facts, agreement, checks);
-    const auto& members = facts.council.members;
-    const auto agreeing = std::ranges::find_if(members, &topology::CouncilMember::on_master);
-    const auto like = static_cast<size_t>(agreeing - members.begin());
+    check_stable(state, checks);
+    check_majority(state, agreement, checks);
+    const auto agreeing = std::ranges::find_if(state.sentinels, &model::GroupMember::on_master, &SentinelState::group);
     Verdicts(checks, "settings", "", "a majority of the Sentinels that monitor the master must agree on each value",
-             agreeing == members.end() ? Hint("sentinel")
-                                       : Hint("sentinel sync", "--like", facts.picture.sentinels[like].name))
+             agreeing == state.sentinels.end() ? Hint("sentinel") : Hint("sentinel sync", "--like", agreeing->name))
         .good_if(agreement.undecided.empty(), agreement.undecided.empty()
                                                   ? "most Sentinels agree"
                                                   : "no majority for " + some_of(agreement.undecided));
-    const std::vector<Correction> fixes = corrections(facts, agreement);
+    const std::vector<Correction> fixes = corrections(state, agreement);
     for (const Correction& fix : fixes)
-        if (fix.remonitor) check_remonitor(facts, agreement, fix, checks);
+        if (fix.remonitor) check_remonitor(state, agreement, fix, checks);
     if (std::ranges::any_of(fixes, &Correction::remonitor)) {
-        const Verdicts renamed(checks, "renamed-commands", facts.council.master,
+        const Verdicts renamed(checks, "renamed-commands", state.masters.expected,
                                "no renamed commands (rename-command settings cannot be read back)", restart_hint);
         if (const auto& names = options.renamed)
             renamed.good_if(names->empty(), names->empty() ? "none" : "renamed on the master: " + some_of(*names));
@@ -268,20 +262,19 @@ Result<std::vector<Check>> sync_checks(const GroupFacts& facts, const Agreement&
     return checks;
 }
 
-Plan plan_sync(const GroupFacts& facts, const Agreement& agreement, const SyncOptions& options) {
-    Plan plan = begin_sentinel_plan(facts, "sentinel sync");
-    const std::vector<Correction> fixes = corrections(facts, agreement);
+Plan plan_sync(const InstanceState& state, const Agreement& agreement, const SyncOptions& options) {
+    Plan plan = begin_sentinel_plan(state, "sentinel sync");
+    const std::vector<Correction> fixes = corrections(state, agreement);
     for (const Correction& fix : fixes) {
-        const std::string& name = facts.picture.sentinels[fix.sentinel].name;
+        const std::string& name = state.sentinels[fix.sentinel].name;
         const SentinelWatches watches{name, agreement.name, agreement.host, agreement.port};
         if (!fix.remonitor) {
             if (!fix.set.empty())
-                add_settings_step(plan, facts.picture.sentinels[fix.sentinel], fix.set, fix.before,
-                                  " to match the majority");
+                add_settings_step(plan, state.sentinels[fix.sentinel], fix.set, fix.before, " to match the majority");
             continue;
         }
         Monitor monitor{
-            name, {}, agreement.name, agreement.host, agreement.port, agreement.settings, facts.council.master};
+            name, {}, agreement.name, agreement.host, agreement.port, agreement.settings, state.masters.expected};
         std::string before = "nothing";
         const SentinelMaster* same_name = nullptr;
         for (const SentinelMaster& old : fix.old) {
@@ -305,22 +298,21 @@ Plan plan_sync(const GroupFacts& facts, const Agreement& agreement, const SyncOp
                                          old.host,
                                          old.port.value_or(0),
                                          settings_of(old),
-                                         facts.council.master});
+                                         state.masters.expected});
         watch.achieved = fmt::format("{} monitors {} at {}:{} (previously {})", name, agreement.name, agreement.host,
                                      agreement.port, before);
 
-        const SentinelKnows knows = live_nodes(facts, fix.sentinel, agreement.name);
+        const SentinelKnows knows = live_nodes(state, fix.sentinel, agreement.name);
         Step& found = add_discovery_step(plan, knows, options.timeout);
         if (knows.replicas.empty() && knows.sentinels.empty())
             found.why = fmt::format("Wait until {} is connected to enough Sentinels for a failover.", name);
         // A timeout is no reason to undo the step: the wrong master would be no better.
         found.essential = false;
         // If it watched a replica of this instance, as after all Sentinels restarted, no other group sends it hellos.
-        const auto& nodes = facts.picture.nodes;
-        const auto watched =
-            std::ranges::find(nodes, facts.picture.sentinels[fix.sentinel].master_node, &topology::NodePicture::name);
+        const auto& nodes = state.nodes;
+        const auto watched = std::ranges::find(nodes, state.sentinels[fix.sentinel].master_node, &NodeState::name);
         const bool is_foreign = watched == nodes.end() || !watched->view || watched->view->role == redis::Role::master;
-        if (same_name && is_foreign && !is_unreachable(*same_name))
+        if (same_name && is_foreign && !redis::is_unreachable(same_name->flags))
             plan.notes.push_back(fmt::format(
                 "the Sentinels of {}:{} may still list {}. As long as both masters are named {}, this Sentinel will "
                 "rediscover that group: reset both groups at the same time, or rename one master",
@@ -330,8 +322,8 @@ Plan plan_sync(const GroupFacts& facts, const Agreement& agreement, const SyncOp
                         "is disabled), because its auth-user and auth-pass cannot be read back",
                         name));
     }
-    add_master_announcement(plan, facts, agreement, fixes);
-    if (facts.picture.traits().has_operator())
+    add_master_announcement(plan, state, agreement, fixes);
+    if (state.traits().has_operator())
         plan.notes.emplace_back(
             "the operator reapplies the settings from the RedisFailover within 30 s: change them there");
     return plan;

@@ -29,14 +29,15 @@ struct Agreement {
     size_t agreeing = 0;                 // Sentinels that watch the real master
 };
 // `like`: the Sentinel whose settings decide where there is no majority; may be empty.
-Agreement agreement_of(const GroupFacts& facts, const std::string& like = {});
+Agreement agreement_of(const InstanceState& state, const std::string& like = {});
 
 // True if no Sentinel needs a change.
-bool in_sync(const GroupFacts& facts, const Agreement& agreement);
+bool in_sync(const InstanceState& state, const Agreement& agreement);
 
 // Errors: usage, for a check that cannot be overridden.
-Result<std::vector<Check>> sync_checks(const GroupFacts& facts, const Agreement& agreement, const SyncOptions& options);
+Result<std::vector<Check>> sync_checks(const InstanceState& state, const Agreement& agreement,
+                                       const SyncOptions& options);
 
-Plan plan_sync(const GroupFacts& facts, const Agreement& agreement, const SyncOptions& options);
+Plan plan_sync(const InstanceState& state, const Agreement& agreement, const SyncOptions& options);
 
 }  // namespace redisctl::sentinels

@@ -10,9 +10,9 @@
 #include "fleet/other_system.h"
 #include "fleet/pipeline.h"
 #include "kube/login/config.h"
+#include "model/join.h"
 #include "output/messages.h"
 #include "session/globals.h"
-#include "topology/join.h"
 
 #include <memory>
 #include <optional>
@@ -61,15 +61,14 @@ class Context {
     // Before find(): how long silent nodes are waited for, unless --timeout says it.
     void answer_within(Millis timeout) { globals_.timeout = globals_.timeout.value_or(timeout); }
 
-    // How look() makes one instance of the target and a second system. cli/run sets it.
-    using JoinSystems = Result<void> (*)(const Context&, std::vector<fleet::Instance>&,
-                                         std::vector<topology::Answers>&);
+    // How observe::roles() makes one instance of the target and a second system. cli/run sets it.
+    using JoinSystems = Result<void> (*)(const Context&, std::vector<fleet::Instance>&, std::vector<model::Answers>&);
     JoinSystems join_systems = nullptr;
 
-    // Whether look() also asks for the slow log and the latency events, in the same round trip.
+    // Whether observe::roles() also asks for the slow log and the latency events, in the same round trip.
     bool reads_stalls = false;
 
-    // Before find(): a second system, which look() joins with the target.
+    // Before find(): a second system, which observe::roles() joins with the target.
     // Nothing is given in it where both are plain hosts (add_hosts).
     void add_system(fleet::OtherSystem other);
     bool has_two_systems() const { return two_systems_; }

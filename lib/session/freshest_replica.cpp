@@ -7,10 +7,9 @@
 namespace redisctl {
 
 using redis::Role;
-using topology::NodePicture;
 
-std::string why_unfit(const NodePicture& node) {
-    if (!node.view) return node.error ? node.error->message : "it did not respond";
+std::string why_unfit(const NodeState& node) {
+    if (!node.view) return node.error() ? node.error()->message : "it did not respond";
     const redis::NodeView& view = *node.view;
     if (view.loading == true) return "it is loading its data";
     if (view.role == Role::master) return {};
@@ -20,9 +19,9 @@ std::string why_unfit(const NodePicture& node) {
     return {};
 }
 
-const NodePicture* freshest(const std::vector<const NodePicture*>& replicas) {
+const NodeState* freshest(const std::vector<const NodeState*>& replicas) {
     // A replica of another history has no known lag, and comes last.
-    const auto first = std::ranges::min_element(replicas, {}, [](const NodePicture* node) {
+    const auto first = std::ranges::min_element(replicas, {}, [](const NodeState* node) {
         return std::tuple(node->lag_bytes.value_or(INT64_MAX), -node->offset.value_or(0));
     });
     return first == replicas.end() ? nullptr : *first;

@@ -1,7 +1,7 @@
 // Which replica is taken for work that the master shall not pay for.
 #pragma once
 
-#include "topology/picture.h"
+#include "model/instance_state.h"
 
 #include <string>
 #include <vector>
@@ -9,9 +9,9 @@
 namespace redisctl {
 
 // Why this node's data cannot be relied upon now, a master's too; empty: it can.
-std::string why_unfit(const topology::NodePicture& node);
+std::string why_unfit(const NodeState& node);
 
 // The freshest of these, nullptr when there are none. All have a view.
-const topology::NodePicture* freshest(const std::vector<const topology::NodePicture*>& replicas);
+const NodeState* freshest(const std::vector<const NodeState*>& replicas);
 
 }  // namespace redisctl

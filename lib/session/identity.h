@@ -3,8 +3,8 @@
 
 #include "changes/plan/same_system.h"
 #include "fleet/node.h"
+#include "model/instance_state.h"
 #include "session/context.h"
-#include "topology/picture.h"
 
 #include <set>
 #include <string>
@@ -13,12 +13,12 @@
 namespace redisctl {
 
 // The UIDs of the instance's pods, and of its Services, which outlive every pod.
-std::set<std::string> object_uids(const fleet::Instance& instance);
+std::set<std::string> object_uids(const InstanceState& state);
 
 // For Plan::identity: the UIDs, and a digest of the API server's URL and CA. Either is enough to recognize the
 // instance, because all objects can be replaced, and a cluster can have several URLs. Empty on plain hosts.
-std::vector<std::string> kubernetes_identity(Context& context, const fleet::Instance& instance);
+std::vector<std::string> kubernetes_identity(Context& context, const InstanceState& state);
 
-changes::SystemId identify(Context& context, const fleet::Instance& instance, const topology::Picture& picture);
+changes::SystemId identify(Context& context, const InstanceState& state);
 
 }  // namespace redisctl

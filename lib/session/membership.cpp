@@ -1,8 +1,8 @@
 #include "session/membership.h"
 
 #include "fleet/other_system.h"
+#include "model/addresses.h"
 #include "session/views.h"
-#include "topology/addresses.h"
 
 #include <algorithm>
 #include <set>
@@ -57,7 +57,7 @@ void Membership::settle(fleet::Inventory& inventory, fleet::Fleet& fleet, bool o
         for (size_t i = 0; i < group.sentinels.size(); i++)
             if (const auto view = sentinel_view(*outcome++, "mymaster"))
                 masters.insert(masters.end(), view->masters.begin(), view->masters.end());
-        const fleet::Instance* instance = topology::monitored_instance(instances, group.sentinels.front(), masters);
+        const fleet::Instance* instance = model::monitored_instance(instances, group.sentinels.front(), masters);
         const auto is_down = [](const redis::SentinelMaster& master) {
             return redis::has_flag(master.flags, "s_down");
         };

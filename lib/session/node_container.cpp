@@ -6,17 +6,10 @@
 
 namespace redisctl {
 
-const kube::Pod* pod_of(const fleet::Instance& instance, const fleet::Node& node) {
+const kube::Pod* pod_of(const fleet::InstanceResources& instance, const fleet::Node& node) {
     const auto found = std::ranges::find_if(
         instance.pods, [&](const kube::Pod* pod) { return pod->meta.name == node.pod && pod->meta.ns == node.ns; });
     return found == instance.pods.end() ? nullptr : *found;
-}
-
-std::vector<const kube::Pod*> pods_running(const fleet::Instance& instance, const std::vector<fleet::Node>& nodes) {
-    std::vector<const kube::Pod*> pods;
-    for (const fleet::Node& node : nodes)
-        if (const kube::Pod* pod = pod_of(instance, node)) pods.push_back(pod);
-    return pods;
 }
 
 std::string container_of(const kube::Pod& pod, const fleet::Node& node) {

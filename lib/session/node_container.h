@@ -11,9 +11,15 @@
 namespace redisctl {
 
 // nullptr when none was found: a plain host.
-const kube::Pod* pod_of(const fleet::Instance& instance, const fleet::Node& node);
+const kube::Pod* pod_of(const fleet::InstanceResources& instance, const fleet::Node& node);
 
-std::vector<const kube::Pod*> pods_running(const fleet::Instance& instance, const std::vector<fleet::Node>& nodes);
+template <class Nodes>
+std::vector<const kube::Pod*> pods_running(const fleet::InstanceResources& instance, const Nodes& nodes) {
+    std::vector<const kube::Pod*> pods;
+    for (const fleet::Node& node : nodes)
+        if (const kube::Pod* pod = pod_of(instance, node)) pods.push_back(pod);
+    return pods;
+}
 
 // The one that the node's process runs in: two of a kind in one pod are told apart by its name. Empty when there is
 // none.

@@ -49,14 +49,13 @@ std::optional<RestoreRecord> read_restore_record(Context& context, const fleet::
     return std::nullopt;
 }
 
-std::optional<RecordedRestore> find_recorded_restore(Context& context, const fleet::Instance& instance,
-                                                     const topology::Picture& picture) {
-    const auto master = std::ranges::find(instance.nodes, picture.master, &fleet::Node::name);
-    const topology::NodePicture* state = picture.node(picture.master);
-    if (master == instance.nodes.end() || state == nullptr || !state->view) return std::nullopt;
-    const std::optional<RestoreRecord> record = read_restore_record(context, *master, *state->view);
+std::optional<RecordedRestore> find_recorded_restore(Context& context, const InstanceState& state) {
+    const auto master = std::ranges::find(state.nodes, state.masters.agreed, &fleet::Node::name);
+    const NodeState* status = state.node(state.masters.agreed);
+    if (master == state.nodes.end() || status == nullptr || !status->view) return std::nullopt;
+    const std::optional<RestoreRecord> record = read_restore_record(context, *master, *status->view);
     if (!record) return std::nullopt;
-    changes::LiveInstanceClient client(context.loop(), context.fleet(), instance, context.client());
+    changes::LiveInstanceClient client(context.loop(), context.fleet(), state, context.client());
     return RecordedRestore{*record, &*master,
                            changes::is_running(client, {master->name}, {"redisctl:" + record->operation, {}, {}})};
 }

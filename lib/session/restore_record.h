@@ -5,10 +5,10 @@
 
 #include "base/result.h"
 #include "fleet/node.h"
+#include "model/instance_state.h"
 #include "redis/codec.h"
 #include "redis/node_view.h"
 #include "session/context.h"
-#include "topology/picture.h"
 
 #include <cstdint>
 #include <optional>
@@ -31,8 +31,7 @@ struct RecordedRestore {
     const fleet::Node* master;
     bool is_running;  // it has used its connections in the last seconds
 };
-std::optional<RecordedRestore> find_recorded_restore(Context& context, const fleet::Instance& instance,
-                                                     const topology::Picture& picture);
+std::optional<RecordedRestore> find_recorded_restore(Context& context, const InstanceState& state);
 
 // SELECT and SET, for a connection of their own to a master that has this database.
 std::vector<redis::Request> restore_record_requests(const RestoreRecord& record);

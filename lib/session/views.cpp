@@ -138,7 +138,7 @@ Result<redis::SentinelView> sentinel_view(const fleet::Outcome& outcome, const s
 
 void ask_proxies(Context& context, const std::vector<fleet::Instance>& instances, std::vector<Views>& views) {
     std::vector<fleet::Call> calls;
-    std::vector<topology::ProxyAnswer*> answers;
+    std::vector<model::ProxyAnswer*> answers;
     for (size_t i = 0; i < instances.size(); i++) {
         views[i].proxies.resize(instances[i].proxies.size());
         for (size_t n = 0; n < instances[i].proxies.size(); n++) {

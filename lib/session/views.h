@@ -1,15 +1,15 @@
-// Asks the nodes of instances what they see; the answers as topology/join takes them.
+// Asks the nodes of instances what they see; the answers as model/join takes them.
 #pragma once
 
 #include "fleet/node.h"
+#include "model/join.h"
 #include "session/context.h"
-#include "topology/join.h"
 
 #include <vector>
 
 namespace redisctl {
 
-using Views = topology::Answers;
+using Views = model::Answers;
 
 // Asks the nodes and Sentinels that have no view yet (those behind the last one), all at once. views[i] belongs to
 // instances[i].

@@ -12,21 +12,19 @@
 
 namespace redisctl {
 
-std::vector<UpgradeState> upgrade_states(Context& context, std::span<const fleet::Instance> instances,
-                                         std::span<const topology::Picture> pictures) {
-    std::vector<UpgradeState> states;
+std::vector<UpgradeState> upgrade_states(Context& context, std::span<const InstanceState> states) {
+    std::vector<UpgradeState> snapshots;
     std::vector<fleet::Call> calls;
     std::vector<size_t> owners;
-    for (size_t i = 0; i < pictures.size(); i++) {
-        const topology::Picture& picture = pictures[i];
-        const std::vector<fleet::Node>& nodes = instances[i].nodes;
-        states.push_back({rfc3339_now(), picture.master, {}, {}});
-        for (size_t n = 0; n < nodes.size(); n++) {
-            const std::optional<redis::NodeView>& view = picture.nodes[n].view;
-            states[i].versions[nodes[n].name] = view ? view->version : std::string();
-            states[i].keys[nodes[n].name] = std::nullopt;
+    for (size_t i = 0; i < states.size(); i++) {
+        const InstanceState& state = states[i];
+        snapshots.push_back({rfc3339_now(), state.masters.agreed, {}, {}});
+        for (const NodeState& node : state.nodes) {
+            const auto& view = node.view;
+            snapshots[i].versions[node.name] = view ? view->version : std::string();
+            snapshots[i].keys[node.name] = std::nullopt;
             if (!view) continue;
-            calls.push_back({&nodes[n], {{"INFO", "keyspace"}}});
+            calls.push_back({&node, {{"INFO", "keyspace"}}});
             owners.push_back(i);
         }
     }
@@ -34,9 +32,9 @@ std::vector<UpgradeState> upgrade_states(Context& context, std::span<const fleet
     for (size_t c = 0; c < calls.size(); c++) {
         if (!outcomes[c].replies) continue;
         if (const auto info = redis::read_info(outcomes[c].replies->front(), "keyspace"))
-            states[owners[c]].keys[calls[c].node->name] = redis::keys_by_database(*info);
+            snapshots[owners[c]].keys[calls[c].node->name] = redis::keys_by_database(*info);
     }
-    return states;
+    return snapshots;
 }
 
 Result<std::map<std::string, UpgradeState>> read_upgrade_states(const std::string& path) {
@@ -49,13 +47,13 @@ Result<std::map<std::string, UpgradeState>> read_upgrade_states(const std::strin
         return fail(ErrorCode::usage,
                     fmt::format("{} is not the output of `redisctl upgrade check --json`", printable(path)), {},
                     save_state_hint());
-    std::map<std::string, UpgradeState> states;
+    std::map<std::string, UpgradeState> snapshots;
     for (const Json& item : json["items"]) {
-        TRY_ASSIGN(UpgradeState state, read_upgrade_state(item));
+        TRY_ASSIGN(UpgradeState snapshot, read_upgrade_state(item));
         const std::string ns = text_at(item, "namespace"), name = text_at(item, "instance");
-        states[ns.empty() ? name : fmt::format("{}/{}", ns, name)] = std::move(state);
+        snapshots[ns.empty() ? name : fmt::format("{}/{}", ns, name)] = std::move(snapshot);
     }
-    return states;
+    return snapshots;
 }
 
 }  // namespace redisctl

@@ -13,8 +13,7 @@
 namespace redisctl {
 
 // Of all instances, in one more round to those who answered the look.
-std::vector<UpgradeState> upgrade_states(Context& context, std::span<const fleet::Instance> instances,
-                                         std::span<const topology::Picture> pictures);
+std::vector<UpgradeState> upgrade_states(Context& context, std::span<const InstanceState> states);
 
 // The states of a file that `upgrade check --json` printed, by "namespace/instance". Errors: usage.
 Result<std::map<std::string, UpgradeState>> read_upgrade_states(const std::string& path);

@@ -1,9 +1,9 @@
 #include "upgrade/checks.h"
 
 #include "failover/checks/pre_checks_parts.h"
+#include "model/home.h"
+#include "model/system.h"
 #include "redis/rdb_version.h"
-#include "topology/home.h"
-#include "topology/system.h"
 #include "upgrade/safeguards.h"
 
 #include <fmt/format.h>
@@ -36,11 +36,11 @@ std::string shown(const redis::Release& release) {
 
 // A replica that restarts follows the pod that its chart makes the master, whoever is the master now.
 void check_home_pod(const UpgradeQuestion& question, std::vector<Check>& checks) {
-    const std::string home = topology::home_pod(question.facts.instance, question.facts.picture.system);
+    const std::string home = model::home_pod(question.state, question.state.system);
     // An unknown master fails the check "master".
-    if (home.empty() || question.gates.empty() || question.facts.picture.master.empty()) return;
-    const bool at_home = question.facts.picture.master == home;
-    checks.push_back({"home", changes::verdict_if(at_home), question.facts.picture.master,
+    if (home.empty() || question.gates.empty() || question.state.masters.agreed.empty()) return;
+    const bool at_home = question.state.masters.agreed == home;
+    checks.push_back({"home", changes::verdict_if(at_home), question.state.masters.agreed,
                       at_home ? "on the chart's initial master pod" : "not on " + home,
                       "the master must be on the chart's initial master pod (restarted pods replicate from that pod)",
                       at_home ? "" : Hint("return-home").text()});
@@ -63,8 +63,7 @@ void check_sets_settled(const UpgradeQuestion& question, std::vector<Check>& che
     }
 }
 
-Check rdb_version_check(const redis::Release& reader, const UpgradedSet& set, const topology::NodePicture& node,
-                        bool master) {
+Check rdb_version_check(const redis::Release& reader, const UpgradedSet& set, const NodeState& node, bool master) {
     const redis::Release writer{node.view->server, node.view->version};
     const std::optional<bool> can = redis::can_load(reader, writer);
     Check check{
@@ -86,13 +85,13 @@ Check rdb_version_check(const redis::Release& reader, const UpgradedSet& set, co
 
 // A replica syncs from the master by an RDB, and a server that has a volume loads what the one before wrote there.
 void check_rdb_versions(const UpgradeQuestion& question, std::vector<Check>& checks) {
-    for (const topology::NodePicture& node : question.facts.picture.nodes) {
-        const kube::Pod* pod = pod_of(question.facts.instance, node.name);
+    for (const NodeState& node : question.state.nodes) {
+        const kube::Pod* pod = pod_of(question.state, node.name);
         if (!node.view || pod == nullptr) continue;
         for (const UpgradedSet& set : question.sets) {
             if (set.rollout.set.meta.name != set_of(*pod) || image_of(question.sets, *pod) == set.image) continue;
             const std::optional<redis::Release> reader = release_of(set, question.record);
-            const bool master = node.name == question.facts.picture.master;
+            const bool master = node.name == question.state.masters.agreed;
             if (reader && (master || set.rollout.set.has_volume_claims))
                 checks.push_back(rdb_version_check(*reader, set, node, master));
         }
@@ -113,15 +112,15 @@ std::vector<Check> upgrade_checks(const UpgradeQuestion& question) {
         if (check.is_ok()) check.hint.clear();
     }
     if (question.gates.empty())
-        checks.push_back({"master", changes::verdict_if(!question.facts.picture.master.empty()), "",
-                          question.facts.picture.master.empty() ? "unknown" : question.facts.picture.master,
+        checks.push_back({"master", changes::verdict_if(!question.state.masters.agreed.empty()), "",
+                          question.state.masters.agreed.empty() ? "unknown" : question.state.masters.agreed,
                           "all nodes, Sentinels and Services must agree on the master",
-                          topology::way_to_one_master(question.facts.picture.system)});
+                          model::way_to_one_master(question.state.system)});
     check_home_pod(question, checks);
     check_sets_settled(question, checks);
     check_rdb_versions(question, checks);
-    failover::check_lock(question.facts, checks);
-    std::vector<kube::Review> reviews = question.facts.kubernetes->reviews;
+    failover::check_lock(question.state, checks);
+    std::vector<kube::Review> reviews = question.state.kubernetes->reviews;
     reviews.insert(reviews.begin(), question.reviews.begin(), question.reviews.end());
     failover::check_permissions(reviews, checks);
     return checks;

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "changes/plan/check.h"
-#include "health/facts.h"
 #include "kube/access_review.h"
+#include "model/instance_state.h"
 #include "upgrade/gates.h"
 #include "upgrade/record.h"
 #include "upgrade/target.h"
@@ -18,7 +18,7 @@ namespace redisctl {
 const std::vector<std::string_view>& overridable_upgrade_checks();
 
 struct UpgradeQuestion {
-    const failover::Facts& facts;
+    const InstanceState& state;
     const std::vector<UpgradedSet>& sets;
     const std::vector<changes::Check>& gates;    // empty where an upgrade that is not over goes on
     const std::optional<UpgradeRecord>& record;  // of the upgrade before

@@ -5,7 +5,7 @@
 #include "base/result.h"
 #include "base/time.h"
 #include "changes/plan/check.h"
-#include "topology/picture.h"
+#include "model/instance_state.h"
 
 #include <nlohmann/json_fwd.hpp>
 
@@ -30,19 +30,19 @@ struct UpgradeState {
 };
 
 // What holds at any time: no critical finding, one master, every replica linked and near, one version.
-std::vector<changes::Check> gates_of_any_time(const topology::Picture& picture, const UpgradeState& now,
+std::vector<changes::Check> gates_of_any_time(const InstanceState& state, const UpgradeState& now,
                                               int64_t max_lag_bytes);
 
 // The newest backup of that instance: nullptr, there is none; `now` in seconds since 1970.
-changes::Check backup_gate(const topology::Picture& picture, const std::string& folder,
-                           const backup::CatalogEntry* newest, int64_t now_seconds, Millis max_age);
+changes::Check backup_gate(const InstanceState& state, const std::string& folder, const backup::CatalogEntry* newest,
+                           int64_t now_seconds, Millis max_age);
 
 // The same nodes, and of the keys of the master not fewer than before by more than so many per cent.
-std::vector<changes::Check> gates_since(const topology::Picture& picture, const UpgradeState& before,
-                                        const UpgradeState& now, int64_t fewer_percent);
+std::vector<changes::Check> gates_since(const InstanceState& state, const UpgradeState& before, const UpgradeState& now,
+                                        int64_t fewer_percent);
 
 // {"time", "master", "nodes": [{"name", "version", "keys"}…]}, and back. Errors of reading: usage.
-nlohmann::ordered_json to_json(const UpgradeState& state);
+nlohmann::ordered_json to_json(const UpgradeState& snapshot);
 Result<UpgradeState> read_upgrade_state(const nlohmann::ordered_json& item);
 // The shell line that writes the file that `upgrade verify` reads.
 std::string save_state_hint();

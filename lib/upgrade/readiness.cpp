@@ -21,19 +21,18 @@ std::string why_not_ready(const kube::Pod& pod) {
     return {};
 }
 
-std::string missing_of_server(const topology::Picture& picture, const topology::NodePicture& node, int64_t max_lag) {
-    if (!node.view)
-        return fmt::format("{} does not respond{}", node.name, node.error ? ": " + node.error->message : std::string());
+std::string missing_of_server(const InstanceState& state, const NodeState& node, int64_t max_lag) {
+    if (!node.view) return fmt::format("{} does not respond: {}", node.name, node.view.error().message);
     const redis::NodeView& view = *node.view;
     if (view.loading == true) return fmt::format("{} is loading its data", node.name);
     if (view.role == redis::Role::master) return fmt::format("{} reports that it is a master", node.name);
-    if (picture.master.empty()) return "the master is unknown";
-    if (node.master_node != picture.master)
+    if (state.masters.agreed.empty()) return "the master is unknown";
+    if (node.master_node != state.masters.agreed)
         return fmt::format("{} replicates from {}, not from {}", node.name,
-                           node.master_node.empty() ? view.master_host : node.master_node, picture.master);
+                           node.master_node.empty() ? view.master_host : node.master_node, state.masters.agreed);
     if (view.sync_in_progress == true) return fmt::format("{} is still syncing", node.name);
     if (view.link_up != true)
-        return fmt::format("the replication link from {} to {} is down", node.name, picture.master);
+        return fmt::format("the replication link from {} to {} is down", node.name, state.masters.agreed);
     if (!node.lag_bytes) return fmt::format("the lag of {} is unknown", node.name);
     if (*node.lag_bytes > max_lag)
         return fmt::format("{} is {} behind", node.name, human_bytes(static_cast<uint64_t>(*node.lag_bytes)));
@@ -42,22 +41,22 @@ std::string missing_of_server(const topology::Picture& picture, const topology::
 
 }  // namespace
 
-std::string missing_of(const fleet::Instance& instance, const topology::Picture& picture,
-                       const std::vector<UpgradedSet>& sets, const Replaced& replaced, int64_t max_lag) {
-    const kube::Pod* pod = pod_of(instance, replaced.node);
+std::string missing_of(const InstanceState& state, const std::vector<UpgradedSet>& sets, const Replaced& replaced,
+                       int64_t max_lag) {
+    const kube::Pod* pod = pod_of(state, replaced.node);
     if (pod == nullptr) return fmt::format("pod {} does not exist yet", replaced.node);
     if (!replaced.uid.empty() && pod->meta.uid == replaced.uid)
         return fmt::format("pod {} still exists", replaced.node);
     if (!is_upgraded(sets, *pod)) return fmt::format("pod {} does not have the newest revision", replaced.node);
     if (!pod->ready) return fmt::format("pod {} is not Ready{}", replaced.node, why_not_ready(*pod));
-    const auto node = std::ranges::find(picture.nodes, replaced.node, &topology::NodePicture::name);
-    if (node == picture.nodes.end()) return fmt::format("{} was not found", replaced.node);
-    return missing_of_server(picture, *node, max_lag);
+    const auto node = std::ranges::find(state.nodes, replaced.node, &NodeState::name);
+    if (node == state.nodes.end()) return fmt::format("{} was not found", replaced.node);
+    return missing_of_server(state, *node, max_lag);
 }
 
-std::string critical_findings(const topology::Picture& picture, const std::vector<std::string>& still_to_come) {
+std::string critical_findings(const InstanceState& state, const std::vector<std::string>& still_to_come) {
     std::set<std::string> sentences;
-    for (const Finding& finding : picture.findings) {
+    for (const Finding& finding : state.findings) {
         // Away from home is where a roll has to be for a while.
         if (finding.severity != Severity::critical || finding.code == "HOME_DRIFT") continue;
         if (std::ranges::count(still_to_come, finding.node) > 0) continue;

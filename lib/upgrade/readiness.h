@@ -2,7 +2,7 @@
 #pragma once
 
 #include "fleet/node.h"
-#include "topology/picture.h"
+#include "model/instance_state.h"
 #include "upgrade/target.h"
 
 #include <cstdint>
@@ -18,10 +18,10 @@ struct Replaced {
 
 // Empty when it has: a Ready pod of the newest revision, whose server follows the master with its link up, and is no
 // more than max_lag bytes behind. Ready alone says nothing of the last two. Else one clause of what is missing.
-std::string missing_of(const fleet::Instance& instance, const topology::Picture& picture,
-                       const std::vector<UpgradedSet>& sets, const Replaced& replaced, int64_t max_lag);
+std::string missing_of(const InstanceState& state, const std::vector<UpgradedSet>& sets, const Replaced& replaced,
+                       int64_t max_lag);
 
 // Critical findings that are not about a node which is still to be replaced, or come of the roll itself; empty: none.
-std::string critical_findings(const topology::Picture& picture, const std::vector<std::string>& still_to_come);
+std::string critical_findings(const InstanceState& state, const std::vector<std::string>& still_to_come);
 
 }  // namespace redisctl

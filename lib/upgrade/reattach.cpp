@@ -13,8 +13,6 @@ namespace redisctl {
 
 namespace {
 
-using topology::NodePicture;
-
 Result<std::vector<redis::Value>> ask_replaced_node(fleet::Fleet& fleet, const fleet::Node& node,
                                                     std::vector<redis::Request> requests) {
     const fleet::Call call{&node, std::move(requests)};
@@ -31,48 +29,45 @@ Result<void> change_replaced_node(fleet::Fleet& fleet, const fleet::Node& node,
 
 }  // namespace
 
-bool may_have_master(const topology::Picture& picture) {
-    const auto shows_master = [&](const NodePicture& node) {
+bool may_have_master(const InstanceState& state) {
+    const auto shows_master = [&](const NodeState& node) {
         if (!node.is_replica()) return node.is_master();
-        const NodePicture* followed = picture.node(node.master_node);
+        const NodeState* followed = state.node(node.master_node);
         return node.view->link_up == true && (followed == nullptr || !followed->view);
     };
-    return std::ranges::any_of(picture.nodes, shows_master) ||
-           std::ranges::none_of(picture.nodes, &NodePicture::is_replica);
+    return std::ranges::any_of(state.nodes, shows_master) || std::ranges::none_of(state.nodes, &NodeState::is_replica);
 }
 
-Millis masterless_limit(const topology::Picture& picture) {
+Millis masterless_limit(const InstanceState& state) {
     constexpr Millis container_restart{5'000}, election{60'000};
-    if (picture.sentinels.empty()) return container_restart;
+    if (state.sentinels.empty()) return container_restart;
     int64_t down_after_ms = 0;
-    for (const topology::SentinelPicture& sentinel : picture.sentinels)
+    for (const SentinelState& sentinel : state.sentinels)
         if (sentinel.master) down_after_ms = std::max(down_after_ms, sentinel.master->down_after_ms.value_or(0));
     return Millis(down_after_ms) + election;
 }
 
-bool may_attach_to(const topology::Picture& picture, const std::string& master) {
-    const topology::RolesBy roles_by = picture.traits().roles_by;
-    if (roles_by == topology::RolesBy::nobody) return true;
-    if (roles_by != topology::RolesBy::sentinels) return false;
+bool may_attach_to(const InstanceState& state, const std::string& master) {
+    const model::RolesBy roles_by = state.traits().roles_by;
+    if (roles_by == model::RolesBy::nobody) return true;
+    if (roles_by != model::RolesBy::sentinels) return false;
     bool is_named = false;
-    for (const topology::SentinelPicture& sentinel : picture.sentinels) {
+    for (const SentinelState& sentinel : state.sentinels) {
         if (!sentinel.master) continue;
-        if (sentinel.master_node != master || redis::has_flag(sentinel.master->flags, "failover_in_progress"))
-            return false;
+        if (sentinel.master_node != master || redis::is_failing_over(*sentinel.master)) return false;
         is_named = true;
     }
     return is_named;
 }
 
-net::HostPort replication_address(const fleet::Instance& instance, const topology::Picture& picture,
-                                  const std::string& master) {
-    for (const topology::SentinelPicture& sentinel : picture.sentinels)
+net::HostPort replication_address(const InstanceState& state, const std::string& master) {
+    for (const SentinelState& sentinel : state.sentinels)
         if (sentinel.master && sentinel.master_node == master)
             return {sentinel.master->host, static_cast<uint16_t>(sentinel.master->port.value_or(0))};
-    for (const NodePicture& node : picture.nodes)
+    for (const NodeState& node : state.nodes)
         if (node.is_replica() && node.master_node == master && node.view->link_up == true)
             return {node.view->master_host, static_cast<uint16_t>(node.view->master_port.value_or(0))};
-    return std::ranges::find(instance.nodes, master, &fleet::Node::name)->address;
+    return std::ranges::find(state.nodes, master, &fleet::Node::name)->address;
 }
 
 std::optional<ReplicationLogin> read_replication_login(fleet::Fleet& fleet, const fleet::Node& node) {

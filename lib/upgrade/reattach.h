@@ -6,7 +6,7 @@
 #include "base/time.h"
 #include "fleet/fleet.h"
 #include "fleet/node.h"
-#include "topology/picture.h"
+#include "model/instance_state.h"
 
 #include <optional>
 #include <string>
@@ -14,17 +14,16 @@
 namespace redisctl {
 
 // False if every node that answers is a replica, and none of them is connected to a master that does not answer.
-bool may_have_master(const topology::Picture& picture);
+bool may_have_master(const InstanceState& state);
 
 // How long a rollout waits without a master: Sentinels and operators need time to elect one.
-Millis masterless_limit(const topology::Picture& picture);
+Millis masterless_limit(const InstanceState& state);
 
 // True if no operator assigns the roles, and every Sentinel that answers names this master and runs no failover.
-bool may_attach_to(const topology::Picture& picture, const std::string& master);
+bool may_attach_to(const InstanceState& state, const std::string& master);
 
 // The address that the Sentinels or the other replicas use for the master, or else its own.
-net::HostPort replication_address(const fleet::Instance& instance, const topology::Picture& picture,
-                                  const std::string& master);
+net::HostPort replication_address(const InstanceState& state, const std::string& master);
 
 struct ReplicationLogin {
     std::string user;

@@ -14,8 +14,8 @@ namespace {
 using changes::Outcome;
 
 // Adds the node to the proof, and returns the same facts as a line of text.
-std::string describe_pod(const RollJob& job, const topology::NodePicture& node, Json& proof) {
-    const kube::Pod* pod = pod_of(job.seen->found.inventory.instances.front(), node.name);
+std::string describe_pod(const RollJob& job, const NodeState& node, Json& proof) {
+    const kube::Pod* pod = pod_of(job.seen->state(), node.name);
     const std::string image = pod ? image_of(job.sets, *pod) : "", version = node.view ? node.view->version : "";
     proof["nodes"].push_back({{"name", node.name},
                               {"image", text_or_null(image)},
@@ -23,7 +23,7 @@ std::string describe_pod(const RollJob& job, const topology::NodePicture& node, 
                               {"upgraded", pod && is_upgraded(job.sets, *pod)},
                               {"ready", pod && pod->ready}});
     std::string text =
-        fmt::format("{}{}: {}", node.name, node.name == job.seen->pictures.front().master ? " (master)" : "",
+        fmt::format("{}{}: {}", node.name, node.name == job.seen->state().masters.agreed ? " (master)" : "",
                     image.empty() ? "no pod" : printable(image));
     if (!version.empty()) text += ", version " + printable(version);
     if (image.empty() || pod->ready) return text;
@@ -40,8 +40,7 @@ void describe_roll(const RollJob& job, const WaysOn& ways, changes::OperationRes
     Json proof{{"nodes", Json::array()}, {"statefulSets", Json::array()}, {"gates", Json::array()}};
     std::vector<std::string> lines;
     if (job.seen)
-        for (const topology::NodePicture& node : job.seen->pictures.front().nodes)
-            lines.push_back(describe_pod(job, node, proof));
+        for (const NodeState& node : job.seen->state().nodes) lines.push_back(describe_pod(job, node, proof));
     for (const changes::Check& gate : job.gates) {
         proof["gates"].push_back(
             {{"gate", gate.name}, {"value", gate.value}, {"limit", gate.limit}, {"ok", gate.is_ok()}});
@@ -71,7 +70,7 @@ void describe_roll(const RollJob& job, const WaysOn& ways, changes::OperationRes
     operation.own_proof = std::move(proof);
     if (job.held && !operation.report.errors.empty() && operation.report.errors.front().hint.empty())
         operation.report.errors.front().hint = ways.on + "\n" + ways.back;
-    if (operation.report.outcome == Outcome::done && job.seen) operation.to = job.seen->pictures.front().master;
+    if (operation.report.outcome == Outcome::done && job.seen) operation.to = job.seen->state().masters.agreed;
 }
 
 }  // namespace redisctl

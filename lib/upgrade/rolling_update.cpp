@@ -5,8 +5,8 @@
 #include "guard/attach.h"
 #include "guard/guard.h"
 #include "kube/changes.h"
-#include "topology/home.h"
-#include "topology/sentinel_links.h"
+#include "model/home.h"
+#include "rules/sentinel_links.h"
 #include "upgrade/baseline.h"
 #include "upgrade/patient_switch.h"
 #include "upgrade/readiness.h"
@@ -29,14 +29,13 @@ constexpr Millis roll_request{10'000}, verified_in{30'000}, sentinels_reconnect_
 constexpr int64_t fewer_percent = 5;
 
 // Describes a link from or to the pod that is not up; empty if there is none.
-std::string missing_sentinel_link(const fleet::Instance& instance, const topology::Picture& picture,
-                                  const std::string& pod) {
-    for (const topology::SentinelLink& link : topology::sentinel_links(instance, picture)) {
-        const fleet::Node& from = instance.sentinels[link.sentinel];
-        const fleet::Node& to = link.to_sentinel ? instance.sentinels[link.target] : instance.nodes[link.target];
-        const bool involves_pod = from.pod == pod || to.pod == pod;
-        if (involves_pod && link.state != topology::LinkState::up)
-            return fmt::format("{} is not connected to {}", from.name, to.name);
+std::string missing_sentinel_link(const InstanceState& state, const std::string& pod) {
+    for (const rules::SentinelLink& link : rules::sentinel_links(state)) {
+        const SentinelState& from = state.sentinels[link.sentinel];
+        const std::string& to = link.to_sentinel ? state.sentinels[link.target].name : state.nodes[link.target].name;
+        const bool involves_pod = from.pod == pod || state.process(to)->pod == pod;
+        if (involves_pod && link.state != rules::LinkState::up)
+            return fmt::format("{} is not connected to {}", from.name, to);
     }
     return {};
 }
@@ -60,7 +59,7 @@ class Roll {
 
     Result<void> switch_away(changes::TaskRun& run) {
         TRY(steady(run));
-        if (std::ranges::count(still_to_come(), picture().master) > 0) return switch_to(run, "");
+        if (std::ranges::count(still_to_come(), state().masters.agreed) > 0) return switch_to(run, "");
         run.mark_already_done();
         return {};
     }
@@ -72,7 +71,7 @@ class Roll {
             return {};
         }
         // The Sentinels may have promoted it since the plan was made.
-        if (node == picture().master) {
+        if (node == state().masters.agreed) {
             TRY(switch_to(run, ""));
             TRY(steady(run));
         }
@@ -81,7 +80,7 @@ class Roll {
 
     Result<void> return_home(changes::TaskRun& run) {
         TRY(finish_pods(run));
-        if (!unfinished_ && !home_.empty() && picture().master != home_) return switch_to(run, home_);
+        if (!unfinished_ && !home_.empty() && state().masters.agreed != home_) return switch_to(run, home_);
         run.mark_already_done();
         return {};
     }
@@ -96,7 +95,7 @@ class Roll {
     Result<void> verify(changes::TaskRun& run) {
         TRY(finish_pods(run));
         // No chart is known to do so, but this pod was seen to start as the master.
-        if (!unfinished_ && !home_.empty() && picture().master != home_) {
+        if (!unfinished_ && !home_.empty() && state().masters.agreed != home_) {
             const changes::Task back{.id = "return-home",
                                      .why = "Switch back to the chart's initial master pod.",
                                      .node = home_,
@@ -109,11 +108,10 @@ class Roll {
         Result<void> verified = run.wait_until("the final checks still fail", verified_in, [&] {
             failed = nullptr;
             if (const Result<void> looked = look_again(); !looked) return looked.error().message;
-            const UpgradeState now =
-                upgrade_states(context_, job_.seen->found.inventory.instances, job_.seen->pictures).front();
-            job_.gates = gates_of_any_time(picture(), now, job_.max_lag);
+            const UpgradeState now = upgrade_states(context_, job_.seen->instances).front();
+            job_.gates = gates_of_any_time(state(), now, job_.max_lag);
             if (job_.record)
-                for (changes::Check& gate : gates_since(picture(), job_.record->before, now, fewer_percent))
+                for (changes::Check& gate : gates_since(state(), job_.record->before, now, fewer_percent))
                     job_.gates.push_back(std::move(gate));
             const auto found = std::ranges::find(job_.gates, false, &changes::Check::is_ok);
             if (found == job_.gates.end()) return std::string();
@@ -125,8 +123,7 @@ class Roll {
     }
 
   private:
-    const fleet::Instance& instance() const { return job_.seen->found.inventory.instances.front(); }
-    const topology::Picture& picture() const { return job_.seen->pictures.front(); }
+    const InstanceState& state() const { return job_.seen->state(); }
     kube::Client& client() { return *context_.client(); }
 
     // A pod that did not exist when the plan was made may still have the old template.
@@ -150,14 +147,14 @@ class Roll {
 
     std::vector<std::string> still_to_come() const {
         std::vector<std::string> names;
-        for (const fleet::Node& node : instance().nodes)
-            if (const kube::Pod* pod = pod_of(instance(), node.name); pod && is_to_go(node.name, *pod))
+        for (const fleet::Node& node : state().nodes)
+            if (const kube::Pod* pod = pod_of(state(), node.name); pod && is_to_go(node.name, *pod))
                 names.push_back(node.name);
         return names;
     }
 
     Result<void> look_again() {
-        TRY_ASSIGN(job_.seen, look_at_one(context_));
+        TRY_ASSIGN(job_.seen, observe::roles_of_one(context_));
         return read_again(client(), job_.sets);
     }
 
@@ -170,10 +167,10 @@ class Roll {
             if (const Result<void> looked = look_again(); !looked) return looked.error().message;
             pull_failure = image_pull_failure(job_);
             if (pull_failure) return std::string();
-            if (may_have_master(picture()))
+            if (may_have_master(state()))
                 masterless.reset();
             else if (!masterless)
-                masterless = Deadline::after(masterless_limit(picture()));
+                masterless = Deadline::after(masterless_limit(state()));
             has_lost_master = masterless && masterless->passed();
             if (has_lost_master) return std::string();
             attach_second_masters(run);
@@ -183,24 +180,23 @@ class Roll {
         TRY(run.wait_until(what, job_.patience, observe, "NOT_CAUGHT_UP"));
         if (pull_failure) return fail(*pull_failure);
         if (!has_lost_master) return {};
-        return fail(Error{ErrorCode::conflict,
-                          fmt::format("{} has no master, so all writes fail", picture().full_name()),
+        return fail(Error{ErrorCode::conflict, fmt::format("{} has no master, so all writes fail", state().full_name()),
                           "the master was restarted or has failed during the rollout",
-                          Hint("heal", "-n", instance().ns, "--instance", instance().name), "NO_MASTER"});
+                          Hint("heal", "-n", state().ns, "--instance", state().name), "NO_MASTER"});
     }
 
     const fleet::Node& node_called(const std::string& name) const {
-        return *std::ranges::find(instance().nodes, name, &fleet::Node::name);
+        return *std::ranges::find(state().nodes, name, &fleet::Node::name);
     }
 
     // A new pod has only what its start command gives it: that may name an earlier master, and lack the credentials.
     // The old pod was an in-sync replica, so a replica in its place has no data of its own.
     void repair_replaced(changes::TaskRun& run) {
-        const topology::NodePicture* master = picture().node(guard_.master());
+        const NodeState* master = state().node(guard_.master());
         if (master == nullptr || !master->is_master() || !guard_.suspects().empty()) return;
-        if (!may_attach_to(picture(), master->name)) return;
+        if (!may_attach_to(state(), master->name)) return;
         for (auto& [name, replaced] : replaced_) {
-            const topology::NodePicture* seen = picture().node(name);
+            const NodeState* seen = state().node(name);
             if (seen == nullptr || !seen->is_replica() || node_called(name).uid == replaced.uid) continue;
             if (replaced.repaired_run_id == seen->view->run_id) continue;
             const fleet::Node& node = node_called(name);
@@ -212,9 +208,8 @@ class Roll {
             const auto repair = [&](changes::TaskRun&) -> Result<void> {
                 if (lacks_login) TRY(set_replication_login(context_.fleet(), node, *login));
                 if (!follows_another) return {};
-                TRY(changes::check_data_replacement(context_, instance(), picture(), node.name));
-                return repoint_replica(context_.fleet(), node,
-                                       replication_address(instance(), picture(), master->name));
+                TRY(changes::check_data_replacement(context_, state(), node.name));
+                return repoint_replica(context_.fleet(), node, replication_address(state(), master->name));
             };
             if (run.run_one({.id = "reattach-" + name,
                              .why = "Give the new pod the master's address and its replication credentials.",
@@ -231,19 +226,18 @@ class Roll {
                 if (!set.rollout.seen())
                     return fmt::format("the controller has not yet processed the update to {}",
                                        set.rollout.set.meta.name);
-            if (picture().master.empty()) return "the master is unknown";
+            if (state().masters.agreed.empty()) return "the master is unknown";
             size_t wanted = 0;
             for (const UpgradedSet& set : job_.sets) wanted += static_cast<size_t>(set.rollout.set.replicas);
-            if (instance().nodes.size() < wanted)
-                return fmt::format("only {} of {} pods exist", instance().nodes.size(), wanted);
+            if (state().nodes.size() < wanted)
+                return fmt::format("only {} of {} pods exist", state().nodes.size(), wanted);
             const std::vector<std::string> left = still_to_come();
-            for (const fleet::Node& node : instance().nodes) {
-                if (node.name == picture().master || std::ranges::find(left, node.name) != left.end()) continue;
-                if (std::string lack = missing_of(instance(), picture(), job_.sets, {node.name, {}}, job_.max_lag);
-                    !lack.empty())
+            for (const fleet::Node& node : state().nodes) {
+                if (node.name == state().masters.agreed || std::ranges::find(left, node.name) != left.end()) continue;
+                if (std::string lack = missing_of(state(), job_.sets, {node.name, {}}, job_.max_lag); !lack.empty())
                     return lack;
             }
-            return critical_findings(picture(), left);
+            return critical_findings(state(), left);
         });
     }
 
@@ -251,12 +245,12 @@ class Roll {
     Result<void> delete_and_wait(changes::TaskRun& run, const std::string& node) {
         if (interrupt::count() > 0) return fail(ErrorCode::interrupted, "interrupted before replacing " + node);
         const interrupt::Patience patience(2);
-        const std::string uid = pod_of(instance(), node)->meta.uid, pod = pod_of(instance(), node)->meta.name;
+        const std::string uid = pod_of(state(), node)->meta.uid, pod = pod_of(state(), node)->meta.name;
         replaced_[node] = {uid, read_replication_login(context_.fleet(), node_called(node))};
         TRY(run.lock().check());
-        TRY(changes::check_data_replacement(context_, instance(), picture(), node));
+        TRY(changes::check_data_replacement(context_, state(), node));
         const auto deleted =
-            kube::delete_pod(client(), instance().ns, pod, uid, Deadline::after(roll_request), kube::Grace::own);
+            kube::delete_pod(client(), state().ns, pod, uid, Deadline::after(roll_request), kube::Grace::own);
         if (!deleted && deleted.error().code != ErrorCode::not_found) return fail(deleted.error());
         run.mark_changed();
         std::vector<std::string> left = still_to_come();
@@ -265,8 +259,8 @@ class Roll {
             if (interrupt::count() > 0 && !std::exchange(said_when_, true))
                 context_.messages().note(
                     "stopping once all replaced pods are in sync; press Ctrl-C again to quit immediately");
-            std::string lack = missing_of(instance(), picture(), job_.sets, {node, uid}, job_.max_lag);
-            return lack.empty() ? critical_findings(picture(), left) : lack;
+            std::string lack = missing_of(state(), job_.sets, {node, uid}, job_.max_lag);
+            return lack.empty() ? critical_findings(state(), left) : lack;
         }));
         return wait_for_sentinels(run, pod);
     }
@@ -275,11 +269,11 @@ class Roll {
     // sentinelCheckSubjectivelyDown), so replacing the next pod at once would cost it the quorum. A link that stays
     // down does not stop the update: it may have been down before.
     Result<void> wait_for_sentinels(changes::TaskRun& run, const std::string& pod) {
-        if (missing_sentinel_link(instance(), picture(), pod).empty()) return {};
+        if (missing_sentinel_link(state(), pod).empty()) return {};
         Result<void> linked = run.wait_until("the Sentinels have not reconnected", sentinels_reconnect_in, [&] {
             if (interrupt::count() > 0) return std::string();
             if (const Result<void> looked = look_again(); !looked) return looked.error().message;
-            return missing_sentinel_link(instance(), picture(), pod);
+            return missing_sentinel_link(state(), pod);
         });
         if (linked || linked.error().code != ErrorCode::timeout) return linked;
         context_.messages().note(fmt::format("{}; see: {}", linked.error().cause, Hint("sentinel check")));
@@ -289,43 +283,43 @@ class Roll {
     // Charts that give out roles at every start make one of their pods a second master when it comes back while the
     // master is away from it, and others follow it: they follow the master again, as `guard` would see to.
     void attach_second_masters(changes::TaskRun& run) {
-        const std::string home = topology::home_pod(instance(), picture().system);
+        const std::string home = model::home_pod(state(), state().system);
         if (!home.empty()) home_ = home;
-        guard_.observe(instance(), picture(), {});
-        if (!may_attach_to(picture(), guard_.master())) return;
-        const auto writes = guard::ask_own_writes(context_.fleet(), instance(), guard_.suspects());
+        guard_.observe(state(), {});
+        if (!may_attach_to(state(), guard_.master())) return;
+        const auto writes = guard::ask_own_writes(context_.fleet(), state(), guard_.suspects());
         for (const guard::Judgement::Attach& one : guard_.judge(writes).attach) {
             if (!one.was_master && home.empty()) continue;
             const Result<void> attached = run.run_one(
                 {.id = "attach-" + one.node,
                  .why = "Make the node a replica of the master again.",
                  .node = one.node,
-                 .run = [&](changes::TaskRun&) { return guard::attach(context_.fleet(), instance(), guard_, one); }});
+                 .run = [&](changes::TaskRun&) { return guard::attach(context_.fleet(), state(), guard_, one); }});
             // No chart is known to say so, and yet it starts as the master: it would do so again.
-            if (attached && one.was_master && home_.empty() && picture().sentinels.empty()) home_ = one.node;
+            if (attached && one.was_master && home_.empty() && state().sentinels.empty()) home_ = one.node;
         }
     }
 
     Result<void> switch_to(changes::TaskRun& run, const std::string& node) {
         failover::SwitchOptions options;
         options.promote = node;
-        options.from = picture().master;
+        options.from = state().masters.agreed;
         options.overrides = job_.overrides;
         TRY_ASSIGN(const changes::Report report,
-                   switch_patiently(context_, options, !picture().sentinels.empty(), run, observer_));
+                   switch_patiently(context_, options, !state().sentinels.empty(), run, observer_));
         using enum changes::Outcome;
         if (report.outcome == refused || report.outcome == rolled_back)
             return fail(switch_failed(options.from, report));
         TRY(wait_until(run, "no new master was found", [&]() -> std::string {
-            const bool has_moved = !picture().master.empty() && picture().master != options.from;
+            const bool has_moved = !state().masters.agreed.empty() && state().masters.agreed != options.from;
             return has_moved ? "" : "the master is unknown";
         }));
         if (report.outcome == done || report.outcome == noop) return {};
         // An old master that needs a full resync cannot load what the newer one sends. It goes next, and then it can.
         unfinished_ = Error{
-            ErrorCode::conflict, fmt::format("the switchover to {} is not finished", picture().master),
+            ErrorCode::conflict, fmt::format("the switchover to {} is not finished", state().masters.agreed),
             fmt::format("{} did not become a replica of the new master before its pod was replaced", options.from),
-            Hint("resume", "-n", instance().ns, "--instance", instance().name), "SWITCH_UNFINISHED"};
+            Hint("resume", "-n", state().ns, "--instance", state().name), "SWITCH_UNFINISHED"};
         return {};
     }
 
@@ -346,12 +340,12 @@ class Roll {
 
 }  // namespace
 
-std::vector<changes::Task> roll_tasks(Context& context, const failover::Facts& facts, RollJob& job,
+std::vector<changes::Task> roll_tasks(Context& context, const InstanceState& state, RollJob& job,
                                       changes::ChangeObserver& observer) {
     const auto roll = std::make_shared<Roll>(context, job, observer);
     const auto call = [&](auto method) { return std::bind_front(method, roll); };
     const bool restarts = !job.restarted.empty();
-    const std::string& master = facts.picture.master;
+    const std::string& master = state.masters.agreed;
     std::vector<changes::Task> tasks;
     if (job.is_new)
         tasks.push_back({.id = "save-state",
@@ -378,7 +372,7 @@ std::vector<changes::Task> roll_tasks(Context& context, const failover::Facts& f
                              .lines = {"redisctl switchover (run automatically)"},
                              .node = node,
                              .run = call(&Roll::switch_away)});
-        const kube::Pod* pod = pod_of(facts.instance, node);
+        const kube::Pod* pod = pod_of(state, node);
         tasks.push_back(
             {.id = "replace-" + node,
              .why = restarts
@@ -388,7 +382,7 @@ std::vector<changes::Task> roll_tasks(Context& context, const failover::Facts& f
              .node = node,
              .run = [roll, node](changes::TaskRun& run) { return roll->replace(run, node); }});
     }
-    const std::string home = topology::home_pod(facts.instance, facts.picture.system);
+    const std::string home = model::home_pod(state, state.system);
     if (!home.empty() && (master != home || std::ranges::count(job.nodes, master) > 0))
         tasks.push_back({.id = "return-home",
                          .why = "Switch back to the chart's initial master pod.",

@@ -5,9 +5,9 @@
 #include "base/result.h"
 #include "changes/runner/change.h"
 #include "changes/runner/observer.h"
-#include "health/facts.h"
+#include "model/instance_state.h"
+#include "observe/roles.h"
 #include "session/context.h"
-#include "session/look.h"
 #include "upgrade/record.h"
 #include "upgrade/target.h"
 
@@ -32,14 +32,14 @@ struct RollJob {
     std::map<std::string, std::string> restarted;
 
     // Filled in by the tasks.
-    std::optional<Look> seen;       // the last look that worked
+    std::optional<Observation> seen;    // the last look that worked
     std::vector<changes::Check> gates;  // at the end; empty when it did not come to it
     bool held = false;              // the StatefulSets are left at OnDelete
 };
 
 // Where a task fails, everything stays as it is, so that the roll can go on or back from there. All arguments must
 // outlive the tasks.
-std::vector<changes::Task> roll_tasks(Context& context, const failover::Facts& facts, RollJob& job,
+std::vector<changes::Task> roll_tasks(Context& context, const InstanceState& state, RollJob& job,
                                       changes::ChangeObserver& observer);
 
 }  // namespace redisctl

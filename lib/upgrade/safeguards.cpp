@@ -23,7 +23,7 @@ constexpr std::chrono::hours rollback_backup_age{24};
 constexpr std::array<std::string_view, 4> image_pull_reasons{"ErrImagePull", "ImagePullBackOff", "InvalidImageName",
                                                              "ErrImageNeverPull"};
 
-redis::Release running_release(const topology::NodePicture& node) {
+redis::Release running_release(const NodeState& node) {
     return {node.view->server, node.view->version};
 }
 
@@ -47,12 +47,12 @@ std::optional<redis::Release> release_in_tag(std::string_view image) {
 RollbackSafeguard::RollbackSafeguard(Context& context, std::string directory, bool is_waived)
     : context_(context), directory_(std::move(directory)), is_waived_(is_waived) {}
 
-changes::Check RollbackSafeguard::check(const fleet::Instance& instance, const topology::Picture& picture,
-                                        const redis::Release& from, const redis::Release& to) const {
+changes::Check RollbackSafeguard::check(const InstanceState& state, const redis::Release& from,
+                                        const redis::Release& to) const {
     const Result<backup::Catalog> catalog = backup::read_catalog(context_, directory_);
     const backup::CatalogEntry* newest =
-        catalog ? backup::newest_with_data(*catalog, backup::manifest_for(context_, instance)) : nullptr;
-    changes::Check result = backup_gate(picture, directory_.empty() ? "." : directory_, newest,
+        catalog ? backup::newest_with_data(*catalog, backup::manifest_for(context_, state)) : nullptr;
+    changes::Check result = backup_gate(state, directory_.empty() ? "." : directory_, newest,
                                         static_cast<int64_t>(std::time(nullptr)), rollback_backup_age);
     if (!catalog) result.value = catalog.error().message;
     result.limit += fmt::format(", because the upgrade cannot be rolled back: {} {} cannot load the data of {} {}",
@@ -64,28 +64,26 @@ changes::Check RollbackSafeguard::check(const fleet::Instance& instance, const t
     return result;
 }
 
-std::optional<changes::Check> RollbackSafeguard::check_tag(const failover::Facts& facts,
-                                                           const std::string& image) const {
-    const topology::NodePicture* master = facts.picture.node(facts.picture.master);
+std::optional<changes::Check> RollbackSafeguard::check_tag(const InstanceState& state, const std::string& image) const {
+    const NodeState* master = state.node(state.masters.agreed);
     const std::optional<redis::Release> release = release_in_tag(image);
     if (master == nullptr || !master->view || !release) return std::nullopt;
     if (redis::can_load(running_release(*master), *release) != false) return std::nullopt;
-    return check(facts.instance, facts.picture, running_release(*master), *release);
+    return check(state, running_release(*master), *release);
 }
 
 Result<void> RollbackSafeguard::check_replaced_pods(const RollJob& job) const {
     if (!job.seen) return {};
-    const topology::Picture& picture = job.seen->pictures.front();
-    const topology::NodePicture* master = picture.node(picture.master);
+    const InstanceState& state = job.seen->state();
+    const NodeState* master = state.node(state.masters.agreed);
     if (master == nullptr || !master->view) return {};
-    const auto is_newer = [&](const topology::NodePicture& node) {
+    const auto is_newer = [&](const NodeState& node) {
         return node.view && redis::can_load(running_release(*master), running_release(node)) != true;
     };
-    const auto newer = std::ranges::find_if(picture.nodes, is_newer);
-    if (newer == picture.nodes.end()) return {};
+    const auto newer = std::ranges::find_if(state.nodes, is_newer);
+    if (newer == state.nodes.end()) return {};
 
-    const changes::Check backup =
-        check(job.seen->found.inventory.instances.front(), picture, running_release(*master), running_release(*newer));
+    const changes::Check backup = check(state, running_release(*master), running_release(*newer));
     if (!changes::refuses(backup)) return {};
     return fail(Error{ErrorCode::refused, "the upgrade needs a backup before the master moves",
                       fmt::format("{}, required: {}", backup.value, backup.limit),
@@ -106,7 +104,7 @@ void RollbackSafeguard::protect(std::vector<changes::Task>& tasks, const RollJob
 }
 
 std::optional<Error> image_pull_failure(const RollJob& job) {
-    for (const kube::Pod* pod : job.seen->found.inventory.instances.front().pods) {
+    for (const kube::Pod* pod : job.seen->state().pods) {
         const auto set = std::ranges::find_if(
             job.sets, [&](const UpgradedSet& one) { return one.rollout.set.meta.name == set_of(*pod); });
         if (set == job.sets.end() || !is_upgraded(job.sets, *pod)) continue;

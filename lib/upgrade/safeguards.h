@@ -28,15 +28,14 @@ class RollbackSafeguard {
     RollbackSafeguard(Context& context, std::string directory, bool is_waived);
 
     // If the image's tag suggests a version whose files the master cannot load: the check for a recent backup.
-    std::optional<changes::Check> check_tag(const failover::Facts& facts, const std::string& image) const;
+    std::optional<changes::Check> check_tag(const InstanceState& state, const std::string& image) const;
 
     // A tag may say nothing, or be wrong. So each task that replaces a pod or moves the master first makes the same
     // check with the version that a replaced pod reports. `job` and this object must outlive the tasks.
     void protect(std::vector<changes::Task>& tasks, const RollJob& job) const;
 
   private:
-    changes::Check check(const fleet::Instance& instance, const topology::Picture& picture, const redis::Release& from,
-                         const redis::Release& to) const;
+    changes::Check check(const InstanceState& state, const redis::Release& from, const redis::Release& to) const;
     Result<void> check_replaced_pods(const RollJob& job) const;
 
     Context& context_;

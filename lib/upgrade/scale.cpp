@@ -8,8 +8,8 @@
 #include "kube/changes.h"
 #include "kube/request.h"
 #include "observe/observe.h"
+#include "observe/roles.h"
 #include "sentinels/change.h"
-#include "session/look.h"
 #include "upgrade/patient_switch.h"
 #include "upgrade/scale_target.h"
 
@@ -25,8 +25,6 @@ namespace {
 
 using changes::Check;
 using changes::Outcome;
-using failover::Facts;
-using topology::Picture;
 
 constexpr Millis scale_request{10'000}, sentinels_hear{10'000};
 
@@ -47,17 +45,16 @@ class Scale {
         // A slip of the pen is not to be found out in the middle.
         std::vector<Check> none;
         TRY(failover::apply_overrides(none, of_switch_));
-        TRY_ASSIGN(observe::OneInstance one, observe::for_change(context_, failover::access_for({})));
-        change_.examined(one.facts.instance, one.facts.picture);
-        const Result<ScaleTarget> target = find_scale_target(*context_.client(), one.facts, options_);
+        TRY_ASSIGN(InstanceState state, observe::for_change(context_, failover::access_for({})));
+        change_.examined(state);
+        const Result<ScaleTarget> target = find_scale_target(*context_.client(), state, options_);
         if (!target && target.error().code != ErrorCode::refused) return fail(target.error());
         if (!target) return change_.refuse(target.error());
         target_ = *target;
-        has_sentinels_ = !one.facts.picture.sentinels.empty();
-        if (target_.count == options_.count && settled(one.facts.instance, one.facts.picture).empty())
-            return change_.nothing_to_do();
+        has_sentinels_ = !state.sentinels.empty();
+        if (target_.count == options_.count && settled(state).empty()) return change_.nothing_to_do();
         changes::Plan plan = change_.empty_plan();
-        plan.checks = scale_checks(one.facts, target_, options_);
+        plan.checks = scale_checks(state, target_, options_);
         plan.notes = target_.notes;
         changes::Proposal proposal{.about = fmt::format("{} -> {} pods", target_.count, options_.count)};
         // A switch away from a pod that goes announces it.
@@ -67,7 +64,7 @@ class Scale {
             if (!result.report.errors.empty() && result.report.errors.front().hint.empty())
                 result.report.errors.front().hint = context_.line_with({});
         };
-        return change_.run(std::move(plan), proposal, tasks(one.facts));
+        return change_.run(std::move(plan), proposal, tasks(state));
     }
 
   private:
@@ -79,8 +76,8 @@ class Scale {
         return ordinal && *ordinal >= target_.first_ordinal + options_.count;
     }
 
-    std::vector<changes::Task> tasks(const Facts& facts) {
-        const std::string& master = facts.picture.master;
+    std::vector<changes::Task> tasks(const InstanceState& state) {
+        const std::string& master = state.masters.agreed;
         std::vector<changes::Task> all;
         if (leaves(master))
             all.push_back(
@@ -88,21 +85,19 @@ class Scale {
                  .why = fmt::format("Switch over from {}, whose pod will be removed, to a remaining replica.", master),
                  .lines = {"redisctl switchover (run automatically)"},
                  .node = master,
-                 .run = [this, &facts](changes::TaskRun& run) { return switch_away(run, facts); }});
+                 .run = [this, &state](changes::TaskRun& run) { return switch_away(run, state); }});
         all.push_back(
             {.id = "scale",
              .why = fmt::format("Set {} of {} to {}.", target_.field, target_.name(), options_.count),
              .lines = {fmt::format(R"(kubectl patch {} --type=json -p '[{{"op":"replace","path":"{}","value":{}}}]')",
                                    target_.name(), target_.path, options_.count)},
-             .run = [this, &facts](changes::TaskRun& run) { return patch(run, facts.instance.ns); }});
+             .run = [this, &state](changes::TaskRun& run) { return patch(run, state.ns); }});
         all.push_back({.id = "settle",
                        .why = "Wait until all pods exist and are in sync.",
                        .kind = changes::Task::Kind::reads,
                        .run = [this](changes::TaskRun& run) {
-                           return wait_until(
-                               run, "the pods are not in sync", options_.patience, [this](const Look& seen) {
-                                   return settled(seen.found.inventory.instances.front(), seen.pictures.front());
-                               });
+                           return wait_until(run, "the pods are not in sync", options_.patience,
+                                             [this](const Observation& seen) { return settled(seen.state()); });
                        }});
         if (has_sentinels_)
             all.push_back({.id = "sentinels",
@@ -113,12 +108,12 @@ class Scale {
         return all;
     }
 
-    Result<void> switch_away(changes::TaskRun& run, const Facts& facts) {
-        const std::string& master = facts.picture.master;
+    Result<void> switch_away(changes::TaskRun& run, const InstanceState& state) {
+        const std::string& master = state.masters.agreed;
         failover::SwitchOptions options;
         options.from = master;
         options.overrides = of_switch_;
-        for (const std::string& node : facts.names())
+        for (const std::string& node : state.names())
             if (leaves(node) && node != master) options.avoid.push_back(node);
         TRY_ASSIGN(const changes::Report report, switch_patiently(context_, options, has_sentinels_, run, observer_));
         if (report.outcome == Outcome::done || report.outcome == Outcome::noop) return {};
@@ -127,11 +122,10 @@ class Scale {
 
     // The Sentinels may have promoted one of them since the plan was made.
     Result<void> check_leaving_nodes() {
-        TRY_ASSIGN(const Look seen, look_at_one(context_));
-        const fleet::Instance& instance = seen.found.inventory.instances.front();
-        for (const fleet::Node& node : instance.nodes)
-            if (leaves(node.name))
-                TRY(changes::check_data_replacement(context_, instance, seen.pictures.front(), node.name));
+        TRY_ASSIGN(const Observation seen, observe::roles_of_one(context_));
+        const InstanceState& state = seen.state();
+        for (const NodeState& node : state.nodes)
+            if (leaves(node.name)) TRY(changes::check_data_replacement(context_, state, node.name));
         return {};
     }
 
@@ -150,23 +144,22 @@ class Scale {
     }
 
     // What is missing; empty: nothing.
-    std::string settled(const fleet::Instance& instance, const Picture& picture) const {
-        if (picture.master.empty()) return "the master is unknown";
-        const int64_t there =
-            target_.count_of(instance, options_.what == Scaled::replicas ? instance.nodes : instance.sentinels);
+    std::string settled(const InstanceState& state) const {
+        if (state.masters.agreed.empty()) return "the master is unknown";
+        const int64_t there = target_.count_of(state, options_.what);
         if (there != options_.count) return fmt::format("{} of {} pods exist", there, options_.count);
-        for (const topology::NodePicture& node : picture.nodes)
-            if (!node.view ||
-                (node.name != picture.master && (node.master_node != picture.master || node.view->link_up != true)))
-                return fmt::format("{} is not in sync with {}", node.name, picture.master);
+        for (const NodeState& node : state.nodes)
+            if (!node.view || (node.name != state.masters.agreed &&
+                               (node.master_node != state.masters.agreed || node.view->link_up != true)))
+                return fmt::format("{} is not in sync with {}", node.name, state.masters.agreed);
         return {};
     }
 
-    static std::string counts_wrong(const Look& seen) {
-        const Picture& picture = seen.pictures.front();
-        const auto replicas = static_cast<int64_t>(picture.nodes.size()) - 1,
-                   others = static_cast<int64_t>(picture.sentinels.size()) - 1;
-        for (const topology::SentinelPicture& sentinel : picture.sentinels) {
+    static std::string counts_wrong(const Observation& seen) {
+        const InstanceState& state = seen.state();
+        const auto replicas = static_cast<int64_t>(state.nodes.size()) - 1,
+                   others = static_cast<int64_t>(state.sentinels.size()) - 1;
+        for (const SentinelState& sentinel : state.sentinels) {
             if (!sentinel.master) return fmt::format("{} does not monitor the master", sentinel.name);
             const redis::SentinelMaster& master = *sentinel.master;
             if (master.known_replicas != replicas || master.known_sentinels != others)
@@ -178,9 +171,9 @@ class Scale {
     }
 
     Result<void> wait_until(changes::TaskRun& run, const std::string& what, Millis timeout,
-                            const std::function<std::string(const Look&)>& missing) {
+                            const std::function<std::string(const Observation&)>& missing) {
         return run.wait_until(what, timeout, [&] {
-            const Result<Look> seen = look_at_one(context_);
+            const Result<Observation> seen = observe::roles_of_one(context_);
             return seen ? missing(*seen) : seen.error().message;
         });
     }

@@ -3,8 +3,8 @@
 #include "base/text.h"
 #include "failover/checks/pre_checks_parts.h"
 #include "kube/managed_by.h"
+#include "observe/operators.h"
 #include "session/node_container.h"
-#include "session/operators.h"
 
 #include <fmt/format.h>
 
@@ -15,30 +15,31 @@ namespace redisctl {
 
 namespace {
 
-using failover::Facts;
+std::vector<const kube::Pod*> scaled_pods(const InstanceState& state, Scaled what) {
+    return what == Scaled::replicas ? pods_running(state, state.nodes) : pods_running(state, state.sentinels);
+}
 
 // By name.
-std::map<std::string, kube::OwnerReference> workloads_running(const Facts& facts,
-                                                              const std::vector<fleet::Node>& nodes) {
+std::map<std::string, kube::OwnerReference> workloads_running(const InstanceState& state, Scaled what) {
     std::map<std::string, kube::OwnerReference> workloads;
-    for (const kube::Pod* pod : pods_running(facts.instance, nodes))
+    for (const kube::Pod* pod : scaled_pods(state, what))
         if (const kube::OwnerReference workload = kube::workload_of(*pod); !workload.kind.empty())
             workloads.emplace(workload.name, workload);
     return workloads;
 }
 
-Error no_owner(const Facts& facts, const std::string& why, std::string hint) {
-    return {ErrorCode::refused, fmt::format("the pods of {} cannot be scaled", facts.picture.full_name()), why,
-            std::move(hint), "NO_OWNER"};
+Error no_owner(const InstanceState& state, const std::string& why, std::string hint) {
+    return {ErrorCode::refused, fmt::format("the pods of {} cannot be scaled", state.full_name()), why, std::move(hint),
+            "NO_OWNER"};
 }
 
 // Up to version 1.2.4 it attaches no new server while there are fewer Sentinels than servers (redis-operator
 // operator/redisfailover/service/check.go IsSentinelRunning).
-void check_spotahome_sentinels(const Facts& facts, const ScaleOptions& options, failover::Checks& out) {
+void check_spotahome_sentinels(const InstanceState& state, const ScaleOptions& options, failover::Checks& out) {
     const bool is_servers = options.what == Scaled::replicas;
     const auto count = [](const auto& nodes) { return static_cast<int64_t>(nodes.size()); };
-    const int64_t servers = is_servers ? options.count : count(facts.instance.nodes),
-                  sentinels = is_servers ? count(facts.instance.sentinels) : options.count;
+    const int64_t servers = is_servers ? options.count : count(state.nodes),
+                  sentinels = is_servers ? count(state.sentinels) : options.count;
     failover::Verdicts(
         out, std::string(operator_check), {},
         "at least as many Sentinels as servers (otherwise the operator might not configure new servers as replicas)",
@@ -46,7 +47,8 @@ void check_spotahome_sentinels(const Facts& facts, const ScaleOptions& options, 
         .good_if(sentinels >= servers, fmt::format("{} Sentinels, {} servers", sentinels, servers));
 }
 
-void check_operator(const Facts& facts, const ScaleTarget& target, const ScaleOptions& options, failover::Checks& out) {
+void check_operator(const InstanceState& state, const ScaleTarget& target, const ScaleOptions& options,
+                    failover::Checks& out) {
     if (target.controller)
         failover::Verdicts(
             out, std::string(operator_check), {},
@@ -54,7 +56,7 @@ void check_operator(const Facts& facts, const ScaleTarget& target, const ScaleOp
             "change the replica count in the owning resource: " + target.controller->edit())
             .block(target.controller->relation());
     else if (target.kind == "redisfailover")
-        check_spotahome_sentinels(facts, options, out);
+        check_spotahome_sentinels(state, options, out);
     else
         return;
     changes::Check& check = out.back();
@@ -65,31 +67,30 @@ void check_operator(const Facts& facts, const ScaleTarget& target, const ScaleOp
     check.overridden = true;
 }
 
-Result<kube::OwnerReference> workload_to_scale(const Facts& facts, bool servers) {
-    if (facts.picture.traits().is_cluster())
-        return fail(no_owner(facts, "the instance is a Redis Cluster", "redis-cli --cluster add-node"));
-    const std::vector<fleet::Node>& nodes = servers ? facts.instance.nodes : facts.instance.sentinels;
-    if (nodes.empty())
-        return fail(no_owner(facts, servers ? "the instance has no pods" : "the instance has no Sentinels", {}));
-    for (const kube::Pod* pod : pods_running(facts.instance, nodes))
+Result<kube::OwnerReference> workload_to_scale(const InstanceState& state, Scaled what) {
+    const bool servers = what == Scaled::replicas;
+    if (state.traits().is_cluster())
+        return fail(no_owner(state, "the instance is a Redis Cluster", "redis-cli --cluster add-node"));
+    if (servers ? state.nodes.empty() : state.sentinels.empty())
+        return fail(no_owner(state, servers ? "the instance has no pods" : "the instance has no Sentinels", {}));
+    for (const kube::Pod* pod : scaled_pods(state, what))
         if (const std::optional<kube::Owner> owner = kube::custom_owner_of(*pod))
-            return fail(no_owner(facts, owner->relation(),
+            return fail(no_owner(state, owner->relation(),
                                  "change the replica count in the owning resource: " + owner->edit()));
-    std::map<std::string, kube::OwnerReference> workloads = workloads_running(facts, nodes);
+    std::map<std::string, kube::OwnerReference> workloads = workloads_running(state, what);
     // Where the chart's master has a StatefulSet of its own it stays one.
     if (workloads.size() > 1)
         for (const char* role : {"-master", "-primary"})
             std::erase_if(workloads, [&](const auto& workload) { return workload.first.ends_with(role); });
     kube::OwnerReference workload = workloads.empty() ? kube::OwnerReference{} : workloads.begin()->second;
     if (workload.kind != "StatefulSet" && (servers || workload.kind != "Deployment"))
-        return fail(no_owner(facts, "the pods do not belong to a StatefulSet", Hint("pods", "-o", "wide")));
-    if (!servers && workloads_running(facts, facts.instance.nodes).contains(workload.name))
+        return fail(no_owner(state, "the pods do not belong to a StatefulSet", Hint("pods", "-o", "wide")));
+    if (!servers && workloads_running(state, Scaled::replicas).contains(workload.name))
         return fail(
-            no_owner(facts, "the Sentinels run in the same pods as the Redis servers", Hint("scale replicas", "N")));
+            no_owner(state, "the Sentinels run in the same pods as the Redis servers", Hint("scale replicas", "N")));
     if (workloads.size() == 1) return workload;
-    return fail(
-        no_owner(facts, "the pods belong to several workloads",
-                 Hint::kubectl("scale", lower(workload.kind), workload.name, "-n", facts.instance.ns, "--replicas=N")));
+    return fail(no_owner(state, "the pods belong to several workloads",
+                         Hint::kubectl("scale", lower(workload.kind), workload.name, "-n", state.ns, "--replicas=N")));
 }
 
 // Takes the number of pods from the workload, with whoever else sets it and what a lower one would delete.
@@ -129,19 +130,19 @@ Result<void> examine_workload(kube::Client& client, const std::string& ns, int64
 
 }  // namespace
 
-int64_t ScaleTarget::count_of(const fleet::Instance& instance, const std::vector<fleet::Node>& nodes) const {
-    return std::ranges::count_if(pods_running(instance, nodes), [&](const kube::Pod* pod) {
+int64_t ScaleTarget::count_of(const InstanceState& state, Scaled what) const {
+    return std::ranges::count_if(scaled_pods(state, what), [&](const kube::Pod* pod) {
         const kube::OwnerReference its = kube::workload_of(*pod);
         return its.kind == workload.kind && its.name == workload.name;
     });
 }
 
-Result<ScaleTarget> find_scale_target(kube::Client& client, const Facts& facts, const ScaleOptions& options) {
+Result<ScaleTarget> find_scale_target(kube::Client& client, const InstanceState& state, const ScaleOptions& options) {
     const bool servers = options.what == Scaled::replicas;
     ScaleTarget target;
-    TRY_ASSIGN(target.workload, workload_to_scale(facts, servers));
-    target.count = target.count_of(facts.instance, servers ? facts.instance.nodes : facts.instance.sentinels);
-    if (const std::string failover = failover_name(facts.instance); !failover.empty()) {
+    TRY_ASSIGN(target.workload, workload_to_scale(state, options.what));
+    target.count = target.count_of(state, options.what);
+    if (const std::string failover = observe::failover_name(state); !failover.empty()) {
         target.resource = kube::resource::redis_failovers;
         target.kind = "redisfailover";
         target.object = failover;
@@ -155,36 +156,37 @@ Result<ScaleTarget> find_scale_target(kube::Client& client, const Facts& facts, 
     target.object = target.workload.name;
     target.field = "replicas";
     target.path = "/spec/replicas";
-    TRY(examine_workload(client, facts.instance.ns, options.count, target));
-    if (const std::string_view value = facts.picture.traits().replicas_value; servers && !value.empty())
+    TRY(examine_workload(client, state.ns, options.count, target));
+    if (const std::string_view value = state.traits().replicas_value; servers && !value.empty())
         target.notes.push_back(
             fmt::format("also set {} in the chart's values, or helm upgrade will revert this change", value));
     return target;
 }
 
-std::vector<changes::Check> scale_checks(const Facts& facts, const ScaleTarget& target, const ScaleOptions& options) {
+std::vector<changes::Check> scale_checks(const InstanceState& state, const ScaleTarget& target,
+                                         const ScaleOptions& options) {
     failover::Checks out;
     const bool servers = options.what == Scaled::replicas;
-    const int64_t others = std::ssize(facts.instance.nodes) - target.count_of(facts.instance, facts.instance.nodes);
-    failover::Verdicts(out, "master", facts.picture.master, "one master that all nodes agree on", Hint("status"))
-        .good_if(!facts.picture.master.empty(), facts.picture.master.empty() ? "unknown" : "known");
-    failover::check_other_operations(facts, out);
-    if (facts.kubernetes) failover::check_permissions(facts.kubernetes->reviews, out);
+    const int64_t others = std::ssize(state.nodes) - target.count_of(state, Scaled::replicas);
+    failover::Verdicts(out, "master", state.masters.agreed, "one master that all nodes agree on", Hint("status"))
+        .good_if(!state.masters.agreed.empty(), state.masters.agreed.empty() ? "unknown" : "known");
+    failover::check_other_operations(state, out);
+    if (state.kubernetes) failover::check_permissions(state.kubernetes->reviews, out);
     if (servers) {
         int64_t needed = 1;  // replicas
-        for (const failover::NodeFacts& node : facts.nodes)
-            needed = std::max(needed, failover::setting_count(node, "min-replicas-to-write").value_or(0));
+        for (const NodeState& node : state.nodes)
+            needed = std::max(needed, node.number("min-replicas-to-write").value_or(0));
         const int64_t left = options.count + others - 1;
         failover::Verdicts(out, "replicas-left", {}, fmt::format("at least {}", needed),
                            Hint("scale replicas", needed + 1 - others))
             .good_if(left >= needed, std::to_string(left));
     }
-    check_operator(facts, target, options, out);
-    const int64_t scaled_sentinels = target.count_of(facts.instance, facts.instance.sentinels);
+    check_operator(state, target, options, out);
+    const int64_t scaled_sentinels = target.count_of(state, Scaled::sentinels);
     if (scaled_sentinels == 0) return out;
-    const int64_t sentinels_left = std::ssize(facts.instance.sentinels) - scaled_sentinels + options.count;
+    const int64_t sentinels_left = std::ssize(state.sentinels) - scaled_sentinels + options.count;
     int64_t quorum = 2;  // of less than two none can be missing
-    for (const topology::SentinelPicture& sentinel : facts.picture.sentinels)
+    for (const SentinelState& sentinel : state.sentinels)
         if (sentinel.master) quorum = std::max(quorum, sentinel.master->quorum.value_or(0));
     failover::Verdicts(out, "quorum", {},
                        fmt::format("more Sentinels than the quorum ({}), so that one Sentinel can fail", quorum),

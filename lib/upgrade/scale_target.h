@@ -3,10 +3,10 @@
 
 #include "base/result.h"
 #include "changes/plan/check.h"
-#include "health/facts.h"
 #include "kube/client.h"
 #include "kube/ownership.h"
 #include "kube/resource.h"
+#include "model/instance_state.h"
 #include "upgrade/scale.h"
 
 #include <cstdint>
@@ -30,15 +30,15 @@ struct ScaleTarget {
     std::vector<std::string> notes;
 
     // How many of these nodes run in the workload's pods.
-    int64_t count_of(const fleet::Instance& instance, const std::vector<fleet::Node>& nodes) const;
+    int64_t count_of(const InstanceState& state, Scaled what) const;
     std::string name() const { return kind + " " + object; }
 };
 
 // Errors: refused, where the pods belong to nobody who counts them, or the Sentinels to the servers' pods; those of the
 // API.
-Result<ScaleTarget> find_scale_target(kube::Client& client, const failover::Facts& facts, const ScaleOptions& options);
+Result<ScaleTarget> find_scale_target(kube::Client& client, const InstanceState& state, const ScaleOptions& options);
 
-std::vector<changes::Check> scale_checks(const failover::Facts& facts, const ScaleTarget& target,
+std::vector<changes::Check> scale_checks(const InstanceState& state, const ScaleTarget& target,
                                          const ScaleOptions& options);
 
 }  // namespace redisctl

@@ -73,9 +73,9 @@ Result<void> restore_sets(kube::Client& client, std::vector<UpgradedSet>& sets, 
 
 }  // namespace
 
-const kube::Pod* pod_of(const fleet::Instance& instance, const std::string& node) {
-    const auto named = std::ranges::find(instance.nodes, node, &fleet::Node::name);
-    return named == instance.nodes.end() ? nullptr : kube::pod_named(instance.pods, named->pod);
+const kube::Pod* pod_of(const InstanceState& state, const std::string& node) {
+    const auto named = std::ranges::find(state.nodes, node, &fleet::Node::name);
+    return named == state.nodes.end() ? nullptr : kube::pod_named(state.pods, named->pod);
 }
 
 std::string set_of(const kube::Pod& pod) {
@@ -83,35 +83,34 @@ std::string set_of(const kube::Pod& pod) {
     return workload.kind == "StatefulSet" ? workload.name : std::string();
 }
 
-Result<std::vector<UpgradedSet>> find_sets(kube::Client& client, const fleet::Instance& instance,
-                                           const topology::Picture& picture, const std::string& container,
-                                           bool keeps_image) {
-    if (picture.traits().is_cluster())
+Result<std::vector<UpgradedSet>> find_sets(kube::Client& client, const InstanceState& state,
+                                           const std::string& container, bool keeps_image) {
+    if (state.traits().is_cluster())
         return fail(
-            {ErrorCode::refused, fmt::format("{} is a Redis Cluster", picture.full_name()),
+            {ErrorCode::refused, fmt::format("{} is a Redis Cluster", state.full_name()),
              "a Redis Cluster has several masters, but this command supports only one master and its replicas",
              "replace its pods one by one; before you replace a master, run CLUSTER FAILOVER on one of its replicas",
              "CLUSTER_MODE"});
     std::map<std::string, const fleet::Node*> names;
-    for (const fleet::Node& node : instance.nodes) {
-        const kube::Pod* pod = pod_of(instance, node.name);
+    for (const NodeState& node : state.nodes) {
+        const kube::Pod* pod = pod_of(state, node.name);
         if (const auto owner = pod ? kube::custom_owner_of(*pod) : std::nullopt)
             return fail(operated_by(*owner, keeps_image));
         const std::string set = pod == nullptr ? std::string() : set_of(*pod);
-        if (set.empty() && instance.nodes.size() == 1) continue;
+        if (set.empty() && state.nodes.size() == 1) continue;
         if (set.empty())
             return fail({ErrorCode::refused, fmt::format("pod {} does not belong to a StatefulSet", node.pod),
                          "a new pod would have a different name and address, so the other nodes would not find it",
                          Hint("pods", "-o", "wide"), "NO_STATEFULSET"});
         names.emplace(set, &node);
     }
-    if (instance.nodes.size() < 2) {
+    if (state.nodes.size() < 2) {
         std::string workload = "statefulset/" + (names.empty() ? "NAME" : names.begin()->first);
-        if (names.empty() && !instance.nodes.empty() && !instance.pods.empty())
-            workload = "deployment/" + fleet::workload(*instance.pods.front());
-        const Hint::Words set{workload, "-n", instance.ns};
+        if (names.empty() && !state.nodes.empty() && !state.pods.empty())
+            workload = "deployment/" + fleet::workload(*state.pods.front());
+        const Hint::Words set{workload, "-n", state.ns};
         return fail(
-            {ErrorCode::refused, fmt::format("{} has no replica", picture.full_name()),
+            {ErrorCode::refused, fmt::format("{} has no replica", state.full_name()),
              "the instance has only one server, which would be down while its pod is replaced",
              fmt::format("make a backup with {}; then, when downtime is acceptable: {}, or {}", Hint("backup rdb"),
                          Hint::kubectl("rollout restart", set), Hint::kubectl("set image", set, "CONTAINER=IMAGE")),
@@ -121,8 +120,8 @@ Result<std::vector<UpgradedSet>> find_sets(kube::Client& client, const fleet::In
     for (const auto& [name, node] : names) {
         UpgradedSet set;
         TRY_ASSIGN(set.rollout,
-                   kube::read_now(client, Deadline::after(target_round), kube::read_rollout, instance.ns, name));
-        TRY_ASSIGN(const kube::Workload workload, kube::read_workload(client, instance.ns, {"StatefulSet", name}));
+                   kube::read_now(client, Deadline::after(target_round), kube::read_rollout, state.ns, name));
+        TRY_ASSIGN(const kube::Workload workload, kube::read_workload(client, state.ns, {"StatefulSet", name}));
         set.owner = workload.owner_of_template;
         if (set.owner && set.owner->resource.controller) return fail(operated_by(*set.owner, keeps_image));
         if (!set.rollout.note.empty()) {
@@ -135,8 +134,8 @@ Result<std::vector<UpgradedSet>> find_sets(kube::Client& client, const fleet::In
         if (!set.begun) {
             set.previous = {{}, name, set.container, set.rollout.find(set.container)->image, set.rollout.strategy,
                             {}, {}};
-            for (const topology::NodePicture& one : picture.nodes) {
-                const kube::Pod* pod = pod_of(instance, one.name);
+            for (const NodeState& one : state.nodes) {
+                const kube::Pod* pod = pod_of(state, one.name);
                 if (!one.view || pod == nullptr || set_of(*pod) != name) continue;
                 set.previous.server = one.view->server;
                 set.previous.version = one.view->version;

@@ -7,7 +7,7 @@
 #include "kube/client.h"
 #include "kube/ownership.h"
 #include "kube/rollout.h"
-#include "topology/picture.h"
+#include "model/instance_state.h"
 #include "upgrade/record.h"
 
 #include <optional>
@@ -27,15 +27,14 @@ struct UpgradedSet {
 };
 
 // The pod of a Redis node; nullptr when it is being deleted, or not there yet.
-const kube::Pod* pod_of(const fleet::Instance& instance, const std::string& node);
+const kube::Pod* pod_of(const InstanceState& state, const std::string& node);
 // The StatefulSet that it belongs to; empty when it belongs to none.
 std::string set_of(const kube::Pod& pod);
 
 // Errors: refused, where somebody else decides about these pods (an operator, a Deployment), or where there is nobody
 // to take over (NO_REPLICA); not_found for a container; those of the API.
-Result<std::vector<UpgradedSet>> find_sets(kube::Client& client, const fleet::Instance& instance,
-                                           const topology::Picture& picture, const std::string& container,
-                                           bool keeps_image);
+Result<std::vector<UpgradedSet>> find_sets(kube::Client& client, const InstanceState& state,
+                                           const std::string& container, bool keeps_image);
 
 // Once more, for what their controller says; the images that they are to have stay.
 Result<void> read_again(kube::Client& client, std::vector<UpgradedSet>& sets);

@@ -31,7 +31,6 @@ namespace redisctl {
 namespace {
 
 using changes::Check;
-using failover::Facts;
 
 constexpr Millis upgrade_review_in{5'000};
 
@@ -54,42 +53,41 @@ class ImageChange {
 
     Result<changes::Ended> run() {
         TRY(check_options());
-        observe::OneInstance one;
-        const Facts& facts = one.facts;
+        InstanceState state;
         failover::SwitchOptions of_switch;
         of_switch.overrides = job_.overrides;
         const auto look = [&]() -> Result<void> {
-            TRY_ASSIGN(one, observe::for_change(context_, failover::access_for(of_switch)));
-            observe::probe_hellos(context_.fleet(), one.facts, Deadline::after(upgrade_review_in));
-            change_.examined(facts.instance, facts.picture);
+            TRY_ASSIGN(state, observe::for_change(context_, failover::access_for(of_switch)));
+            observe::probe_hellos(context_.fleet(), state, Deadline::after(upgrade_review_in));
+            change_.examined(state);
             return {};
         };
         TRY(look());
-        const Result<void> found = find_work(facts);
+        const Result<void> found = find_work(state);
         if (!found && found.error().code == ErrorCode::refused) return change_.refuse(found.error());
         TRY(found);
         if (job_.nodes.empty() && !begun_) return change_.nothing_to_do();
-        TRY_ASSIGN(changes::Plan plan, plan_for(facts, of_switch));
+        TRY_ASSIGN(changes::Plan plan, plan_for(state, of_switch));
         for (Settling settling; !change_.is_dry_run();) {
             TRY_ASSIGN(const bool again, settling.look_again(context_, plan.checks));
             if (!again) break;
-            const std::set<std::string> planned_for = object_uids(facts.instance);
+            const std::set<std::string> planned_for = object_uids(state);
             TRY(look());
-            if (object_uids(facts.instance) != planned_for)
+            if (object_uids(state) != planned_for)
                 return change_.refuse({ErrorCode::refused, "a pod or Service was replaced during the preflight checks",
                                        "", context_.line_with({}), "CHECK_FAILED"});
-            TRY_ASSIGN(plan, plan_for(facts, of_switch));
+            TRY_ASSIGN(plan, plan_for(state, of_switch));
         }
         changes::Proposal proposal{.what = restarts() ? "the restart" : "the upgrade",
                                    .about = printable(job_.sets.front().image),
                                    .baseline = {{"image", job_.sets.front().image}}};
         proposal.restarts_nodes = true;
         proposal.describe = [&](changes::OperationResult& operation) {
-            const WaysOn ways = ways_on(facts.picture);
+            const WaysOn ways = ways_on(state);
             if (restarts()) name_those_left(operation.report.errors, ways.on);
             describe_roll(job_, ways, operation);
         };
-        std::vector<changes::Task> tasks = roll_tasks(context_, facts, job_, observer_);
+        std::vector<changes::Task> tasks = roll_tasks(context_, state, job_, observer_);
         if (options_.way == UpgradeWay::forward) rollback_safeguard_.protect(tasks, job_);
         return change_.run(std::move(plan), proposal, tasks);
     }
@@ -102,7 +100,7 @@ class ImageChange {
         if (errors.empty() || !errors.front().hint.empty() || !job_.seen) return;
         Hint::Words left;
         for (const std::string& node : job_.nodes) {
-            const kube::Pod* pod = pod_of(job_.seen->found.inventory.instances.front(), node);
+            const kube::Pod* pod = pod_of(job_.seen->state(), node);
             if (pod != nullptr && pod->meta.uid == job_.restarted.at(node)) left.push_back(node);
         }
         if (!left.empty()) errors.front().hint = Hint("restart", left, restart.arguments());
@@ -129,16 +127,15 @@ class ImageChange {
     }
 
     // Which StatefulSets, from which image to which, and whose pods.
-    Result<void> find_work(const Facts& facts) {
-        TRY_ASSIGN(job_.sets,
-                   find_sets(*context_.client(), facts.instance, facts.picture, options_.container, restarts()));
+    Result<void> find_work(const InstanceState& state) {
+        TRY_ASSIGN(job_.sets, find_sets(*context_.client(), state, options_.container, restarts()));
         begun_ = std::ranges::any_of(job_.sets, &UpgradedSet::begun);
         std::string of_operation;
         for (const UpgradedSet& set : job_.sets)
             if (set.begun) of_operation = set.previous.operation;
-        record_ = find_record(context_.environment(), identify(context_, facts.instance, facts.picture), of_operation);
+        record_ = find_record(context_.environment(), identify(context_, state), of_operation);
         for (UpgradedSet& set : job_.sets) {
-            TRY_ASSIGN(set.image, image_for(set, facts.picture));
+            TRY_ASSIGN(set.image, image_for(set, state));
             if (set.begun && restarts())
                 return fail(
                     Error{ErrorCode::refused,
@@ -149,9 +146,9 @@ class ImageChange {
             // Back from an upgrade that is over: where that came from is where this goes, also when it is asked again.
             if (options_.way == UpgradeWay::back) set.previous.image = set.image;
         }
-        TRY_ASSIGN(const std::set<std::string> chosen, chosen_nodes(facts));
-        for (const fleet::Node& node : facts.instance.nodes) {
-            const kube::Pod* pod = pod_of(facts.instance, node.name);
+        TRY_ASSIGN(const std::set<std::string> chosen, chosen_nodes(state));
+        for (const NodeState& node : state.nodes) {
+            const kube::Pod* pod = pod_of(state, node.name);
             if (pod == nullptr) continue;
             if (restarts()) {
                 if (!chosen.contains(node.name)) continue;
@@ -165,7 +162,7 @@ class ImageChange {
         }
         // Pods that are not Ready first, then the highest ordinal, the master last.
         const auto rank = [&](const std::string& node) {
-            return node == facts.picture.master ? 2 : pod_of(facts.instance, node)->ready ? 1 : 0;
+            return node == state.masters.agreed ? 2 : pod_of(state, node)->ready ? 1 : 0;
         };
         std::ranges::stable_sort(job_.nodes, [&](const std::string& a, const std::string& b) {
             return rank(a) != rank(b) ? rank(a) < rank(b) : natural_less(b, a);
@@ -174,16 +171,16 @@ class ImageChange {
     }
 
     // To restart: those that are named, else all.
-    Result<std::set<std::string>> chosen_nodes(const Facts& facts) const {
+    Result<std::set<std::string>> chosen_nodes(const InstanceState& state) const {
         std::set<std::string> chosen(options_.nodes.begin(), options_.nodes.end());
         chosen.insert(context_.globals().nodes.begin(), context_.globals().nodes.end());
-        const std::vector<std::string> all = facts.names();
+        const std::vector<std::string> all = state.names();
         for (const std::string& name : chosen)
             if (std::ranges::find(all, name) == all.end()) return fail(unknown_node(name, all));
         return chosen.empty() ? std::set<std::string>(all.begin(), all.end()) : chosen;
     }
 
-    Result<std::string> image_for(const UpgradedSet& set, const topology::Picture& picture) const {
+    Result<std::string> image_for(const UpgradedSet& set, const InstanceState& state) const {
         if (options_.way == UpgradeWay::forward) return options_.image;
         if (restarts()) return set.rollout.find(set.container)->image;
         if (set.begun) return set.previous.image;
@@ -191,78 +188,77 @@ class ImageChange {
             for (const kube::PreviousSet& one : record_->sets)
                 if (one.set == set.rollout.set.meta.name) return one.image;
         if (begun_) return set.rollout.find(set.container)->image;
-        return fail(Error{ErrorCode::refused, fmt::format("no upgrade of {} was found", picture.full_name()),
+        return fail(Error{ErrorCode::refused, fmt::format("no upgrade of {} was found", state.full_name()),
                           "its StatefulSets have no upgrade annotation, and this machine has no upgrade record",
                           Hint("upgrade run", "--image", "PREVIOUS-IMAGE"), "NO_RECORD"});
     }
 
-    Result<changes::Plan> plan_for(const Facts& facts, const failover::SwitchOptions& wish) {
+    Result<changes::Plan> plan_for(const InstanceState& state, const failover::SwitchOptions& wish) {
         changes::Plan head = change_.empty_plan();
-        const UpgradeState now = upgrade_states(context_, {&facts.instance, 1}, {&facts.picture, 1}).front();
-        TRY_ASSIGN(const std::vector<changes::Check> gates, gates_before(facts, now));
+        const UpgradeState now = upgrade_states(context_, {&state, 1}).front();
+        TRY_ASSIGN(const std::vector<changes::Check> gates, gates_before(state, now));
         TRY_ASSIGN(const std::vector<kube::Review> reviews,
-                   kube::review_access(*context_.client(), accesses(facts), Deadline::after(upgrade_review_in)));
-        const bool replaces_all = restarts() && job_.nodes.size() == facts.instance.nodes.size();
-        head.checks = upgrade_checks({facts, job_.sets, gates, record_, reviews, replaces_all});
+                   kube::review_access(*context_.client(), accesses(state), Deadline::after(upgrade_review_in)));
+        const bool replaces_all = restarts() && job_.nodes.size() == state.nodes.size();
+        head.checks = upgrade_checks({state, job_.sets, gates, record_, reviews, replaces_all});
         if (options_.way == UpgradeWay::forward)
-            if (std::optional<Check> backup = rollback_safeguard_.check_tag(facts, options_.image))
+            if (std::optional<Check> backup = rollback_safeguard_.check_tag(state, options_.image))
                 head.checks.push_back(std::move(*backup));
         TRY(failover::apply_overrides(head.checks, own_overrides_, overridable_upgrade_checks()));
         // The master is replaced last, after a switch.
-        if (!begun_ && !job_.nodes.empty() && job_.nodes.back() == facts.picture.master)
-            TRY(look_at_switch(facts, wish, head.checks));
+        if (!begun_ && !job_.nodes.empty() && job_.nodes.back() == state.masters.agreed)
+            TRY(look_at_switch(state, wish, head.checks));
         job_.is_new = !begun_ && options_.way == UpgradeWay::forward;
         job_.record = record_;
         // A restart compares the keys at the end too, but saves no file: it has no rollback.
         if (job_.is_new || restarts())
             job_.record = UpgradeRecord{change_.id(), head.context, head.instance, head.ns, head.system, now, {}, {}};
         if (job_.is_new) {
-            job_.record->identity = kubernetes_identity(context_, facts.instance);
+            job_.record->identity = kubernetes_identity(context_, state);
             for (const UpgradedSet& set : job_.sets) job_.record->sets.push_back(set.previous);
         }
-        add_notes(facts, head.notes);
+        add_notes(state, head.notes);
         return head;
     }
 
     // Those of `upgrade check`, by all that can be found. Where an upgrade is not over they cannot hold.
-    Result<std::vector<changes::Check>> gates_before(const Facts& facts, const UpgradeState& now) {
+    Result<std::vector<changes::Check>> gates_before(const InstanceState& state, const UpgradeState& now) {
         if (begun_) return std::vector<changes::Check>{};
-        TRY_ASSIGN(const observe::Observation seen, examine(context_));
-        for (topology::Picture picture : seen.roles.pictures) {
-            if (picture.full_name() != facts.picture.full_name()) continue;
+        TRY_ASSIGN(const Observation seen, examine(context_));
+        for (InstanceState examined : seen.instances) {
+            if (examined.full_name() != state.full_name()) continue;
             // The master's pod is replaced after a replica with all data is the master.
             if (restarts())
-                std::erase_if(picture.findings, [](const Finding& one) { return one.code == "MASTER_NOT_PERSISTENT"; });
-            return gates_of_any_time(picture, now, job_.max_lag);
+                std::erase_if(examined.findings,
+                              [](const Finding& one) { return one.code == "MASTER_NOT_PERSISTENT"; });
+            return gates_of_any_time(examined, now, job_.max_lag);
         }
-        return fail(ErrorCode::conflict, fmt::format("{} no longer exists", facts.picture.full_name()));
+        return fail(ErrorCode::conflict, fmt::format("{} no longer exists", state.full_name()));
     }
 
-    std::vector<kube::Access> accesses(const Facts& facts) const {
+    std::vector<kube::Access> accesses(const InstanceState& state) const {
         namespace resource = kube::resource;
         std::vector<kube::Access> needed;
         for (const UpgradedSet& set : job_.sets)
             for (const char* verb :
                  restarts() ? std::vector<const char*>{"get"} : std::vector<const char*>{"get", "patch"})
-                needed.push_back(
-                    kube::access_to(verb, resource::stateful_sets, facts.instance.ns, set.rollout.set.meta.name));
+                needed.push_back(kube::access_to(verb, resource::stateful_sets, state.ns, set.rollout.set.meta.name));
         for (const std::string& node : job_.nodes)
-            needed.push_back(
-                kube::access_to("delete", resource::pods, facts.instance.ns, pod_of(facts.instance, node)->meta.name));
+            needed.push_back(kube::access_to("delete", resource::pods, state.ns, pod_of(state, node)->meta.name));
         return needed;
     }
 
     // What would refuse the switch later is better known before anything is changed.
-    static Result<void> look_at_switch(const Facts& facts, const failover::SwitchOptions& wish,
+    static Result<void> look_at_switch(const InstanceState& state, const failover::SwitchOptions& wish,
                                        std::vector<Check>& checks) {
-        TRY_ASSIGN(std::vector<Check> of_switch, failover::readiness_checks(facts, wish));
+        TRY_ASSIGN(std::vector<Check> of_switch, failover::readiness_checks(state, wish));
         const auto is_listed = [&](const Check& one) { return std::ranges::count(checks, one.name, &Check::name) > 0; };
         std::erase_if(of_switch, is_listed);
         checks.insert(checks.end(), of_switch.begin(), of_switch.end());
         return {};
     }
 
-    void add_notes(const Facts& facts, std::vector<std::string>& notes) const {
+    void add_notes(const InstanceState& state, std::vector<std::string>& notes) const {
         for (const UpgradedSet& set : job_.sets) {
             const std::optional<kube::Owner>& owner = set.owner;
             if (owner && restarts())
@@ -286,12 +282,12 @@ class ImageChange {
                                 "values, or the next helm upgrade will revert it",
                                 meta.name));
         }
-        if (!facts.picture.sentinels.empty())
+        if (!state.sentinels.empty())
             notes.emplace_back("only the Redis container gets the new image; Sentinels keep their current image");
     }
 
-    WaysOn ways_on(const topology::Picture& picture) const {
-        const Hint::Words where{"-n", picture.ns, "--instance", picture.name};
+    WaysOn ways_on(const InstanceState& state) const {
+        const Hint::Words where{"-n", state.ns, "--instance", state.name};
         const Hint rollback("upgrade rollback", where);
         if (restarts()) return {Hint("restart", where), rollback};
         if (options_.way == UpgradeWay::back) return {rollback, Hint("upgrade run", "--image", "IMAGE", where)};

@@ -1,7 +1,8 @@
 #include "observation.h"
 
-#include "healthy_facts.h"
+#include "healthy_instance.h"
 #include "kube/objects.h"
+#include "rules/evaluate.h"
 
 #include <fmt/core.h>
 
@@ -31,13 +32,13 @@ fleet::Instance hosts_instance(const Model& model) {
     return instance;
 }
 
-const testing::FactsWorld& chart() {
-    static const testing::FactsWorld world;
+testing::HealthyInstance& chart() {
+    static testing::HealthyInstance world;
     return world;
 }
 
 fleet::Instance kubernetes_instance(const Model& model) {
-    fleet::Instance instance = chart().facts.instance;
+    fleet::Instance instance = chart().world.instance();
     for (size_t i = 0; i < node_count; i++) instance.nodes[i].uid = uid_of(model, i);
     for (const auto& [name, stored] : model.services) {
         for (kube::Service& service : instance.services) {
@@ -52,20 +53,18 @@ fleet::Instance kubernetes_instance(const Model& model) {
     return instance;
 }
 
-failover::NodeFacts node_facts(const Node& node, const changes::Answer& answer) {
-    const Result<redis::NodeView> view = answer.and_then(redis::parse_node_view);
-    failover::NodeFacts facts = view ? testing::healthy_node(*view) : failover::NodeFacts();
-    facts.view = view;
-    if (!view) return facts;
-    facts.info.merge(redis::parse_info(answer->at(2).text));
-    for (const auto& [name, value] : node.settings) facts.settings->values[name] = value;
-    return facts;
+void read_node(const Node& server, const changes::Answer& answer, NodeState& node) {
+    node.view = answer.and_then(redis::parse_node_view);
+    if (!node.view) return;
+    testing::make_healthy(node);
+    node.info.merge(redis::parse_info(answer->at(2).text));
+    for (const auto& [name, value] : server.settings) (*node.settings)[name] = value;
 }
 
-Result<failover::SentinelWord> sentinel_details(SimulatedClient& client, const topology::SentinelPicture& sentinel) {
+Result<model::SentinelDetails> sentinel_details(SimulatedClient& client, const SentinelState& sentinel) {
     if (!sentinel.master) return fail(ErrorCode::timeout, "no answer");
     TRY_ASSIGN(const auto replies, client.answer({sentinel.name, redis::sentinel_memory_requests("mymaster")}));
-    failover::SentinelWord details;
+    model::SentinelDetails details;
     details.master = *sentinel.master;
     details.tilt = false;
     details.memory = redis::parse_sentinel_memory(replies);
@@ -82,30 +81,21 @@ std::string name_of(Platform platform, size_t node) {
     return fmt::format("{}:{}", host_of(node), redis_port);
 }
 
-failover::Facts observe_model(SimulatedClient& client) {
+InstanceState observe_model(SimulatedClient& client) {
     const Model& model = client.model;
-    failover::Facts facts;
     const bool is_kubernetes = model.platform == Platform::kubernetes;
-    facts.instance = is_kubernetes ? kubernetes_instance(model) : hosts_instance(model);
-    if (is_kubernetes) facts.kubernetes = chart().facts.kubernetes;
+    InstanceState state(is_kubernetes ? kubernetes_instance(model) : hosts_instance(model));
+    if (is_kubernetes) state.kubernetes = chart().state.kubernetes;
 
     const std::vector<changes::Words> requests{{"INFO", "server"}, {"INFO", "replication"}, {"INFO"}, {"ROLE"}};
-    topology::Answers answers;
-    for (size_t i = 0; i < node_count; i++) {
-        const std::string& name = facts.instance.nodes[i].name;
-        facts.nodes.push_back(node_facts(model.nodes[i], client.answer({name, requests})));
-        answers.nodes.push_back(facts.nodes.back().view);
-        if (answers.nodes.back()) facts.inspections.try_emplace(name);
-    }
-    for (const fleet::Node& sentinel : facts.instance.sentinels) {
-        const changes::Answer answer = client.answer({sentinel.name, redis::sentinel_view_requests()});
-        answers.sentinels.push_back(answer.and_then(redis::parse_sentinel_view));
-    }
-    facts.picture = topology::join(facts.instance, answers);
-    for (const topology::SentinelPicture& sentinel : facts.picture.sentinels)
-        facts.sentinels.push_back({sentinel.name, sentinel_details(client, sentinel)});
-    failover::find_master(facts);
-    return facts;
+    for (size_t i = 0; i < node_count; i++)
+        read_node(model.nodes[i], client.answer({state.nodes[i].name, requests}), state.nodes[i]);
+    for (SentinelState& sentinel : state.sentinels)
+        sentinel.view =
+            client.answer({sentinel.name, redis::sentinel_view_requests()}).and_then(redis::parse_sentinel_view);
+    state = rules::evaluate(std::move(state));
+    for (SentinelState& sentinel : state.sentinels) sentinel.details = sentinel_details(client, sentinel);
+    return state;
 }
 
 }  // namespace redisctl::simulation

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "client.h"
-#include "health/facts.h"
+#include "model/instance_state.h"
 
 #include <string>
 
@@ -10,6 +10,6 @@ namespace redisctl::simulation {
 
 std::string name_of(Platform platform, size_t node);
 
-failover::Facts observe_model(SimulatedClient& client);
+InstanceState observe_model(SimulatedClient& client);
 
 }  // namespace redisctl::simulation

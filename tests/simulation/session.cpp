@@ -55,18 +55,18 @@ Result<Proposed> Session::plan_failover(failover::SwitchOptions options) {
     failover::SwitchRequest request{std::move(options), "failover", "simulated"};
     failover::SwitchProgress progress;
     for (;; client_.model.advance(Millis(1'000))) {
-        failover::Facts facts = observe_model(client_);
-        failover::find_failed_master(facts, request.options);
-        const bool closes_open = open_ && made_master(read_operation(), facts.master);
+        InstanceState state = observe_model(client_);
+        failover::find_failed_master(state, request.options);
+        const bool closes_open = open_ && made_master(read_operation(), state.masters.current);
         if (open_ && !closes_open) return refusal("an operation is unfinished", Hint("resume"));
         progress.elapsed = std::chrono::floor<Millis>(SteadyClock::now() - began);
-        if (progress.first_master.empty()) progress.first_master = facts.master;
-        TRY_ASSIGN(failover::Decision next, failover::decide(facts, request, progress));
+        if (progress.first_master.empty()) progress.first_master = state.masters.current;
+        TRY_ASSIGN(failover::Decision next, failover::decide(state, request, progress));
         if (const auto* refuse = std::get_if<failover::decision::Refuse>(&next)) return fail(refuse->why);
         if (auto* execute = std::get_if<failover::decision::Execute>(&next)) {
             TRY(passes(execute->plan.checks));
             const bool is_emergency = execute->plan.mode == Mode::emergency;
-            return Proposed{std::move(facts), std::move(execute->plan), is_emergency, closes_open};
+            return Proposed{std::move(state), std::move(execute->plan), is_emergency, closes_open};
         }
         if (const auto* retry = std::get_if<failover::decision::Retry>(&next))
             progress.first_retry.try_emplace(retry->reason, progress.elapsed);
@@ -78,10 +78,10 @@ Result<Proposed> Session::plan_failover(failover::SwitchOptions options) {
 }
 
 Result<Proposed> Session::plan_heal(const std::string& keep) {
-    failover::Facts facts = observe_model(client_);
+    InstanceState state = observe_model(client_);
     heal::HealInput input;
     input.keep = keep;
-    const std::vector<std::string> masters = heal::masters_of(facts);
+    const std::vector<std::string> masters = state.masters.claimed;
     for (const std::string& one : masters)
         for (const std::string& other : masters) {
             if (one == other) continue;
@@ -89,22 +89,22 @@ Result<Proposed> Session::plan_heal(const std::string& keep) {
         }
     if (open_) {
         Recorded& recorded = input.journals.emplace_back(read_operation());
-        recorded.ended = cannot_be_resumed(recorded, facts.picture);
+        recorded.ended = cannot_be_resumed(recorded, state);
     }
-    input.record = read_switch_record(client_, masters.empty() ? facts.names() : masters);
-    const heal::Diagnosis diagnosis = heal::diagnose(facts, input);
+    input.record = read_switch_record(client_, masters.empty() ? state.names() : masters);
+    const heal::Diagnosis diagnosis = heal::diagnose(state, input);
     TRY(passes(diagnosis.checks));
     if (diagnosis.survivor.empty()) return refusal("nothing to do", "");
-    facts.master = diagnosis.survivor;
-    Plan plan = heal::plan_heal(facts, diagnosis,
+    state.masters.current = diagnosis.survivor;
+    Plan plan = heal::plan_heal(state, diagnosis,
                                 {.operation = "simulated", .directory = "/saved", .give_up = {}, .limits = {}});
-    return Proposed{std::move(facts), std::move(plan), diagnosis.loses(), true, input.record};
+    return Proposed{std::move(state), std::move(plan), diagnosis.loses(), true, input.record};
 }
 
 std::string Session::run(const Proposed& proposed) {
     const Plan& plan = proposed.plan;
     last_outcome_ = Outcome::refused;
-    const Result<void> unchanged = recheck_state(client_, proposed.facts.picture, plan, proposed.can_lose_writes);
+    const Result<void> unchanged = recheck_state(client_, proposed.state, plan, proposed.can_lose_writes);
     if (!unchanged) return unchanged.error().hint;
     if (proposed.closes_open_operation) close_operation();
 
@@ -122,16 +122,16 @@ std::string Session::run(const Proposed& proposed) {
     // The journal holds only the progress, because storing the plan would take most of the time.
     open_ = {plan, Journal::create(environment_, new_operation(), {}).value(), model.nodes.at(master).writes,
              model.acknowledged.at(master).size()};
-    return run_steps(proposed.facts, plan, std::nullopt, Continue::fresh, proposed.abandoned);
+    return run_steps(proposed.state, plan, std::nullopt, Continue::fresh, proposed.abandoned);
 }
 
 std::string Session::continue_operation(Continue how) {
     if (!open_) return {};
-    const failover::Facts facts = observe_model(client_);
+    const InstanceState state = observe_model(client_);
     Recorded recorded = read_operation();
-    Result<Plan> plan = plan_to_continue(client_, facts.picture, recorded, true);
+    Result<Plan> plan = plan_to_continue(client_, state, recorded, true);
     if (!plan) return plan.error().hint;
-    std::string hints = run_steps(facts, std::move(*plan), recorded, how, std::nullopt);
+    std::string hints = run_steps(state, std::move(*plan), recorded, how, std::nullopt);
     if (open_ && last_outcome_ != Outcome::refused) hints += "\n" + Hint("abort", "--forget");
     return hints;
 }
@@ -153,23 +153,23 @@ void Session::close_operation() {
 }
 
 std::string Session::status() {
-    const failover::Facts facts = observe_model(client_);
+    const InstanceState state = observe_model(client_);
     if (open_) {
         const bool new_master_died =
-            facts.view_of(facts.master) == nullptr && made_master(read_operation(), facts.master);
+            state.view_of(state.masters.current) == nullptr && made_master(read_operation(), state.masters.current);
         return new_master_died ? Hint("failover", "--accept-data-loss") : Hint("resume");
     }
     std::string hints;
-    const std::optional<SwitchRecord> record = read_switch_record(client_, heal::masters_of(facts));
+    const std::optional<SwitchRecord> record = read_switch_record(client_, state.masters.claimed);
     for (size_t i = 0; i < node_count; i++) {
-        const failover::NodeFacts& node = facts.nodes[i];
+        const NodeState& node = state.nodes[i];
         if (!node.view) continue;
-        const fleet::Node& member = facts.instance.nodes[i];
-        const bool has_leftover = !find_leftovers(member, node.view->run_id, node.settings->values, record).empty();
-        const bool was_promoted = record && record->to.is(member, node.view->run_id) && facts.picture.master.empty();
+        const NodeState& member = state.nodes[i];
+        const bool has_leftover = !find_leftovers(member, node.view->run_id, *node.settings, record).empty();
+        const bool was_promoted = record && record->to.is(member, node.view->run_id) && state.masters.agreed.empty();
         if (has_leftover || was_promoted) hints = Hint("heal");
     }
-    for (const Finding& finding : facts.picture.findings) hints += "\n" + finding.hint;
+    for (const Finding& finding : state.findings) hints += "\n" + finding.hint;
     return hints;
 }
 
@@ -179,7 +179,7 @@ Recorded Session::read_operation() const {
     return recorded;
 }
 
-std::string Session::run_steps(const failover::Facts& facts, Plan plan, const std::optional<Recorded>& resumed,
+std::string Session::run_steps(const InstanceState& state, Plan plan, const std::optional<Recorded>& resumed,
                                Continue how, const std::optional<SwitchRecord>& abandoned) {
     // A result is true if it was so after the last step: the final observation cannot see what happens after it.
     bool was_done = false, was_rolled_back = false;
@@ -192,9 +192,9 @@ std::string Session::run_steps(const failover::Facts& facts, Plan plan, const st
     OperationResult result;
     const std::string connection = "redisctl:simulated";
     wants_watchdog_ = false;
-    const StepsEnded ended = run_plan_steps(
-        {client_, observer, facts.instance, connection, open_->journal, resumed, how, abandoned}, plan, result);
-    if (plan.engine.empty()) observe_master_afterwards(client_, facts.picture, false, result);
+    const StepsEnded ended =
+        run_plan_steps({client_, observer, state, connection, open_->journal, resumed, how, abandoned}, plan, result);
+    if (plan.engine.empty()) observe_master_afterwards(client_, state, false, result);
     last_outcome_ = result.report.outcome;
     wants_watchdog_ = ended.needs_watchdog;
 

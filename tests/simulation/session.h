@@ -6,7 +6,7 @@
 #include "changes/runner/change.h"
 #include "client.h"
 #include "failover/switch_options.h"
-#include "health/facts.h"
+#include "model/instance_state.h"
 
 #include <optional>
 #include <string>
@@ -16,7 +16,7 @@ namespace redisctl::simulation {
 
 // A change that the user is being asked to confirm.
 struct Proposed {
-    failover::Facts facts;
+    InstanceState state;
     changes::Plan plan;
     bool can_lose_writes = false;
     bool closes_open_operation = false;
@@ -55,7 +55,7 @@ class Session {
     };
 
     changes::Recorded read_operation() const;
-    std::string run_steps(const failover::Facts& facts, changes::Plan plan,
+    std::string run_steps(const InstanceState& state, changes::Plan plan,
                           const std::optional<changes::Recorded>& resumed, changes::Continue how,
                           const std::optional<changes::SwitchRecord>& abandoned);
     std::string false_claim(const changes::Plan& plan, changes::Outcome outcome, bool claims_no_loss) const;

@@ -3,8 +3,9 @@
 #pragma once
 
 #include "fleet/inventory.h"
+#include "model/join.h"
+#include "rules/evaluate.h"
 #include "tests/support/kube_builders.h"
-#include "topology/join.h"
 
 #include <algorithm>
 #include <optional>
@@ -63,7 +64,8 @@ class World {
     }
 
     fleet::Instance& instance() { return inventory_.instances.at(0); }
-    topology::Answers& answers() { return answers_; }
+    InstanceState unread() { return InstanceState(instance()); }
+    model::Answers& answers() { return answers_; }
 
     redis::NodeView& view(const std::string& name) { return *answers_.nodes.at(index(name)); }
     redis::SentinelView& sentinel(size_t i) { return *answers_.sentinels.at(i); }
@@ -94,7 +96,9 @@ class World {
         answers_.nodes.at(index(name)) = fail(std::move(error));
     }
 
-    topology::Picture look(const std::string& system = {}) { return topology::join(instance(), answers_, system); }
+    InstanceState look(const std::string& system = {}) {
+        return rules::evaluate(model::with_views(instance(), answers_), answers_.proxies, system);
+    }
 
   private:
     void begin() {
@@ -127,21 +131,21 @@ class World {
     }
 
     fleet::Inventory inventory_;
-    topology::Answers answers_;
+    model::Answers answers_;
 };
 
 // "CODE node" of each finding, in order.
-inline std::vector<std::string> codes(const topology::Picture& picture) {
+inline std::vector<std::string> codes(const InstanceState& state) {
     std::vector<std::string> out;
-    for (const auto& finding : picture.findings)
+    for (const auto& finding : state.findings)
         out.push_back(finding.code + (finding.node.empty() ? "" : " " + finding.node));
     return out;
 }
 
-inline std::optional<Finding> finding(const topology::Picture& picture, const std::string& code) {
-    auto it = std::find_if(picture.findings.begin(), picture.findings.end(),
-                           [&](const auto& one) { return one.code == code; });
-    return it == picture.findings.end() ? std::nullopt : std::optional(*it);
+inline std::optional<Finding> finding(const InstanceState& state, const std::string& code) {
+    auto it =
+        std::find_if(state.findings.begin(), state.findings.end(), [&](const auto& one) { return one.code == code; });
+    return it == state.findings.end() ? std::nullopt : std::optional(*it);
 }
 
 }  // namespace redisctl::testing

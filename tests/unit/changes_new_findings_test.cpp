@@ -10,11 +10,11 @@ using namespace redisctl;
 
 namespace {
 
-topology::Picture state(std::string master, std::vector<Finding> findings) {
-    topology::Picture picture;
-    picture.master = std::move(master);
-    picture.findings = std::move(findings);
-    return picture;
+InstanceState state(std::string master, std::vector<Finding> findings) {
+    InstanceState state;
+    state.masters.agreed = std::move(master);
+    state.findings = std::move(findings);
+    return state;
 }
 
 Finding finding(std::string code, std::string node, Severity severity = Severity::critical) {
@@ -24,7 +24,7 @@ Finding finding(std::string code, std::string node, Severity severity = Severity
 }  // namespace
 
 TEST_CASE("Only a critical finding that was not there before is new") {
-    const topology::Picture before = state("a", {finding("LINK", "b"), finding("LAG", "b", Severity::warning)});
+    const InstanceState before = state("a", {finding("LINK", "b"), finding("LAG", "b", Severity::warning)});
     const auto count = [&](const Finding& one) {
         return changes::new_critical_findings(before, state("a", {one}), {}).size();
     };
@@ -35,15 +35,15 @@ TEST_CASE("Only a critical finding that was not there before is new") {
 }
 
 TEST_CASE("A finding is not new if it is intended, moved with the master, or is about a node that was silent") {
-    topology::Picture before = state("a", {finding("DISK", "a")});
+    InstanceState before = state("a", {finding("DISK", "a")});
     before.nodes.emplace_back().name = "c";
-    const topology::Picture after = state("b", {finding("DISK", "b"), finding("DRIFT", "b"), finding("DOWN", "c")});
+    const InstanceState after = state("b", {finding("DISK", "b"), finding("DRIFT", "b"), finding("DOWN", "c")});
     CHECK(changes::new_critical_findings(before, after, {"DRIFT"}).empty());
     CHECK(changes::new_critical_findings(before, after, {}).size() == 1);
 }
 
 TEST_CASE("A Sentinel that went silent is a new finding, except after a switch") {
-    topology::Picture after = state("a", {finding("DOWN", "s")});
+    InstanceState after = state("a", {finding("DOWN", "s")});
     after.sentinels.emplace_back().name = "s";
     CHECK(changes::new_critical_findings(state("a", {}), after, {}).size() == 1);
     CHECK(changes::new_critical_findings(state("b", {}), after, {}).empty());

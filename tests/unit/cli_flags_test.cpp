@@ -1,8 +1,8 @@
 #include "cli/flags.h"
 #include "cli/registry.h"
 #include "cli/words.h"
+#include "model/system_traits.h"
 #include "report/schema.h"
-#include "topology/system_traits.h"
 
 #include <doctest/doctest.h>
 #include <nlohmann/json.hpp>
@@ -178,6 +178,6 @@ using namespace nlohmann::literals;
 TEST_CASE("The schema knows every system that an instance can be") {
     const auto schema = schema::of(cli::document_kinds(), "Status");
     std::vector<std::string> names;
-    for (const topology::SystemTraits& one : topology::known_systems()) names.emplace_back(one.name);
+    for (const model::SystemTraits& one : model::known_systems()) names.emplace_back(one.name);
     CHECK(schema.at("/properties/items/items/properties/system/enum"_json_pointer) == names);
 }

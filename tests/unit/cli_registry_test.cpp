@@ -4,7 +4,7 @@
 #include "cli/parser.h"
 #include "cli/registry.h"
 #include "cli/words.h"
-#include "topology/error_words.h"
+#include "rules/codes/error_words.h"
 
 #include <doctest/doctest.h>
 
@@ -104,7 +104,7 @@ TEST_CASE("every example can be typed as it stands") {
 }
 
 TEST_CASE("what an explanation gives to paste can be typed") {
-    for (const topology::FindingCode& code : topology::explanations())
+    for (const rules::FindingCode& code : rules::explanations())
         for (const std::string_view line : code.paste) {
             CAPTURE(line);
             std::vector<std::string> words = shell_words(std::string(line));

@@ -9,7 +9,7 @@ using namespace redisctl;
 using namespace redisctl::clients;
 
 TEST_CASE("HAProxy reaches a pod without a DNS name through a Service of its own") {
-    fleet::Instance instance;
+    InstanceState instance;
     instance.ns = "shop";
     Upstream upstream;
     for (const std::string name : {"rfr-cache-0", "of-a-deployment"}) {

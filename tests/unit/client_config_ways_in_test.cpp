@@ -22,7 +22,7 @@ Texts shown(const std::vector<net::HostPort>& ways) {
 
 TEST_CASE("A Service's ways in: its load balancer, external IPs, then its port on the machines of its pods") {
     World world(sb_replica());
-    auto& instance = world.instance();
+    InstanceState instance = world.look();
     auto service = instance.services.front();
     CHECK(clients::ways_into(service, 6379, instance, {"redis-0"}).empty());
     service.outside = {"redis.example.com", "203.0.113.9"};
@@ -35,13 +35,13 @@ TEST_CASE("A Service's ways in: its load balancer, external IPs, then its port o
 
 TEST_CASE("Only what leads to one pod alone, and stays with it, is the way to a node") {
     World world(sb_replica());
-    auto& instance = world.instance();
+    InstanceState instance = world.look();
     for (auto& service : instance.services) service.outside = {"203.0.113.9"};
     // Its Services are for the master, or for all.
-    CHECK(clients::ways_to_node(instance.nodes[0], instance, world.look()).empty());
+    CHECK(clients::ways_to_node(instance.nodes[0], instance).empty());
     // A pod in its machine's network is reached as it is.
     const_cast<kube::Pod*>(instance.pods[1])->machine_ip = instance.pods[1]->ip;
-    CHECK(shown(clients::ways_to_node(instance.nodes[1], instance, world.look())) ==
+    CHECK(shown(clients::ways_to_node(instance.nodes[1], instance)) ==
           Texts{net::to_string(instance.nodes[1].address)});
 }
 

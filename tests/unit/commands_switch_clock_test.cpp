@@ -25,15 +25,15 @@ WatchNews said(int ms, std::string channel, bool about_master = true) {
     return news;
 }
 
-topology::Picture agreed(std::string master, std::string flags = "master") {
-    topology::Picture picture;
-    picture.master = std::move(master);
-    topology::SentinelPicture sentinel;
+InstanceState agreed(std::string master, std::string flags = "master") {
+    InstanceState state;
+    state.masters.agreed = std::move(master);
+    SentinelState sentinel;
     sentinel.view.emplace();
     sentinel.master.emplace();
     sentinel.master->flags = std::move(flags);
-    picture.sentinels.push_back(sentinel);
-    return picture;
+    state.sentinels.push_back(sentinel);
+    return state;
 }
 
 }  // namespace

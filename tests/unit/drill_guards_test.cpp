@@ -10,22 +10,21 @@ using namespace redisctl::drill;
 
 namespace {
 
-failover::Facts healthy() {
-    failover::Facts system;
-    topology::Picture& picture = system.picture;
-    picture.name = "redis";
-    picture.ns = "staging";
-    picture.master = "redis-0";
-    topology::NodePicture replica;
+InstanceState healthy() {
+    InstanceState state;
+    state.name = "redis";
+    state.ns = "staging";
+    state.masters.agreed = "redis-0";
+    NodeState replica;
     replica.name = "redis-1";
     replica.view.emplace();
     replica.view->role = redis::Role::replica;
     replica.view->link_up = true;
-    picture.nodes = {replica};
-    return system;
+    state.nodes = {replica};
+    return state;
 }
 
-GuardFacts allowed(const failover::Facts& system) {
+GuardFacts allowed(const InstanceState& system) {
     GuardFacts facts{&system, "staging"};
     facts.named = true;
     facts.ends_master = true;
@@ -49,12 +48,12 @@ std::string refusing(const GuardFacts& facts, const std::vector<std::string>& ov
 }  // namespace
 
 TEST_CASE("A system that may suffer passes all guards") {
-    const failover::Facts system = healthy();
+    const InstanceState system = healthy();
     CHECK(refusing(allowed(system)) == "");
 }
 
 TEST_CASE("Each guard refuses by itself") {
-    const failover::Facts system = healthy();
+    const InstanceState system = healthy();
     GuardFacts facts = allowed(system);
     for (const Allowance::Is is : {Allowance::Is::none, Allowance::Is::of_another, Allowance::Is::too_long}) {
         facts.allowance.is = is;
@@ -88,31 +87,31 @@ TEST_CASE("Each guard refuses by itself") {
     CHECK(refusing(facts, {"persistence"}) == "");
     facts.ends_master = false;
     CHECK(refusing(facts) == "");
-    failover::Facts alone = healthy();
-    alone.picture.nodes.clear();
+    InstanceState alone = healthy();
+    alone.nodes.clear();
     CHECK(refusing(allowed(alone)) == "replicas ");
 }
 
 TEST_CASE("A name that sounds like the real one refuses, a word that only has its letters does not") {
-    failover::Facts system = healthy();
+    InstanceState system = healthy();
     for (const char* name : {"prod", "prod-eu", "shop-production", "LIVE", "redis.live", "redisprod", "proddb"}) {
-        system.picture.ns = name;
+        system.ns = name;
         CHECK_MESSAGE(refusing(allowed(system)) == "name ", name);
     }
     for (const char* name : {"products", "reproduce", "delivery", "olive", "alive2", "preprod", "nonprod"}) {
-        system.picture.ns = name;
+        system.ns = name;
         CHECK_MESSAGE(refusing(allowed(system)) == "", name);
     }
 }
 
 TEST_CASE("The names of the servers count, whatever their instance was called") {
-    failover::Facts system = healthy();
-    system.picture.nodes.front().name = "db2.prod.example.com:6379";
+    InstanceState system = healthy();
+    system.nodes.front().name = "db2.prod.example.com:6379";
     CHECK(refusing(allowed(system)) == "name ");
 }
 
 TEST_CASE("A rollout refuses, and cannot be overridden") {
-    failover::Facts system = healthy();
+    InstanceState system = healthy();
     kube::StatefulSet set;
     set.ready_replicas = set.replicas;
     system.kubernetes.emplace().workloads = std::vector{set};
@@ -124,7 +123,7 @@ TEST_CASE("A rollout refuses, and cannot be overridden") {
 }
 
 TEST_CASE("What is there to protect others cannot be overridden") {
-    const failover::Facts system = healthy();
+    const InstanceState system = healthy();
     GuardFacts facts = allowed(system);
     facts.clients = 50;
     CHECK(refusing(facts, {"clients"}) == "");

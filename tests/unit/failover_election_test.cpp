@@ -1,8 +1,9 @@
-#include "failover/election.h"
 #include "failover/checks/emergency_checks.h"
+#include "failover/election.h"
 #include "failover/planner.h"
 #include "failover/switch_input.h"
-#include "tests/unit/healthy_facts.h"
+#include "model/masters.h"
+#include "tests/unit/healthy_instance.h"
 
 #include <doctest/doctest.h>
 #include <nlohmann/json.hpp>
@@ -20,8 +21,9 @@ namespace {
 const std::string dead = "10.0.0.1:6379", second = "10.0.0.2:6379", third = "10.0.0.3:6379";
 
 // A dead master, its replicas, and three Sentinels that have not noticed yet: down-after is a minute.
-struct DeadMaster : FactsWorld {
-    DeadMaster() : FactsWorld(std::vector<net::HostPort>{{"10.0.0.1", 6379}, {"10.0.0.2", 6379}, {"10.0.0.3", 6379}}) {
+struct DeadMaster : HealthyInstance {
+    DeadMaster()
+        : HealthyInstance(std::vector<net::HostPort>{{"10.0.0.1", 6379}, {"10.0.0.2", 6379}, {"10.0.0.3", 6379}}) {
         silence(dead);
         for (const std::string& name : {second, third}) {
             view(name).link_up = false;
@@ -29,22 +31,22 @@ struct DeadMaster : FactsWorld {
             view(name).last_io_seconds.reset();
         }
         for (const char* name : {"10.0.1.1:26379", "10.0.1.2:26379", "10.0.1.3:26379"}) {
-            SentinelFacts sentinel = watching(facts, name, 60'000, 180'000);
-            sentinel.word->master.ping_age_ms = 5'000;
+            SentinelState sentinel = watching(name, 60'000, 180'000);
+            sentinel.details->master.ping_age_ms = 5'000;
             for (const auto& [host, run_id] : {std::pair{"10.0.0.2", "bbbb"}, {"10.0.0.3", "aaaa"}})
-                sentinel.word->replicas.push_back(remembered(host, run_id));
-            facts.sentinels.push_back(std::move(sentinel));
+                sentinel.details->replicas.push_back(remembered(host, run_id));
+            state.sentinels.push_back(std::move(sentinel));
         }
     }
 
-    SentinelWord& word(size_t i) { return *facts.sentinels.at(i).word; }
-    void each(const std::function<void(SentinelWord&)>& change) {
-        for (SentinelFacts& sentinel : facts.sentinels) change(*sentinel.word);
+    model::SentinelDetails& word(size_t i) { return *state.sentinels.at(i).details; }
+    void each(const std::function<void(model::SentinelDetails&)>& change) {
+        for (SentinelState& sentinel : state.sentinels) change(*sentinel.details);
     }
 };
 
 std::string why_not(const DeadMaster& world, const std::string& node) {
-    const auto all = elections(world.facts);
+    const auto all = elections(world.state);
     const auto found = all.front().passed_over.find(node);
     return found == all.front().passed_over.end() ? std::string() : found->second;
 }
@@ -53,57 +55,60 @@ std::string why_not(const DeadMaster& world, const std::string& node) {
 
 TEST_CASE("A Sentinel's choice: priority, then offset, then run id") {
     DeadMaster world;
-    CHECK(elections(world.facts)[0].choice == third);
-    world.each([](SentinelWord& word) { word.replicas[0].offset = 991; });
-    CHECK(elections(world.facts)[0].choice == second);
-    world.each([](SentinelWord& word) { word.replicas[1].priority = 10; });
-    CHECK(elections(world.facts)[0].choice == third);
+    CHECK(elections(world.state)[0].choice == third);
+    world.each([](model::SentinelDetails& word) { word.replicas[0].offset = 991; });
+    CHECK(elections(world.state)[0].choice == second);
+    world.each([](model::SentinelDetails& word) { word.replicas[1].priority = 10; });
+    CHECK(elections(world.state)[0].choice == third);
 }
 
 TEST_CASE("What a Sentinel remembers is up to ten seconds old: asked anew it may choose another one") {
     DeadMaster world;
-    world.each([](SentinelWord& word) { word.replicas[0].offset = 991; });
+    world.each([](model::SentinelDetails& word) { word.replicas[0].offset = 991; });
     for (const std::string& name : {second, third}) world.view(name).applied_offset = 991;
     world.view(second).run_id = "bbbb";
     world.view(third).run_id = "aaaa";
-    CHECK(elections(world.facts)[0].choice == second);
-    CHECK(elections(world.facts)[0].fresh_choice == third);
+    CHECK(elections(world.state)[0].choice == second);
+    CHECK(elections(world.state)[0].fresh_choice == third);
     world.view(second).applied_offset = 992;
-    CHECK(elections(world.facts)[0].fresh_choice == second);
+    CHECK(elections(world.state)[0].fresh_choice == second);
 }
 
 TEST_CASE("Why a Sentinel does not promote a replica") {
     struct Case {
         const char* why;
-        std::function<void(SentinelWord&)> spoil;
+        std::function<void(model::SentinelDetails&)> spoil;
     };
-    const auto down = [](SentinelWord& word) {
+    const auto down = [](model::SentinelDetails& word) {
         word.master.flags = "master,s_down";
         word.master.s_down_ms = 1'000;
     };
     const Case cases[] = {
-        {"it has replica-priority 0", [](SentinelWord& word) { word.replicas[0].priority = 0; }},
-        {"the Sentinel marks it as down (s_down)", [](SentinelWord& word) { word.replicas[0].flags = "slave,s_down"; }},
+        {"it has replica-priority 0", [](model::SentinelDetails& word) { word.replicas[0].priority = 0; }},
+        {"the Sentinel marks it as down (s_down)",
+         [](model::SentinelDetails& word) { word.replicas[0].flags = "slave,s_down"; }},
         {"the Sentinel has no connection to it",
-         [](SentinelWord& word) { word.replicas[0].flags = "slave,disconnected"; }},
-        {"it has not responded to PING for 6 s", [](SentinelWord& word) { word.replicas[0].silent_ms = 5'100; }},
+         [](model::SentinelDetails& word) { word.replicas[0].flags = "slave,disconnected"; }},
+        {"it has not responded to PING for 6 s",
+         [](model::SentinelDetails& word) { word.replicas[0].silent_ms = 5'100; }},
         {"its last INFO reply is 31 s old (limit 30 s)",
-         [](SentinelWord& word) { word.replicas[0].info_age_ms = 31'000; }},
+         [](model::SentinelDetails& word) { word.replicas[0].info_age_ms = 31'000; }},
         {"its last INFO reply is 6 s old (limit 5 s)",
-         [&](SentinelWord& word) { down(word), word.replicas[0].info_age_ms = 6'000; }},
+         [&](model::SentinelDetails& word) { down(word), word.replicas[0].info_age_ms = 6'000; }},
         {"its link to the master has been down for 602 s (limit 601 s)",
-         [&](SentinelWord& word) { down(word), word.replicas[0].link_down_ms = 602'000; }},
-        {"it has not discovered this replica", [](SentinelWord& word) { word.replicas.erase(word.replicas.begin()); }},
+         [&](model::SentinelDetails& word) { down(word), word.replicas[0].link_down_ms = 602'000; }},
+        {"it has not discovered this replica",
+         [](model::SentinelDetails& word) { word.replicas.erase(word.replicas.begin()); }},
         {"it never responded to INFO",
-         [](SentinelWord& word) { word.replicas[0].id.clear(), word.replicas[0].offset.reset(); }}};
+         [](model::SentinelDetails& word) { word.replicas[0].id.clear(), word.replicas[0].offset.reset(); }}};
     for (const Case& one : cases) {
         CAPTURE(one.why);
         DeadMaster world;
         world.each(one.spoil);
         CHECK(why_not(world, second) == one.why);
-        CHECK(elections(world.facts)[0].choice == third);
-        CHECK(promoter_of(outlook(world.facts), second).empty());
-        const auto checks = emergency_checks(world.facts, {}, third);
+        CHECK(elections(world.state)[0].choice == third);
+        CHECK(promoter_of(outlook(world.state), second).empty());
+        const auto checks = emergency_checks(world.state, {}, third);
         REQUIRE(checks);
         CHECK(verdict(*checks, "sentinel-candidate", second) ==
               "warn: 10.0.1.1:26379, 10.0.1.2:26379, 10.0.1.3:26379: " + std::string(one.why));
@@ -117,7 +122,7 @@ TEST_CASE("Sentinels are waited for where they act, and nowhere else") {
     };
     const auto down_for = [](int64_t ms) {
         return [ms](DeadMaster& world) {
-            world.each([ms](SentinelWord& word) {
+            world.each([ms](model::SentinelDetails& word) {
                 word.master.flags = "master,s_down";
                 word.master.s_down_ms = ms;
             });
@@ -126,7 +131,7 @@ TEST_CASE("Sentinels are waited for where they act, and nowhere else") {
     const Case cases[] = {
         {"the Sentinels will not mark the master as down for another 55 s", [](DeadMaster&) {}},
         {"wait 13000: enough Sentinels mark the master as down, or will soon",
-         [](DeadMaster& world) { world.each([](SentinelWord& word) { word.master.ping_age_ms = 59'000; }); }},
+         [](DeadMaster& world) { world.each([](model::SentinelDetails& word) { word.master.ping_age_ms = 59'000; }); }},
         {"wait 11000: enough Sentinels mark the master as down, or will soon", down_for(1'000)},
         {"the Sentinels have considered the master down for 30 s without starting a failover (after a failed attempt "
          "they wait "
@@ -137,25 +142,25 @@ TEST_CASE("Sentinels are waited for where they act, and nowhere else") {
         {"the Sentinels cannot agree on a failover: NOQUORUM",
          [&](DeadMaster& world) {
              down_for(1'000)(world);
-             world.each([](SentinelWord& word) { word.quorum = fail(ErrorCode::server, "NOQUORUM"); });
+             world.each([](model::SentinelDetails& word) { word.quorum = fail(ErrorCode::server, "NOQUORUM"); });
          }},
         {"no Sentinel has an eligible replica",
          [&](DeadMaster& world) {
              down_for(1'000)(world);
-             world.each([](SentinelWord& word) {
+             world.each([](model::SentinelDetails& word) {
                  for (auto& replica : word.replicas) replica.priority = 0;
              });
          }},
         {"too few Sentinels mark the master as down",
          [](DeadMaster& world) {
-             for (size_t i : {0, 1}) world.facts.sentinels[i].word = fail(ErrorCode::timeout, "no answer");
+             for (size_t i : {0, 1}) world.state.sentinels[i].details = fail(ErrorCode::timeout, "no answer");
          }},
         // A process that lives and has lost its role: they hear it, and doubt its role in time.
         {"the Sentinels will not mark the master as down for another 60 s",
          [](DeadMaster& world) {
-             world.facts.lost_role = true;
+             world.state.masters.lost_role = true;
              world.node(dead).view = world.view(second);
-             world.each([](SentinelWord& word) {
+             world.each([](model::SentinelDetails& word) {
                  word.master.reported_role = "slave";
                  word.master.reported_role_ms = 20'000;
              });
@@ -165,7 +170,7 @@ TEST_CASE("Sentinels are waited for where they act, and nowhere else") {
         CAPTURE(one.what);
         DeadMaster world;
         one.change(world);
-        const Outlook seen = outlook(world.facts);
+        const Outlook seen = outlook(world.state);
         const std::string said =
             seen.awaited ? "wait " + std::to_string(seen.awaited->at_most.count()) + ": " + seen.awaited->what
                          : seen.idle;
@@ -175,13 +180,13 @@ TEST_CASE("Sentinels are waited for where they act, and nowhere else") {
 
 TEST_CASE("Nothing is begun beside a failover of theirs, unless it never began") {
     DeadMaster world;
-    world.each([](SentinelWord& word) {
+    world.each([](model::SentinelDetails& word) {
         word.master.flags = "master,s_down";
         word.master.s_down_ms = 1'000;
     });
     SwitchOptions options;
     const auto calm = [&] {
-        return verdict(*emergency_checks(world.facts, options, third), "sentinel-calm").substr(0, 5);
+        return verdict(*emergency_checks(world.state, options, third), "sentinel-calm").substr(0, 5);
     };
     CHECK(calm() == "block");
     options.only_plan = true;
@@ -195,17 +200,15 @@ TEST_CASE("Nothing is begun beside a failover of theirs, unless it never began")
 
 TEST_CASE("A node that lost its role is the master that is replaced") {
     DeadMaster world;
-    world.node(dead) = world.node(second);
-    world.view(dead).master_host = "127.0.0.1";
+    world.node(dead).view = replica_view("run-0", "127.0.0.1", 6379);
+    make_healthy(world.node(dead));
     world.view(dead).link_up = false;
-    world.facts.picture.nodes[0].master_node = dead;
-    for (size_t i : {1, 2}) world.facts.picture.nodes[i].master_node = dead;
-    find_master(world.facts);
-    CHECK(world.facts.master.empty());
-    find_lost_master(world.facts);
-    CHECK(world.facts.master == dead);
-    CHECK(world.facts.lost_role);
-    const auto checks = emergency_checks(world.facts, {}, third);
+    model::rejoin(world.state);
+    CHECK(world.state.masters.current.empty());
+    find_lost_master(world.state);
+    CHECK(world.state.masters.current == dead);
+    CHECK(world.state.masters.lost_role);
+    const auto checks = emergency_checks(world.state, {}, third);
     REQUIRE(checks);
     CHECK(verdict(*checks, "master-answers") ==
           "ok: 10.0.0.1:6379 was restarted as a replica of 127.0.0.1:6379, and no other node became the master");
@@ -214,7 +217,7 @@ TEST_CASE("A node that lost its role is the master that is replaced") {
         CAPTURE(check.value);
         CHECK_FALSE(refuses(check));
     }
-    SwitchInput input = switch_input_for(world.facts, third);
+    SwitchInput input = switch_input_for(world.state, third);
     input.watch->leader = "10.0.1.1:26379";
     input.watch->keep_others_out = false;
     const Plan plan = plan_emergency_by_sentinel(input, {});
@@ -225,38 +228,36 @@ TEST_CASE("A node that lost its role is the master that is replaced") {
 
 TEST_CASE("In a circle it is the one that all Sentinels call the master that lost its role") {
     DeadMaster world;
-    world.node(dead) = world.node(second);
+    world.node(dead).view = replica_view("run-0", "127.0.0.1", 6379);
+    make_healthy(world.node(dead));
     world.view(dead).link_up = false;
     world.view(dead).master_host = "10.0.0.2";
     world.view(dead).run_id = std::string(40, 'd');
-    auto& picture = world.facts.picture;
-    picture.nodes[0].master_node = second;
-    for (size_t i : {1, 2}) picture.nodes[i].master_node = dead;
+    auto& state = world.state;
     const auto lost = [&] {
-        world.facts.master.clear();
-        world.facts.lost_role = false;
-        find_lost_master(world.facts);
-        return world.facts.master;
+        model::rejoin(world.state);
+        find_lost_master(world.state);
+        return world.state.masters.current;
     };
-    picture.sentinels.resize(2);
-    for (topology::SentinelPicture& sentinel : picture.sentinels) {
+    state.sentinels.resize(2);
+    for (SentinelState& sentinel : state.sentinels) {
         sentinel.master.emplace();
         sentinel.master_node = dead;
     }
     CHECK(lost() == dead);
-    CHECK(world.facts.lost_role);
-    picture.sentinels[1].master_node = second;
+    CHECK(world.state.masters.lost_role);
+    state.sentinels[1].master_node = second;
     CHECK(lost() == "");
-    for (topology::SentinelPicture& sentinel : picture.sentinels) sentinel.master_node = second;
+    for (SentinelState& sentinel : state.sentinels) sentinel.master_node = second;
     CHECK(lost() == second);
-    for (topology::SentinelPicture& sentinel : picture.sentinels) sentinel.master.reset();
+    for (SentinelState& sentinel : state.sentinels) sentinel.master.reset();
     CHECK(lost() == "");
 }
 
 TEST_CASE("By hand the Sentinels that answer are told whom to watch") {
     DeadMaster world;
-    world.facts.sentinels[2].word = fail(ErrorCode::timeout, "no answer");
-    SwitchInput input = switch_input_for(world.facts, third);
+    world.state.sentinels[2].details = fail(ErrorCode::timeout, "no answer");
+    SwitchInput input = switch_input_for(world.state, third);
     input.watch->leader.clear();
     const Plan plan = plan_emergency(input, {});
     std::vector<std::string> told;

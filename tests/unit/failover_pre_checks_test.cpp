@@ -1,5 +1,5 @@
 #include "failover/checks/pre_checks.h"
-#include "tests/unit/healthy_facts.h"
+#include "tests/unit/healthy_instance.h"
 
 #include <doctest/doctest.h>
 
@@ -13,9 +13,9 @@ using namespace redisctl::testing;
 
 namespace {
 
-std::vector<Check> checks_of(const Facts& facts, const SwitchOptions& options = {},
+std::vector<Check> checks_of(const InstanceState& state, const SwitchOptions& options = {},
                              const std::string& target = "redis-1") {
-    const auto checks = pre_checks(facts, options, target);
+    const auto checks = pre_checks(state, options, target);
     REQUIRE(checks);
     return *checks;
 }
@@ -33,26 +33,26 @@ Error denied(const std::string& what) {
 
 struct Case {
     const char* check;
-    std::function<void(FactsWorld&)> spoil;
+    std::function<void(HealthyInstance&)> spoil;
     const char* expected;  // "verdict: value"
     const char* node = "";
 };
 
 void run(const std::vector<Case>& cases) {
     for (const Case& one : cases) {
-        FactsWorld world;
+        HealthyInstance world;
         one.spoil(world);
         CAPTURE(one.expected);
-        CHECK(verdict(checks_of(world.facts), one.check, one.node) == one.expected);
+        CHECK(verdict(checks_of(world.state), one.check, one.node) == one.expected);
     }
 }
 
 }  // namespace
 
 TEST_CASE("Nothing stands in the way of a switch between healthy nodes") {
-    FactsWorld world;
-    CHECK(world.facts.master == "redis-0");
-    const auto checks = checks_of(world.facts);
+    HealthyInstance world;
+    CHECK(world.state.masters.current == "redis-0");
+    const auto checks = checks_of(world.state);
     for (const Check& check : checks) {
         CAPTURE(check.name);
         CAPTURE(check.value);
@@ -64,9 +64,9 @@ TEST_CASE("Nothing stands in the way of a switch between healthy nodes") {
 }
 
 TEST_CASE("Each check has one name and stands there whether it is good or bad") {
-    FactsWorld world;
+    HealthyInstance world;
     std::vector<std::string> names;
-    for (const Check& check : checks_of(world.facts))
+    for (const Check& check : checks_of(world.state))
         if (names.empty() || names.back() != check.name) names.push_back(check.name);
     const std::vector<std::string> expected = {"one-master",
                                                "master-role",
@@ -161,7 +161,7 @@ TEST_CASE("The master: its state, its disk, its answers") {
          "ok: none (FAILOVER was added in 6.2)"},
         {"shutdown", [](auto& w) { w.node("redis-0").info["shutdown_in_milliseconds"] = "9000"; },
          "block: shuts down within 9000ms"},
-        {"master-read-only", [](auto& w) { w.node("redis-0").settings->values["replica-read-only"] = "no"; },
+        {"master-read-only", [](auto& w) { (*w.node("redis-0").settings)["replica-read-only"] = "no"; },
          "block: writable"},
         {"latency", [](auto& w) { w.node("redis-0").latency->p95 = Micros(50'200); },
          "warn: 50.1ms above the network latency of 0.1ms (p95 of 20 PINGs)"},
@@ -170,53 +170,53 @@ TEST_CASE("The master: its state, its disk, its answers") {
         {"latency", [](auto& w) { w.node("redis-0").latency.reset(); }, "warn: unknown: no reply to PING"},
         {"modules",
          [](auto& w) {
-             *w.node("redis-0").modules = {"search", "ReJSON"};
+             *w.node("redis-0").writing_modules = {"search", "ReJSON"};
          },
          "warn: search, ReJSON"},
-        {"modules", [](auto& w) { w.node("redis-0").modules = fail(denied("MODULE LIST")); },
+        {"modules", [](auto& w) { w.node("redis-0").writing_modules = fail(denied("MODULE LIST")); },
          "warn: unknown: NOPERM: the node does not allow this user to run MODULE LIST"},
-        {"engine", [](auto& w) { *w.node("redis-0").modules = {"search"}; },
+        {"engine", [](auto& w) { *w.node("redis-0").writing_modules = {"search"}; },
          "ok: fenced: redis-0 has modules that may write in the background: search"},
         {"engine", [](auto& w) { w.view("redis-1").version = "6.0.16"; },
          "ok: fenced: redis-1 has version 6.0.16, but FAILOVER needs 6.2"},
-        {"engine", [](auto& w) { w.node("redis-0").abilities["failover"] = Ability::denied; },
+        {"engine", [](auto& w) { w.node("redis-0").abilities["failover"] = model::Ability::denied; },
          "ok: fenced: redis-0 does not allow FAILOVER for user default"},
     });
 }
 
 TEST_CASE("The way to a node does not count as its latency") {
-    FactsWorld world;
+    HealthyInstance world;
     for (const char* name : {"redis-0", "redis-1", "redis-2"})
-        world.node(name).latency = Latency{20, Micros(80'000), Micros(90'000)};
-    CHECK(verdict(checks_of(world.facts), "latency") ==
+        world.node(name).latency = model::Latency{20, Micros(80'000), Micros(90'000)};
+    CHECK(verdict(checks_of(world.state), "latency") ==
           "ok: 10.0ms above the network latency of 80.0ms (p95 of 20 PINGs)");
-    world.node("redis-0").latency = Latency{20, Micros(140'000), Micros(150'000)};
-    CHECK(verdict(checks_of(world.facts), "latency") ==
+    world.node("redis-0").latency = model::Latency{20, Micros(140'000), Micros(150'000)};
+    CHECK(verdict(checks_of(world.state), "latency") ==
           "warn: 70.0ms above the network latency of 80.0ms (p95 of 20 PINGs)");
 }
 
 TEST_CASE("An engine that was asked for and cannot be used blocks") {
-    FactsWorld world;
-    *world.node("redis-0").modules = {"search"};
+    HealthyInstance world;
+    *world.node("redis-0").writing_modules = {"search"};
     SwitchOptions options;
     options.engine = "failover-command";
-    auto checks = checks_of(world.facts, options);
+    auto checks = checks_of(world.state, options);
     CHECK(verdict(checks, "modules") == "block: search");
     CHECK(verdict(checks, "engine") == "block: fenced: redis-0 has modules that may write in the background: search");
     options.overrides = {"modules"};
-    checks = checks_of(world.facts, options);
+    checks = checks_of(world.state, options);
     CHECK(verdict(checks, "modules") == "warn: search");
     CHECK(verdict(checks, "engine") == "ok: failover-command");
     CHECK(refusals(checks).empty());
 }
 
 TEST_CASE("--from guards against a switch that was meant for another master") {
-    FactsWorld world;
+    HealthyInstance world;
     SwitchOptions options;
     options.from = "redis-2";
-    CHECK(refusals(checks_of(world.facts, options)) == std::vector<std::string>{"from"});
+    CHECK(refusals(checks_of(world.state, options)) == std::vector<std::string>{"from"});
     options.from = "redis-0";
-    CHECK(refusals(checks_of(world.facts, options)).empty());
+    CHECK(refusals(checks_of(world.state, options)).empty());
 }
 
 TEST_CASE("The target: a replica of exactly this master, with all that it has") {
@@ -265,7 +265,7 @@ TEST_CASE("The target: a replica of exactly this master, with all that it has") 
 
 TEST_CASE("The offset gap may be large or growing, not both under a mebibyte and shrinking") {
     const auto gap = [](int64_t earlier, int64_t later) {
-        return [=](FactsWorld& w) {
+        return [=](HealthyInstance& w) {
             w.node("redis-0").earlier->offset = w.node("redis-0").later->offset = 10'000'000;
             w.node("redis-1").earlier->offset = 10'000'000 - earlier;
             w.node("redis-1").later->offset = 10'000'000 - later;
@@ -314,56 +314,56 @@ TEST_CASE("The pair: what the new master must be able to do as well as the old o
         {"reverse-login", [](auto& w) { w.node("redis-1").admits_master.reset(); }, "unknown: unknown: not tried"},
         {"rollback-login", [&](auto& w) { w.node("redis-1").admitted_by_master = fail(wrong); },
          "block: WRONGPASS: the node rejected the password"},
-        {"tls-replication", [](auto& w) { w.node("redis-0").settings->values["tls-replication"] = "yes"; },
+        {"tls-replication", [](auto& w) { (*w.node("redis-0").settings)["tls-replication"] = "yes"; },
          "block: no, but the master has yes"},
-        {"tls-replication", [](auto& w) { w.node("redis-1").settings->values["tls-replication"] = "yes"; },
+        {"tls-replication", [](auto& w) { (*w.node("redis-1").settings)["tls-replication"] = "yes"; },
          "ok: yes (the master will also be set to yes)"},
-        {"tls-replication", [](auto& w) { w.node("redis-0").settings->values.erase("tls-replication"); }, "ok: no"},
+        {"tls-replication", [](auto& w) { w.node("redis-0").settings->erase("tls-replication"); }, "ok: no"},
         {"config", [](auto& w) { w.node("redis-0").settings = fail(denied("CONFIG GET")); },
          "warn: unknown: NOPERM: the node does not allow this user to run CONFIG GET"},
-        {"maxmemory", [](auto& w) { w.node("redis-1").settings->values["maxmemory"] = "999999"; },
+        {"maxmemory", [](auto& w) { (*w.node("redis-1").settings)["maxmemory"] = "999999"; },
          "block: limit 976.6KiB, 976.6KiB in use"},
-        {"maxmemory", [](auto& w) { w.node("redis-1").settings->values["maxmemory"] = "2000000"; },
+        {"maxmemory", [](auto& w) { (*w.node("redis-1").settings)["maxmemory"] = "2000000"; },
          "warn: limit 1.9MiB, 976.6KiB in use"},
         {"maxmemory",
          [](auto& w) {
-             for (auto* n : {"redis-0", "redis-1"}) w.node(n).settings->values["maxmemory"] = "2000000";
+             for (auto* n : {"redis-0", "redis-1"}) (*w.node(n).settings)["maxmemory"] = "2000000";
          },
          "ok: limit 1.9MiB, 976.6KiB in use"},
         {"maxmemory",
          [](auto& w) {
-             for (auto* n : {"redis-0", "redis-1"}) w.node(n).settings->values["maxmemory"] = "999999";
+             for (auto* n : {"redis-0", "redis-1"}) (*w.node(n).settings)["maxmemory"] = "999999";
          },
          "ok: limit 976.6KiB, 976.6KiB in use"},
         {"maxmemory-policy",
          [](auto& w) {
-             w.node("redis-1").settings->values["maxmemory"] = "1000001";
-             w.node("redis-1").settings->values["maxmemory-policy"] = "allkeys-lru";
+             (*w.node("redis-1").settings)["maxmemory"] = "1000001";
+             (*w.node("redis-1").settings)["maxmemory-policy"] = "allkeys-lru";
          },
          "block: maxmemory-policy noeviction → allkeys-lru"},
-        {"maxmemory", [](auto& w) { w.node("redis-1").settings->values.erase("maxmemory"); },
+        {"maxmemory", [](auto& w) { w.node("redis-1").settings->erase("maxmemory"); },
          "unknown: unknown: the server has no setting maxmemory"},
-        {"maxmemory-policy", [](auto& w) { w.node("redis-1").settings->values["maxmemory-policy"] = "allkeys-lru"; },
+        {"maxmemory-policy", [](auto& w) { (*w.node("redis-1").settings)["maxmemory-policy"] = "allkeys-lru"; },
          "warn: maxmemory-policy noeviction → allkeys-lru"},
         {"persistence",
          [](auto& w) {
-             w.node("redis-1").settings->values["save"] = "3600 1";
-             w.node("redis-1").settings->values["appendonly"] = "yes";
+             (*w.node("redis-1").settings)["save"] = "3600 1";
+             (*w.node("redis-1").settings)["appendonly"] = "yes";
          },
          "warn: appendonly no → yes; save (empty) → 3600 1"},
         {"backlog-size", [](auto& w) { w.node("redis-0").later->offset += 60'000; }, "warn: 1MiB, writes 195.3KiB/s"},
         {"backlog-size", [](auto& w) { w.node("redis-0").later->offset += 30'000; }, "ok: 1MiB, writes 97.7KiB/s"},
         {"backlog-size", [](auto& w) { w.node("redis-0").later.reset(); },
          "warn: unknown: the write rate could not be measured"},
-        {"maxclients", [](auto& w) { w.node("redis-1").settings->values["maxclients"] = "41"; },
+        {"maxclients", [](auto& w) { (*w.node("redis-1").settings)["maxclients"] = "41"; },
          "block: 41; the master has 10 clients"},
-        {"maxclients", [](auto& w) { w.node("redis-1").settings->values["maxclients"] = "42"; },
+        {"maxclients", [](auto& w) { (*w.node("redis-1").settings)["maxclients"] = "42"; },
          "ok: 42; the master has 10 clients"},
-        {"min-replicas", [](auto& w) { w.node("redis-1").settings->values["min-replicas-to-write"] = "3"; },
+        {"min-replicas", [](auto& w) { (*w.node("redis-1").settings)["min-replicas-to-write"] = "3"; },
          "block: 3 required, 2 remaining"},
-        {"min-replicas", [](auto& w) { w.node("redis-1").settings->values["min-replicas-to-write"] = "2"; },
+        {"min-replicas", [](auto& w) { (*w.node("redis-1").settings)["min-replicas-to-write"] = "2"; },
          "ok: 2 required, 2 remaining"},
-        {"settings", [](auto& w) { w.node("redis-1").settings->values["timeout"] = "300"; }, "warn: timeout 0 → 300"},
+        {"settings", [](auto& w) { (*w.node("redis-1").settings)["timeout"] = "300"; }, "warn: timeout 0 → 300"},
         {"config", [](auto& w) { w.node("redis-1").settings = fail(denied("CONFIG GET")); },
          "warn: unknown: NOPERM: the node does not allow this user to run CONFIG GET"},
     });
@@ -371,69 +371,71 @@ TEST_CASE("The pair: what the new master must be able to do as well as the old o
 
 TEST_CASE("The surroundings: who else is at work, and what our user may do") {
     run({
-        {"commands", [](auto& w) { w.node("redis-0").abilities["client|kill"] = Ability::missing; },
+        {"commands", [](auto& w) { w.node("redis-0").abilities["client|kill"] = model::Ability::missing; },
          "block: renamed or disabled: client|kill", "redis-0"},
         {"commands",
          [](auto& w) {
-             w.node("redis-1").user = "ops";
-             w.node("redis-1").abilities["wait"] = Ability::denied;
+             w.node("redis-1").own_user = "ops";
+             w.node("redis-1").abilities["wait"] = model::Ability::denied;
          },
          "block: not allowed for ops: wait", "redis-1"},
         {"commands", [](auto& w) { w.node("redis-2").abilities.clear(); },
          "unknown: unknown: the server does not report replicaof", "redis-2"},
         // Not needed as long as FAILOVER can be used.
-        {"commands", [](auto& w) { w.node("redis-0").abilities["config|set"] = Ability::denied; }, "ok: all",
+        {"commands", [](auto& w) { w.node("redis-0").abilities["config|set"] = model::Ability::denied; }, "ok: all",
          "redis-0"},
         {"commands",
          [](auto& w) {
-             w.node("redis-0").abilities["config|set"] = w.node("redis-0").abilities["failover"] = Ability::denied;
+             w.node("redis-0").abilities["config|set"] = w.node("redis-0").abilities["failover"] =
+                 model::Ability::denied;
          },
          "block: not allowed for default: config|set", "redis-0"},
         {"other-nodes", [](auto& w) { w.silence("redis-2"); }, "block: redis-2: no connection in time"},
-        {"other-redisctl", [](auto& w) { w.node("redis-2").company->operations = {"redisctl:0123456789ab"}; },
+        {"other-redisctl", [](auto& w) { w.node("redis-2").connections->operations = {"redisctl:0123456789ab"}; },
          "block: redisctl:0123456789ab"},
-        {"other-redisctl", [](auto& w) { w.node("redis-2").company = fail(denied("CLIENT LIST")); },
+        {"other-redisctl", [](auto& w) { w.node("redis-2").connections = fail(denied("CLIENT LIST")); },
          "unknown: unknown: redis-2: NOPERM: the node does not allow this user to run CLIENT LIST"},
-        {"sentinels", [](auto& w) { w.node("redis-0").company->sentinels = {"sentinel-1-cmd"}; },
+        {"sentinels", [](auto& w) { w.node("redis-0").connections->sentinels = {"sentinel-1-cmd"}; },
          "block: sentinel-1-cmd"},
-        {"sentinels", [](auto& w) { w.node("redis-0").company->listeners = 3; }, "block: 3 hello subscribers on redis-0"},
-        {"sentinels", [](auto& w) { w.facts.picture.system = "spotahome"; }, "block: spotahome"},
+        {"sentinels", [](auto& w) { w.node("redis-0").connections->listeners = 3; },
+         "block: 3 hello subscribers on redis-0"},
+        {"sentinels", [](auto& w) { w.state.system = "spotahome"; }, "block: spotahome"},
         {"cluster-mode", [](auto& w) { w.view("redis-0").mode = "cluster"; }, "block: redis-0"},
         {"cluster-mode", [](auto& w) { w.node("redis-2").info["cluster_enabled"] = "1"; }, "block: redis-2"},
-        {"system", [](auto& w) { w.facts.picture.system = "bitnami-replication"; }, "warn: bitnami-replication"},
+        {"system", [](auto& w) { w.state.system = "bitnami-replication"; }, "warn: bitnami-replication"},
     });
 }
 
 TEST_CASE("Kubernetes: pods, roll-outs, machines, rights") {
     const Error forbidden{ErrorCode::forbidden, "we may not get nodes", {}, "let an administrator add a rule", {}};
     run({
-        {"pod", [](auto& w) { const_cast<kube::Pod*>(w.facts.instance.pods[1])->ready = false; },
-         "block: Running, not Ready", "redis-1"},
-        {"pod", [](auto& w) { w.facts.instance.pods.clear(); }, "unknown: unknown: it has no pod", "redis-0"},
-        {"terminating", [](auto& w) { w.facts.kubernetes->terminating = {"redis-3"}; }, "block: redis-3"},
-        {"rollout", [](auto& w) { w.facts.kubernetes->workloads->front().generation = 2; },
+        {"pod", [](auto& w) { const_cast<kube::Pod*>(w.state.pods[1])->ready = false; }, "block: Running, not Ready",
+         "redis-1"},
+        {"pod", [](auto& w) { w.state.pods.clear(); }, "unknown: unknown: it has no pod", "redis-0"},
+        {"terminating", [](auto& w) { w.state.kubernetes->terminating = {"redis-3"}; }, "block: redis-3"},
+        {"rollout", [](auto& w) { w.state.kubernetes->workloads->front().generation = 2; },
          "block: redis: its controller has not observed the latest change yet"},
         {"rollout",
          [](auto& w) {
-             auto& set = w.facts.kubernetes->workloads->front();
+             auto& set = w.state.kubernetes->workloads->front();
              set.update_revision = "redis-2";
              set.updated_replicas = 1;
          },
          "block: redis: 1 of 3 pods updated, 3 ready"},
-        {"rollout", [&](auto& w) { w.facts.kubernetes->workloads = fail(forbidden); },
+        {"rollout", [&](auto& w) { w.state.kubernetes->workloads = fail(forbidden); },
          "unknown: unknown: we may not get nodes"},
-        {"k8s-node", [](auto& w) { w.facts.kubernetes->k8s_nodes.at("n1")->unschedulable = true; },
+        {"k8s-node", [](auto& w) { w.state.kubernetes->k8s_nodes.at("n1")->unschedulable = true; },
          "block: n1: cordoned"},
         {"k8s-node",
          [](auto& w) {
-             auto& n = *w.facts.kubernetes->k8s_nodes.at("n1");
+             auto& n = *w.state.kubernetes->k8s_nodes.at("n1");
              n.ready = "Unknown";
              n.taints = {{"a", "", "NoSchedule"}, {"b", "", "NoExecute"}};
          },
          "block: n1: not Ready, taint b:NoExecute"},
-        {"k8s-node", [&](auto& w) { w.facts.kubernetes->k8s_nodes.at("n1") = fail(forbidden); },
+        {"k8s-node", [&](auto& w) { w.state.kubernetes->k8s_nodes.at("n1") = fail(forbidden); },
          "warn: unknown: we may not get nodes"},
-        {"k8s-node", [](auto& w) { w.facts.kubernetes->k8s_nodes.clear(); },
+        {"k8s-node", [](auto& w) { w.state.kubernetes->k8s_nodes.clear(); },
          "unknown: unknown: the pod is not scheduled to a Kubernetes node"},
         {"disruption-budget",
          [](auto& w) {
@@ -441,57 +443,55 @@ TEST_CASE("Kubernetes: pods, roll-outs, machines, rights") {
              b.meta.name = "redis";
              b.current_healthy = 2;
              b.desired_healthy = 3;
-             w.facts.kubernetes->budgets->push_back(b);
+             w.state.kubernetes->budgets->push_back(b);
          },
          "warn: redis: 2 of 3 healthy, 0 more may be disrupted"},
-        {"disruption-budget", [&](auto& w) { w.facts.kubernetes->budgets = fail(forbidden); },
+        {"disruption-budget", [&](auto& w) { w.state.kubernetes->budgets = fail(forbidden); },
          "warn: unknown: we may not get nodes"},
         // Older than the truth: the master is at home.
         {"drift",
-         [](auto& w) {
-             w.facts.instance.services[0].meta.annotations["redisctl.io/drift"] = "redis-2 instead of redis-0";
-         },
+         [](auto& w) { w.state.services[0].meta.annotations["redisctl.io/drift"] = "redis-2 instead of redis-0"; },
          "ok: the master is on the chart's initial master pod"},
-        {"lock", [](auto& w) { w.facts.kubernetes->lock_holder = "me@there/1/x"; }, "block: held by me@there/1/x"},
-        {"lock", [&](auto& w) { w.facts.kubernetes->lock_holder = fail(forbidden); },
+        {"lock", [](auto& w) { w.state.kubernetes->lock_holder = "me@there/1/x"; }, "block: held by me@there/1/x"},
+        {"lock", [&](auto& w) { w.state.kubernetes->lock_holder = fail(forbidden); },
          "unknown: unknown: we may not get nodes"},
-        {"permissions", [](auto& w) { w.facts.kubernetes->reviews[0].permission = kube::Permission::denied; },
+        {"permissions", [](auto& w) { w.state.kubernetes->reviews[0].permission = kube::Permission::denied; },
          "block: denied: patch services"},
         {"permissions",
          [](auto& w) {
-             w.facts.kubernetes->reviews[0].permission = kube::Permission::unknown;
-             w.facts.kubernetes->reviews[0].reason = "timeout";
+             w.state.kubernetes->reviews[0].permission = kube::Permission::unknown;
+             w.state.kubernetes->reviews[0].reason = "timeout";
          },
          "unknown: unknown: patch services (timeout)"},
-        {"credentials", [](auto& w) { w.facts.kubernetes->credential_seconds = 299; }, "block: valid for 299s"},
-        {"credentials", [](auto& w) { w.facts.kubernetes->credential_seconds = 300; }, "ok: valid for 300s"},
+        {"credentials", [](auto& w) { w.state.kubernetes->credential_seconds = 299; }, "block: valid for 299s"},
+        {"credentials", [](auto& w) { w.state.kubernetes->credential_seconds = 300; }, "ok: valid for 300s"},
     });
 }
 
 TEST_CASE("A master that is away from home may be switched back without being asked twice") {
-    FactsWorld world;
+    HealthyInstance world;
     world.world.promote("redis-1");
     world.world.follow("redis-0", "redis-1");
     world.world.follow("redis-2", "redis-1");
     world.renew();
-    world.facts.instance.services[0].meta.annotations["redisctl.io/drift"] = "redis-1 instead of redis-0";
-    CHECK(world.facts.master == "redis-1");
-    CHECK(verdict(checks_of(world.facts, {}, "redis-0"), "drift") == "ok: redis-1 instead of redis-0");
-    CHECK(verdict(checks_of(world.facts, {}, "redis-2"), "drift") == "block: redis-1 instead of redis-0");
+    world.state.services[0].meta.annotations["redisctl.io/drift"] = "redis-1 instead of redis-0";
+    CHECK(world.state.masters.current == "redis-1");
+    CHECK(verdict(checks_of(world.state, {}, "redis-0"), "drift") == "ok: redis-1 instead of redis-0");
+    CHECK(verdict(checks_of(world.state, {}, "redis-2"), "drift") == "block: redis-1 instead of redis-0");
 }
 
 TEST_CASE("A denied permission comes with the rule to add") {
-    FactsWorld world;
-    world.facts.kubernetes->reviews[0].permission = kube::Permission::denied;
-    for (const Check& check : checks_of(world.facts)) {
+    HealthyInstance world;
+    world.state.kubernetes->reviews[0].permission = kube::Permission::denied;
+    for (const Check& check : checks_of(world.state)) {
         if (check.name == "permissions")
             CHECK(check.hint == "add to the Role: {apiGroups: [\"\"], resources: [services], verbs: [patch]}");
     }
 }
 
 TEST_CASE("Without Kubernetes nothing is said of it") {
-    FactsWorld world(std::vector<net::HostPort>{{"127.0.0.1", 7001}, {"127.0.0.1", 7002}});
-    const auto checks = checks_of(world.facts, {}, "127.0.0.1:7002");
+    HealthyInstance world(std::vector<net::HostPort>{{"127.0.0.1", 7001}, {"127.0.0.1", 7002}});
+    const auto checks = checks_of(world.state, {}, "127.0.0.1:7002");
     CHECK(refusals(checks).empty());
     CHECK_THROWS(verdict(checks, "rollout"));
     CHECK(verdict(checks, "target-announced") == "ok: 127.0.0.1:7002");
@@ -499,9 +499,9 @@ TEST_CASE("Without Kubernetes nothing is said of it") {
 
 TEST_CASE("Only a refused login is blamed on the password") {
     const auto hint_after = [](ErrorCode code) {
-        FactsWorld world;
+        HealthyInstance world;
         world.node("redis-1").admitted_by_master = fail(code, "no");
-        const auto checks = checks_of(world.facts, {});
+        const auto checks = checks_of(world.state, {});
         return std::ranges::find_if(checks, [](const auto& one) { return one.name == "rollback-login"; })->hint;
     };
     CHECK(hint_after(ErrorCode::unauthenticated).starts_with("redisctl password sync"));
@@ -509,24 +509,24 @@ TEST_CASE("Only a refused login is blamed on the password") {
 }
 
 TEST_CASE("An override turns a refusal into a warning, and only that") {
-    FactsWorld world;
-    world.node("redis-1").settings->values["maxmemory"] = "1";
+    HealthyInstance world;
+    (*world.node("redis-1").settings)["maxmemory"] = "1";
     world.node("redis-0").latency.reset();
     SwitchOptions options;
-    CHECK(refusals(checks_of(world.facts, options)) == std::vector<std::string>{"maxmemory"});
+    CHECK(refusals(checks_of(world.state, options)) == std::vector<std::string>{"maxmemory"});
     options.overrides = {"maxmemory", "background-save", "latency", "persistence"};
-    const auto checks = checks_of(world.facts, options);
+    const auto checks = checks_of(world.state, options);
     CHECK(refusals(checks).empty());
     CHECK(verdict(checks, "maxmemory") == "warn: limit 1B, 976.6KiB in use");
     for (const Check& check : checks) CHECK(check.overridden == (check.name == "maxmemory"));
 }
 
 TEST_CASE("What cannot be overridden is not, and says what can") {
-    FactsWorld world;
+    HealthyInstance world;
     const auto refused = [&](const char* name) {
         SwitchOptions options;
         options.overrides = {name};
-        const auto checks = pre_checks(world.facts, options, "redis-1");
+        const auto checks = pre_checks(world.state, options, "redis-1");
         REQUIRE_FALSE(checks);
         CHECK(checks.error().code == ErrorCode::usage);
         CHECK(checks.error().cause ==

@@ -1,8 +1,8 @@
+#include "failover/checks/pre_checks.h"
 #include "failover/engine_choice.h"
 #include "failover/planner.h"
-#include "failover/checks/pre_checks.h"
 #include "failover/switch_input.h"
-#include "tests/unit/healthy_facts.h"
+#include "tests/unit/healthy_instance.h"
 
 #include <doctest/doctest.h>
 #include <fmt/format.h>
@@ -21,12 +21,13 @@ namespace {
 using Lines = std::vector<std::string>;
 
 // Three hosts, and three Sentinels that all know the same.
-struct Watched : FactsWorld {
-    Watched() : FactsWorld(std::vector<net::HostPort>{{"10.0.0.1", 6379}, {"10.0.0.2", 6379}, {"10.0.0.3", 6379}}) {
+struct Watched : HealthyInstance {
+    Watched()
+        : HealthyInstance(std::vector<net::HostPort>{{"10.0.0.1", 6379}, {"10.0.0.2", 6379}, {"10.0.0.3", 6379}}) {
         for (const char* name : {"10.0.1.1:26379", "10.0.1.2:26379", "10.0.1.3:26379"}) {
-            SentinelFacts sentinel = watching(facts, name, 5'000, 60'000);
-            for (const char* host : {"10.0.0.2", "10.0.0.3"}) sentinel.word->replicas.push_back(remembered(host));
-            facts.sentinels.push_back(std::move(sentinel));
+            SentinelState sentinel = watching(name, 5'000, 60'000);
+            for (const char* host : {"10.0.0.2", "10.0.0.3"}) sentinel.details->replicas.push_back(remembered(host));
+            state.sentinels.push_back(std::move(sentinel));
         }
         const std::string ids[] = {std::string(40, 'a'), std::string(40, 'b'), std::string(40, 'c')};
         for (size_t i = 0; i < 3; i++) {
@@ -38,13 +39,13 @@ struct Watched : FactsWorld {
         }
     }
 
-    SentinelWord& word(size_t i) { return *facts.sentinels.at(i).word; }
+    model::SentinelDetails& word(size_t i) { return *state.sentinels.at(i).details; }
     std::vector<Check> checks(SwitchOptions options = {}) {
         if (options.engine.empty() && !options.hold) options.engine = "sentinel";  // as in plan()
-        return *pre_checks(facts, options, "10.0.0.2:6379");
+        return *pre_checks(state, options, "10.0.0.2:6379");
     }
     Plan plan(const SwitchOptions& options = {}) {
-        SwitchInput input = switch_input_for(facts, "10.0.0.2:6379");
+        SwitchInput input = switch_input_for(state, "10.0.0.2:6379");
         input.operation = "3f9c1a02b7d4";
         return options.engine == "sentinel-ahead"         ? plan_failover_command(input, options)
                : options.engine == "sentinel-coordinated" ? plan_sentinel_coordinated(input, options)
@@ -78,7 +79,7 @@ TEST_CASE("Sentinels that agree make the switch, and nothing else may") {
     CHECK(verdict(world.checks(options), "sentinels") == "block: failover-command");
     options.engine = "sentinel";
     CHECK(verdict(world.checks(options), "sentinels") == "ok: sentinel");
-    world.facts.sentinels.clear();
+    world.state.sentinels.clear();
     CHECK(verdict(world.checks(options), "sentinels") == "block: no reachable Sentinel monitors the master");
 }
 
@@ -96,7 +97,7 @@ TEST_CASE("What the Sentinels could not carry through is not begun") {
          "block: the Sentinels have different epochs: 7, 8"},
         {"sentinel-agreement", [](auto& w) { w.word(2).master.name = "other"; },
          "block: the Sentinels use different master names: mymaster and other"},
-        {"sentinel-agreement", [&](auto& w) { w.facts.sentinels[0].word = fail(dead); },
+        {"sentinel-agreement", [&](auto& w) { w.state.sentinels[0].details = fail(dead); },
          "block: 10.0.1.1:26379: no connection"},
         {"sentinel-quorum", [](auto& w) { w.word(0).quorum = fail(ErrorCode::server, "NOQUORUM 1 usable Sentinels"); },
          "block: 10.0.1.1:26379: NOQUORUM 1 usable Sentinels"},
@@ -205,17 +206,17 @@ TEST_CASE("Ahead of the Sentinels only where each of them can be told, and nobod
          "warn: 10.0.1.3:26379 has not discovered 10.0.1.2:26379"},
         {"sentinel-peers",
          [](auto& w) {
-             w.facts.sentinels.resize(1);
-             w.facts.instance.sentinels.resize(1);
+             w.state.sentinels.resize(1);
+             w.state.sentinels.resize(1);
              w.word(0).memory->sentinels.clear();
          },
          "ok: 1"},
-        {"sentinel-peers", [](auto& w) { w.facts.sentinels[1].hello_refusal = "NOPERM"; },
+        {"sentinel-peers", [](auto& w) { w.state.sentinels[1].hello_refusal = "NOPERM"; },
          "block: 10.0.1.2:26379: NOPERM"},
         {"sentinel-peers", [](auto& w) { w.word(0).memory = fail(ErrorCode::forbidden, "NOPERM"); },
          "warn: 10.0.1.1:26379: NOPERM; 10.0.1.2:26379 lists 10.0.1.1:26379, which was not queried; 10.0.1.3:26379 "
          "lists 10.0.1.1:26379, which was not queried"},
-        {"engine", [](auto& w) { w.node("10.0.0.1:6379").abilities["failover"] = Ability::missing; },
+        {"engine", [](auto& w) { w.node("10.0.0.1:6379").abilities["failover"] = model::Ability::missing; },
          "block: fenced: 10.0.0.1:6379 does not support FAILOVER: it is renamed or disabled"},
     };
     for (const Case& one : cases) {
@@ -228,7 +229,7 @@ TEST_CASE("Ahead of the Sentinels only where each of them can be told, and nobod
     old_sentinel.word(0).memory->my_id.clear();
     CHECK(verdict(old_sentinel.checks(ahead()), "sentinel-peers").find("10.0.1.1:26379 does not report its id") !=
           std::string::npos);
-    world.facts.sentinels.clear();
+    world.state.sentinels.clear();
     CHECK(verdict(world.checks(ahead()), "sentinels") == "block: no reachable Sentinel monitors the master");
 }
 
@@ -261,12 +262,12 @@ namespace {
 struct Coordinating : Watched {
     Coordinating() {
         for (size_t i = 0; i < 3; i++) word(i).server = "valkey", word(i).version = "9.1.2";
-        NodeFacts& master = node("10.0.0.1:6379");
-        master.company->sentinel_users = {"watcher"};
+        NodeState& master = node("10.0.0.1:6379");
+        master.connections->sentinel_users = {"watcher"};
         for (const char* command : {"failover", "client|pause", "client|unpause"})
-            master.sentinel_abilities[command] = Ability::yes;
+            master.sentinel_abilities[command] = model::Ability::yes;
     }
-    std::string why_not() { return why_no_coordination(facts, "10.0.0.2:6379"); }
+    std::string why_not() { return why_no_coordination(state, "10.0.0.2:6379"); }
 };
 
 SwitchOptions coordinated() {
@@ -294,10 +295,10 @@ TEST_CASE("Coordinated only where every Sentinel knows it and may do it") {
          "10.0.1.3:26379 is redis 9.1.2, but COORDINATED needs Valkey 9.0"},
         {[](auto& w) { w.word(0).version = "9.1.0"; },
          "10.0.1.1:26379 runs Valkey 9.1.0, which crashes when its connection to the old master is closed"},
-        {[&](auto& w) { w.facts.sentinels[2].word = fail(dead); }, "10.0.1.3:26379 does not respond"},
-        {[](auto& w) { w.node("10.0.0.1:6379").abilities["failover"] = Ability::missing; },
+        {[&](auto& w) { w.state.sentinels[2].details = fail(dead); }, "10.0.1.3:26379 does not respond"},
+        {[](auto& w) { w.node("10.0.0.1:6379").abilities["failover"] = model::Ability::missing; },
          "10.0.0.1:6379 does not support FAILOVER: it is renamed or disabled"},
-        {[](auto& w) { w.node("10.0.0.1:6379").sentinel_abilities["failover"] = Ability::denied; },
+        {[](auto& w) { w.node("10.0.0.1:6379").sentinel_abilities["failover"] = model::Ability::denied; },
          "the Sentinels lack the ACL permissions +failover on 10.0.0.1:6379 (user watcher)"},
         {[](auto& w) { w.node("10.0.0.1:6379").sentinel_abilities.clear(); },
          "10.0.0.1:6379 does not report the Sentinels' permissions"},
@@ -349,7 +350,7 @@ TEST_CASE("Held: a pause in place of the fence, which it becomes when the promot
 TEST_CASE("Every engine moves a Service after it notifies the Sentinels, and before it closes the clients") {
     for (const auto planner : {plan_failover_command, plan_sentinel, plan_sentinel_coordinated}) {
         Watched world;
-        SwitchInput input = switch_input_for(world.facts, "10.0.0.2:6379");
+        SwitchInput input = switch_input_for(world.state, "10.0.0.2:6379");
         input.services = {{"store", {{"pod", "store-0"}}, {{"pod", "store-1"}}}};
         const Lines order = ids(planner(input, {}));
         CHECK(std::ranges::find(order, "tell-sentinels") < std::ranges::find(order, "route-store"));
@@ -388,6 +389,6 @@ TEST_CASE("Held only for less time than Sentinels wait for an answer, and only w
     for (const char* engine : {"fenced", "failover-command", "sentinel-ahead", "sentinel-coordinated"})
         CHECK(verdict(world.checks(held(engine, 1'000)), "hold") ==
               fmt::format("block: --hold works only with --engine sentinel, not {}", engine));
-    world.facts.sentinels.clear();
+    world.state.sentinels.clear();
     CHECK(verdict(world.checks(held("", 3'000)), "hold") == "block: no reachable Sentinel monitors the master");
 }

@@ -161,8 +161,8 @@ TEST_CASE("What stands beside Redis and is none is left out") {
     REQUIRE(full_names(inventory) == Names{"default/redis"});
     CHECK(names(inventory.instances[0].nodes) == Names{"redis-0"});
     CHECK(inventory.instances[0].pods.size() == 1);
-    REQUIRE(inventory.pods.size() == 2);  // who changes something asks whether a pod is being deleted
-    CHECK(inventory.pods[1].meta.terminating);
+    REQUIRE(inventory.pods->servers.size() == 2);  // who changes something asks whether a pod is being deleted
+    CHECK(inventory.pods->servers[1].meta.terminating);
     CHECK(names(inventory.instances[0].leaving) == Names{"redis-5"});
 }
 

@@ -39,7 +39,7 @@ struct Guarded {
         }
     }
 
-    void poll(const std::string& routed_to = {}) { guard.observe(world.instance(), world.look(), routed_to); }
+    void poll(const std::string& routed_to = {}) { guard.observe(world.look(), routed_to); }
 
     // The judgement after one more poll: "attach NODE" and "CODE NODE: cause".
     Lines judge(OwnWrites writes = {false, 0}) {
@@ -144,7 +144,7 @@ TEST_CASE("A second master with keys and an unrelated history that was never see
     world.follow("redis-2", "redis-1");
     world.view("redis-0").replid = history_b;
     Guard guard;
-    guard.observe(world.instance(), world.look(), "redis-1");
+    guard.observe(world.look(), "redis-1");
     REQUIRE(guard.suspects() == Lines{"redis-0"});
     const std::map<std::string, Result<OwnWrites>> keys{{"redis-0", OwnWrites{false, 3}}},
         empty{{"redis-0", OwnWrites{false, 0}}};
@@ -221,10 +221,10 @@ TEST_CASE("The guard follows an external switchover") {
 TEST_CASE("While the master is on its home pod, a second master only raises an alarm") {
     World world(sb_replica());
     Guard guard;
-    guard.observe(world.instance(), world.look(), {});
+    guard.observe(world.look(), {});
     CHECK(guard.at_home());
     world.promote("redis-2");
-    guard.observe(world.instance(), world.look(), {});
+    guard.observe(world.look(), {});
     CHECK(Guarded::lines(guard.judge({{"redis-2", OwnWrites{false, 0}}})) == Lines{"TWO_MASTERS redis-2: "});
 }
 
@@ -248,7 +248,7 @@ TEST_CASE("An outage lasts as long as nobody hears the master, and says what wou
     Outage outage;
     TimePoint now = SteadyClock::now();
     const auto poll = [&] {
-        outage.observe(world.instance(), world.look(), world.answers(), now += Millis(1'000));
+        outage.observe(world.look(), now += Millis(1'000));
         return outage.remedy();
     };
     const auto link = [&](const std::string& replica, bool up, std::optional<int64_t> heard_seconds_ago) {
@@ -290,11 +290,11 @@ TEST_CASE("A guard that starts beside two masters follows the Services, or nobod
     World world(sb_replica());
     world.promote("redis-1");
     Guard guard;
-    guard.observe(world.instance(), world.look(), {});
+    guard.observe(world.look(), {});
     CHECK(guard.master().empty());
     CHECK(Guarded::lines(guard.judge({})) == Lines{"NO_MASTER : redis-0, redis-1 are masters, and the Services do not "
                                                    "route to exactly one of them; the guard never promotes a node"});
-    guard.observe(world.instance(), world.look(), "redis-1");
+    guard.observe(world.look(), "redis-1");
     CHECK(guard.master() == "redis-1");
     CHECK(guard.suspects() == Lines{"redis-0"});
 }

@@ -2,7 +2,7 @@
 #include "heal/diagnosis.h"
 #include "heal/heal_planner.h"
 #include "heal/resync.h"
-#include "tests/unit/healthy_facts.h"
+#include "tests/unit/healthy_instance.h"
 
 #include <doctest/doctest.h>
 
@@ -27,18 +27,18 @@ DivergentWrites divergent(const std::string& node, const std::string& versus, in
 }
 
 // Three pods of the chart, of which redis-1 was promoted by hand; each node holds keys.
-struct SplitWorld : FactsWorld {
+struct SplitWorld : HealthyInstance {
     SplitWorld() {
         world.promote("redis-1");
         renew();
-        for (NodeFacts& node : facts.nodes) node.info["db0"] = "keys=5,expires=0,avg_ttl=0";
+        for (NodeState& node : state.nodes) node.info["db0"] = "keys=5,expires=0,avg_ttl=0";
     }
 
     Diagnosis diagnosed(int64_t only_0, int64_t only_1, const std::string& keep = {}) {
         input.keep = keep;
         input.divergent_writes = {divergent("redis-0", "redis-1", only_0), divergent("redis-1", "redis-0", only_1)};
-        Diagnosis diagnosis = diagnose(facts, input);
-        if (!diagnosis.survivor.empty()) facts.master = diagnosis.survivor;
+        Diagnosis diagnosis = diagnose(state, input);
+        if (!diagnosis.survivor.empty()) state.masters.current = diagnosis.survivor;
         return diagnosis;
     }
 
@@ -46,7 +46,7 @@ struct SplitWorld : FactsWorld {
         HealOptions options;
         options.operation = "3f9c1a02b7d4";
         options.directory = "/state/ops";
-        return plan_heal(facts, diagnosis, options);
+        return plan_heal(state, diagnosis, options);
     }
 
     HealInput input;
@@ -73,8 +73,8 @@ Lines names(const std::vector<Check>& checks) {
 }  // namespace
 
 TEST_CASE("A healthy instance needs no heal") {
-    FactsWorld world;
-    const Diagnosis diagnosis = diagnose(world.facts, {});
+    HealthyInstance world;
+    const Diagnosis diagnosis = diagnose(world.state, {});
     CHECK(diagnosis.healthy());
     CHECK(diagnosis.survivor == "redis-0");
     CHECK_FALSE(diagnosis.loses());
@@ -96,15 +96,15 @@ TEST_CASE("A correct replica label is kept") {
     SplitWorld world;
     const char* labels[] = {"true", "true", "false"};
     for (size_t i = 0; i < 3; i++) {
-        world.facts.instance.nodes[i].labels["isMaster"] = labels[i];
-        world.facts.picture.nodes[i].role_label = std::string("isMaster=") + labels[i];
+        world.state.nodes[i].labels["isMaster"] = labels[i];
+        world.state.nodes[i].role_label = std::string("isMaster=") + labels[i];
     }
     CHECK(ids(world.planned(world.diagnosed(0, 0))) ==
           "fence save-redis-1 demote! unlabel-redis-1 move-clients replicas-linked write");
-    world.facts.picture.nodes[1].role_label = "isMaster=false";
+    world.state.nodes[1].role_label = "isMaster=false";
     CHECK(ids(world.planned(world.diagnosed(0, 0))) == "fence save-redis-1 demote! move-clients replicas-linked write");
     // The survivor is labelled as a replica, and no pod as the master.
-    world.facts.picture.nodes[0].role_label = "isMaster=false";
+    world.state.nodes[0].role_label = "isMaster=false";
     CHECK(ids(world.planned(world.diagnosed(0, 0))) == "fence save-redis-1 demote! move-clients replicas-linked write");
 }
 
@@ -146,7 +146,7 @@ TEST_CASE("Services move before the loser is fenced, and its writes are saved be
 
 // redis-1 was the master, and its pod was recreated. The chart makes it follow redis-0, and the others still follow its
 // old address.
-struct RestartedWorld : FactsWorld {
+struct RestartedWorld : HealthyInstance {
     static constexpr const char* pod_name = "statefulset.kubernetes.io/pod-name";
 
     RestartedWorld() {
@@ -167,7 +167,7 @@ struct RestartedWorld : FactsWorld {
 
 TEST_CASE("The master's pod was recreated: a replica with data is promoted, and the loss is unknown") {
     RestartedWorld world;
-    const Diagnosis diagnosis = diagnose(world.facts, {});
+    const Diagnosis diagnosis = diagnose(world.state, {});
     CHECK(names(diagnosis.checks) == Lines{});
     CHECK(diagnosis.survivor == "redis-0");
     CHECK(diagnosis.promote);
@@ -181,20 +181,20 @@ TEST_CASE("An unknown address may be an external master, unless a pod is known t
     RestartedWorld world;
     SUBCASE("the pod is older than the broken link") { world.view("redis-1").uptime_seconds = 3600; }
     SUBCASE("the Services name different pods") {
-        for (topology::ServicePicture& service : world.facts.picture.services)
+        for (ServiceState& service : world.state.routes)
             if (service.name == "redis") service.selector = {std::string(RestartedWorld::pod_name) + "=redis-2"};
     }
     SUBCASE("the age of the broken link is unknown") {
         world.view("redis-0").link_down_seconds.reset();
     }
-    const Diagnosis diagnosis = diagnose(world.facts, {});
+    const Diagnosis diagnosis = diagnose(world.state, {});
     CHECK(names(diagnosis.checks) == Lines{"silent"});
     CHECK(diagnosis.survivor == "");
 }
 
 TEST_CASE("The value before a fence comes from the newest journal that records it") {
-    FactsWorld world;
-    world.node("redis-0").settings->values["min-replicas-to-write"] = "1000";
+    HealthyInstance world;
+    (*world.node("redis-0").settings)["min-replicas-to-write"] = "1000";
     HealInput input;
     const auto recorded = [&](const std::string& value) {
         Recorded one;
@@ -205,32 +205,32 @@ TEST_CASE("The value before a fence comes from the newest journal that records i
         return one;
     };
     input.journals = {recorded("1000"), recorded("2"), recorded("1")};
-    const Diagnosis diagnosis = diagnose(world.facts, input);
+    const Diagnosis diagnosis = diagnose(world.state, input);
     REQUIRE(diagnosis.leftovers.size() == 1);
     CHECK(diagnosis.leftovers.front().back == "2");
     CHECK_FALSE(diagnosis.leftovers.front().assumed);
     CHECK(diagnosis.problems ==
           Lines{"redis-0 has min-replicas-to-write 1000, left by an interrupted run, so its writes are blocked"});
     input.journals.clear();
-    CHECK(diagnose(world.facts, input).leftovers.front().assumed);
+    CHECK(diagnose(world.state, input).leftovers.front().assumed);
 }
 
 TEST_CASE("Sentinels that cannot be reached block the heal") {
     SplitWorld world;
-    world.node("redis-2").company->sentinels = {"sentinel-1f2e3d4c-cmd"};
+    world.node("redis-2").connections->sentinels = {"sentinel-1f2e3d4c-cmd"};
     const Diagnosis diagnosis = world.diagnosed(0, 0);
     CHECK(names(diagnosis.checks) == Lines{"watchers"});
     CHECK(diagnosis.checks.front().value == "sentinel-1f2e3d4c-cmd");
 }
 
 TEST_CASE("An unfinished operation blocks the heal") {
-    FactsWorld world;
+    HealthyInstance world;
     HealInput input;
     Recorded open;
     open.operation = "3f9c1a02b7d4";
     open.last_step = "fence";
     input.journals = {open};
-    const Diagnosis diagnosis = diagnose(world.facts, input);
+    const Diagnosis diagnosis = diagnose(world.state, input);
     CHECK(diagnosis.problems == Lines{"an operation is not finished: 3f9c1a02b7d4 stopped at fence"});
     CHECK(diagnosis.checks.front().hint == "redisctl resume 3f9c1a02b7d4");
 }
@@ -239,35 +239,35 @@ TEST_CASE("A follower that cannot log in blocks the heal") {
     SplitWorld world;
     Diagnosis diagnosis = world.diagnosed(0, 0);
     world.node("redis-1").admitted_by_master = fail(ErrorCode::unauthenticated, "WRONGPASS");
-    check_logins(world.facts, diagnosis);
+    check_logins(world.state, diagnosis);
     REQUIRE(names(diagnosis.checks) == Lines{"login"});
     CHECK(diagnosis.checks.front().value == "WRONGPASS");
 }
 
 TEST_CASE("A former master that would replicate without TLS is switched to TLS") {
     SplitWorld world;
-    for (const char* name : {"redis-0", "redis-2"}) world.node(name).settings->values["tls-replication"] = "yes";
+    for (const char* name : {"redis-0", "redis-2"}) (*world.node(name).settings)["tls-replication"] = "yes";
     Diagnosis diagnosis = world.diagnosed(0, 0);
-    check_logins(world.facts, diagnosis);
+    check_logins(world.state, diagnosis);
     CHECK(names(diagnosis.checks).empty());
-    CHECK(followers_without_tls(world.facts, diagnosis) == Lines{"redis-1"});
+    CHECK(followers_without_tls(world.state, diagnosis) == Lines{"redis-1"});
     // In the opposite case the user must decide which setting is right.
-    for (const char* name : {"redis-0", "redis-2"}) world.node(name).settings->values["tls-replication"] = "no";
-    world.node("redis-1").settings->values["tls-replication"] = "yes";
-    check_logins(world.facts, diagnosis);
+    for (const char* name : {"redis-0", "redis-2"}) (*world.node(name).settings)["tls-replication"] = "no";
+    (*world.node("redis-1").settings)["tls-replication"] = "yes";
+    check_logins(world.state, diagnosis);
     REQUIRE(names(diagnosis.checks) == Lines{"tls-replication"});
     CHECK(diagnosis.checks.front().hint == "run CONFIG SET tls-replication no on redis-1");
-    CHECK(followers_without_tls(world.facts, diagnosis).empty());
+    CHECK(followers_without_tls(world.state, diagnosis).empty());
 }
 
 TEST_CASE("A linked replica is already attached, unless a full resync is requested") {
-    FactsWorld world;
+    HealthyInstance world;
     const ResyncOptions options{"redis-1", "3f9c1a02b7d4"}, full{"redis-1", "3f9c1a02b7d4", true};
-    CHECK(is_attached(world.facts, options));
-    CHECK_FALSE(is_attached(world.facts, full));
-    CHECK_FALSE(resync_risks_data(world.facts, full));
-    CHECK(verdict(resync_checks(world.facts, full), "other-copy") == "ok: redis-2");
-    const Plan plan = plan_resync(world.facts, full);
+    CHECK(is_attached(world.state, options));
+    CHECK_FALSE(is_attached(world.state, full));
+    CHECK_FALSE(resync_risks_data(world.state, full));
+    CHECK(verdict(resync_checks(world.state, full), "other-copy") == "ok: redis-2");
+    const Plan plan = plan_resync(world.state, full);
     CHECK(ids(plan) == "attach! linked");
     const std::string master = world.view("redis-1").master_host;
     CHECK(lines(plan, "attach") == Lines{"redis-1> MULTI", "redis-1> REPLICAOF NO ONE",
@@ -275,43 +275,43 @@ TEST_CASE("A linked replica is already attached, unless a full resync is request
 }
 
 TEST_CASE("A replica whose link is down gets a new one, and its history is kept") {
-    FactsWorld world;
+    HealthyInstance world;
     const ResyncOptions options{"redis-1", "3f9c1a02b7d4"};
     world.view("redis-1").link_up = false;
     world.view("redis-0").backlog_first = 1;
     world.view("redis-0").backlog_histlen = 1000;
     const std::string master = world.view("redis-1").master_host;
-    const Plan plan = plan_resync(world.facts, options);
+    const Plan plan = plan_resync(world.state, options);
     CHECK(lines(plan, "attach") == Lines{"redis-1> MULTI", "redis-1> REPLICAOF 127.0.0.1 1",
                                          "redis-1> REPLICAOF " + master + " 6379", "redis-1> EXEC"});
     CHECK(plan.notes == Lines{"the master's backlog has the missing bytes, so a partial resync is enough"});
-    CHECK_FALSE(resync_risks_data(world.facts, options));
+    CHECK_FALSE(resync_risks_data(world.state, options));
 }
 
 TEST_CASE("Erasing the only other copy, or a replica's divergent writes, needs confirmation") {
-    FactsWorld world;
+    HealthyInstance world;
     const ResyncOptions full{"redis-1", "3f9c1a02b7d4", true};
-    for (NodeFacts& node : world.facts.nodes) node.info["db0"] = "keys=5,expires=0,avg_ttl=0";
+    for (NodeState& node : world.state.nodes) node.info["db0"] = "keys=5,expires=0,avg_ttl=0";
     world.view("redis-2").link_up = false;
-    CHECK(verdict(resync_checks(world.facts, full), "other-copy") == "warn: none");
-    CHECK(resync_risks_data(world.facts, full));
+    CHECK(verdict(resync_checks(world.state, full), "other-copy") == "warn: none");
+    CHECK(resync_risks_data(world.state, full));
 
     world.view("redis-2").link_up = true;
-    CHECK_FALSE(resync_risks_data(world.facts, full));
+    CHECK_FALSE(resync_risks_data(world.state, full));
     redis::NodeView& own = world.view("redis-1");
     own.link_up = false;
     own.replid = history_b;
     own.replid2 = history_a;
     own.second_offset = 951;
     own.applied_offset = 1200;
-    CHECK(verdict(resync_checks(world.facts, full), "own-writes") == "warn: 250 bytes");
-    CHECK(resync_risks_data(world.facts, full));
-    CHECK(plan_resync(world.facts, full).loss_bound == 250);
+    CHECK(verdict(resync_checks(world.state, full), "own-writes") == "warn: 250 bytes");
+    CHECK(resync_risks_data(world.state, full));
+    CHECK(plan_resync(world.state, full).loss_bound == 250);
 }
 
 TEST_CASE("A master that lost its data is never copied") {
-    FactsWorld world;
+    HealthyInstance world;
     world.node("redis-1").info["db0"] = "keys=5,expires=0,avg_ttl=0";
-    CHECK(verdict(resync_checks(world.facts, {"redis-1", ""}), "master-data") ==
+    CHECK(verdict(resync_checks(world.state, {"redis-1", ""}), "master-data") ==
           "block: 0 keys on the master, 5 on the replica");
 }

@@ -1,4 +1,4 @@
-#include "healthy_facts.h"
+#include "healthy_instance.h"
 #include "migrate/checks.h"
 #include "migrate/user_rules.h"
 
@@ -20,10 +20,10 @@ struct MigrationCase {
         world.view("redis-1").role = redis::Role::master;
     }
     std::string check(const char* name, bool replace_all = false) const {
-        return verdict(migrate::start_checks({world.facts, sides, lacking, migrate::Lending::none, replace_all}), name);
+        return verdict(migrate::start_checks({world.state, sides, lacking, migrate::Lending::none, replace_all}), name);
     }
 
-    FactsWorld world;
+    HealthyInstance world;
     migrate::Sides sides;
     Result<migrate::Lacking> lacking = migrate::Lacking{};
 };
@@ -40,7 +40,7 @@ TEST_CASE("A migration deletes the keys of its target only with --replace-all") 
 
 TEST_CASE("The target of a migration is a master with enough databases") {
     MigrationCase one;
-    one.world.node("redis-1").settings->values["databases"] = "4";
+    (*one.world.node("redis-1").settings)["databases"] = "4";
     CHECK(one.check("databases") == "block: 4; the source has 16");
     one.world.view("redis-1").role = redis::Role::replica;
     CHECK(one.check("target-master") == "block: replica");
@@ -49,7 +49,7 @@ TEST_CASE("The target of a migration is a master with enough databases") {
 TEST_CASE("An unknown pair of versions is refused unless it is overridden") {
     MigrationCase one;
     one.world.view("redis-1").version = "12.0.0";
-    std::vector<changes::Check> checks = migrate::start_checks({one.world.facts, one.sides, one.lacking});
+    std::vector<changes::Check> checks = migrate::start_checks({one.world.state, one.sides, one.lacking});
     CHECK(verdict(checks, "format").starts_with("unknown"));
     CHECK(migrate::override_start_checks(checks, {"format"}));
     CHECK(verdict(checks, "format").starts_with("warn"));
@@ -77,6 +77,6 @@ TEST_CASE("An ACL rule is dropped only if the user keeps the same rights") {
 
 TEST_CASE("A setting that differs on purpose only warns in a migration") {
     MigrationCase one;
-    one.world.node("redis-1").settings->values["maxmemory-policy"] = "allkeys-lru";
+    (*one.world.node("redis-1").settings)["maxmemory-policy"] = "allkeys-lru";
     CHECK(one.check("maxmemory-policy").starts_with("warn"));
 }

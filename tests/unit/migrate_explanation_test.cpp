@@ -17,23 +17,24 @@ struct ExplainedMigration {
         plan.command = command;
         plan.new_nodes = {"new"};
         plan.others = {"old", "old-replica"};
-        topology::NodePicture& old = picture.nodes.emplace_back();
+        NodeState& old = state.nodes.emplace_back();
         old.name = "old";
-        old.view.emplace().role = redis::Role::replica;
+        old.view.emplace();
+        old.view->role = redis::Role::replica;
     }
     void add(const char* code, const char* node, const char* hint) {
-        picture.findings.push_back({code, Severity::critical, "redis", node, "", hint});
+        state.findings.push_back({code, Severity::critical, "redis", node, "", hint});
     }
     std::vector<std::string> explained() {
-        migrate::explain_migration(plan, picture);
+        migrate::explain_migration(plan, state);
         std::vector<std::string> lines;
-        lines.reserve(picture.findings.size());
-        for (const Finding& finding : picture.findings) lines.push_back(finding.code + ":" + finding.hint);
+        lines.reserve(state.findings.size());
+        for (const Finding& finding : state.findings) lines.push_back(finding.code + ":" + finding.hint);
         return lines;
     }
 
     changes::Plan plan;
-    topology::Picture picture;
+    InstanceState state;
 };
 
 }  // namespace
@@ -61,8 +62,8 @@ TEST_CASE("The old instance of a finished migration is not critical for being re
     one.add("NO_MASTER", "", "redisctl heal");
     one.add("REPLICA_LINK_DOWN", "old", "");
     CHECK(one.explained().front() == "NO_MASTER:redisctl heal");
-    one.picture.nodes.front().view->master_host = redis::parking_host;
-    one.picture.nodes.front().view->master_port = redis::parking_port;
+    one.state.nodes.front().view->master_host = redis::parking_host;
+    one.state.nodes.front().view->master_port = redis::parking_port;
     CHECK(one.explained() == std::vector<std::string>{"MIGRATION_FINISHED:"});
-    CHECK(one.picture.health == topology::Health::degraded);
+    CHECK(one.state.health == model::Health::degraded);
 }

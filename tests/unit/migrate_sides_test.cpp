@@ -1,6 +1,6 @@
 #include "fleet/finder.h"
 #include "migrate/sides.h"
-#include "topology/addresses.h"
+#include "model/addresses.h"
 
 #include <doctest/doctest.h>
 
@@ -17,16 +17,14 @@ struct Placed {
     std::string follows;  // the name of a node; empty: a master
 };
 
-failover::Facts facts_of(const std::vector<Placed>& nodes) {
-    failover::Facts facts;
+InstanceState facts_of(const std::vector<Placed>& nodes) {
+    InstanceState state;
     for (const Placed& one : nodes) {
-        facts.instance.nodes.push_back(fleet::host_node({"db", one.port}, fleet::NodeKind::redis));
-        topology::NodePicture& picture = facts.picture.nodes.emplace_back();
-        picture.name = facts.instance.nodes.back().name;
-        picture.master_node = one.follows;
-        facts.nodes.emplace_back().view = redis::NodeView{};
+        NodeState& node = state.add_node(fleet::host_node({"db", one.port}, fleet::NodeKind::redis));
+        node.master_node = one.follows;
+        node.view = redis::NodeView{};
     }
-    return facts;
+    return state;
 }
 
 // "source target stage", or the reason of the error.
@@ -59,12 +57,12 @@ TEST_CASE("Of two replicas nobody knows whose master is the old one") {
 namespace {
 
 // The second half of the nodes is the new system.
-failover::Facts in_kubernetes(std::vector<Placed> nodes) {
-    failover::Facts facts = facts_of(nodes);
-    for (size_t i = nodes.size() / 2; i < nodes.size(); i++) facts.instance.nodes[i].of_other_system = true;
+InstanceState in_kubernetes(std::vector<Placed> nodes) {
+    InstanceState state = facts_of(nodes);
+    for (size_t i = nodes.size() / 2; i < nodes.size(); i++) state.nodes[i].of_other_system = true;
     for (size_t i = 0; i < nodes.size(); i++)
-        facts.nodes[i].view->role = nodes[i].follows.empty() ? redis::Role::master : redis::Role::replica;
-    return facts;
+        state.nodes[i].view->role = nodes[i].follows.empty() ? redis::Role::master : redis::Role::replica;
+    return state;
 }
 
 std::string sides_in_kubernetes(std::vector<Placed> nodes) {
@@ -92,11 +90,11 @@ TEST_CASE("The lines to paste name both systems") {
 }
 
 TEST_CASE("An address that two clusters have means the node of the speaker's own") {
-    failover::Facts facts = facts_of({{1, ""}, {1, ""}, {2, ""}});
-    facts.instance.other_system = "new";
-    std::vector<fleet::Node>& nodes = facts.instance.nodes;
+    InstanceState state = facts_of({{1, ""}, {1, ""}, {2, ""}});
+    state.other_system = "new";
+    std::vector<NodeState>& nodes = state.nodes;
     nodes[1].of_other_system = true;
-    const topology::AddressBook book(facts.instance, failover::answers_of(facts));
+    const model::AddressBook book(state);
     CHECK(book.find("db", 1, nodes[2]) == 0);
     CHECK(book.find("db", 1, nodes[1]) == 1);
     CHECK(book.find("db", 2, nodes[1]) == 2);

@@ -6,7 +6,6 @@
 #include <vector>
 
 using namespace redisctl;
-using namespace redisctl::failover;
 using namespace redisctl::observe;
 using redis::Request;
 using redis::Value;
@@ -79,10 +78,10 @@ struct Answers {
                 if (questions[i][n] == name) return replies[i].elements[n - 2];
         throw std::out_of_range("not asked");
     }
-    NodeFacts read() const {
-        auto facts = read_node_facts(replies, "redisctl:0123456789ab");
-        REQUIRE(facts);
-        return std::move(*facts);
+    NodeState read() const {
+        NodeState node;
+        REQUIRE(read_node_details(replies, "redisctl:0123456789ab", node));
+        return node;
     }
     std::vector<Value> replies;
 };
@@ -92,18 +91,18 @@ const Request client_list = {"CLIENT", "LIST"};
 }  // namespace
 
 TEST_CASE("A node's answers become facts, its password a secret") {
-    const NodeFacts facts = Answers().read();
-    CHECK(facts.view->role == redis::Role::master);
-    CHECK(facts.view->master_offset == 42);
-    CHECK(redis::count_of(facts.info, "used_memory") == 1000);
-    CHECK(facts.user == "default");
-    CHECK(facts.modules->empty());
-    CHECK(facts.company->operations.empty());
-    CHECK(facts.company->listeners == 0);
-    CHECK(facts.settings->values.at("maxmemory") == "of maxmemory");
-    CHECK(facts.settings->master_password.reveal() == "s3cret");
-    for (const auto& [name, value] : facts.settings->values) CHECK(value != "s3cret");
-    CHECK(ability(facts, "failover") == Ability::unknown);  // until it is asked
+    const NodeState node = Answers().read();
+    CHECK(node.view->role == redis::Role::master);
+    CHECK(node.view->master_offset == 42);
+    CHECK(redis::count_of(node.info, "used_memory") == 1000);
+    CHECK(node.own_user == "default");
+    CHECK(node.writing_modules->empty());
+    CHECK(node.connections->operations.empty());
+    CHECK(node.connections->listeners == 0);
+    CHECK(node.settings->at("maxmemory") == "of maxmemory");
+    CHECK(node.link_password.reveal() == "s3cret");
+    for (const auto& [name, value] : *node.settings) CHECK(value != "s3cret");
+    CHECK(ability(node, "failover") == model::Ability::unknown);  // until it is asked
 }
 
 TEST_CASE("What a node does not permit stays unknown with its reason, the rest counts") {
@@ -111,19 +110,20 @@ TEST_CASE("What a node does not permit stays unknown with its reason, the rest c
     answers.to({"MODULE", "LIST"}) = error("NOPERM this user has no permissions to run the 'module|list' command");
     answers.to(client_list) = error("NOPERM this user has no permissions to run the 'client|list' command");
     answers.to({"CONFIG", "GET", "*"}) = error("ERR unknown command 'CONFIG', with args beginning with: 'GET'");
-    const NodeFacts facts = answers.read();
-    CHECK(facts.modules.error().reason == "NOPERM");
-    CHECK(facts.company.error().reason == "NOPERM");
-    CHECK(facts.settings.error().reason == "UNKNOWN_COMMAND");
-    CHECK(facts.view->role == redis::Role::master);
+    const NodeState node = answers.read();
+    CHECK(node.writing_modules.error().reason == "NOPERM");
+    CHECK(node.connections.error().reason == "NOPERM");
+    CHECK(node.settings.error().reason == "UNKNOWN_COMMAND");
+    CHECK(node.view->role == redis::Role::master);
 }
 
 TEST_CASE("A node that cannot say what it is, is no node") {
     Answers answers;
     answers.to({"INFO", "all"}) = error("LOADING Redis is loading the dataset in memory");
-    CHECK(read_node_facts(answers.replies, "").error().reason == "LOADING");
+    NodeState node;
+    CHECK(read_node_details(answers.replies, "", node).error().reason == "LOADING");
     answers.replies.pop_back();
-    CHECK(read_node_facts(answers.replies, "").error().code == ErrorCode::protocol);
+    CHECK(read_node_details(answers.replies, "", node).error().code == ErrorCode::protocol);
 }
 
 TEST_CASE("Others at work are known by the names of their connections") {
@@ -135,10 +135,10 @@ TEST_CASE("Others at work are known by the names of their connections") {
         "id=4 addr=127.0.0.1:4 name=sentinel-0f0f-cmd age=1\n"
         "id=5 addr=127.0.0.1:5 name= age=1\nid=6 addr=127.0.0.1:6 name=redisctl:ba9876543210 age=1\n");
     answers.to({"PUBSUB", "NUMSUB", "__sentinel__:hello"}) = list({text("__sentinel__:hello"), number(3)});
-    const NodeFacts facts = answers.read();
-    CHECK(facts.company->operations == std::vector<std::string>{"redisctl:ba9876543210"});
-    CHECK(facts.company->sentinels == std::vector<std::string>{"sentinel-0f0f-cmd"});
-    CHECK(facts.company->listeners == 3);
+    const NodeState node = answers.read();
+    CHECK(node.connections->operations == std::vector<std::string>{"redisctl:ba9876543210"});
+    CHECK(node.connections->sentinels == std::vector<std::string>{"sentinel-0f0f-cmd"});
+    CHECK(node.connections->listeners == 3);
     CHECK_FALSE(names_operation("redisctl:failover"));
     CHECK_FALSE(names_operation("redisctl:0123456789aB"));
     CHECK_FALSE(names_operation("app"));
@@ -149,11 +149,11 @@ TEST_CASE("The vector sets of Redis 8 count as a module once they were used") {
     const Value vectors = list({text("name"), text("vectorset"), text("ver"), number(1)});
     const Value search = list({text("name"), text("search"), text("ver"), number(20)});
     answers.to({"MODULE", "LIST"}) = list({vectors, search});
-    CHECK(*answers.read().modules == std::vector<std::string>{"search"});
+    CHECK(*answers.read().writing_modules == std::vector<std::string>{"search"});
     answers.to({"INFO", "everything"}) = text("cmdstat_VADD:calls=1\r\n");
-    CHECK(*answers.read().modules == std::vector<std::string>{"search", "vectorset"});
+    CHECK(*answers.read().writing_modules == std::vector<std::string>{"search", "vectorset"});
     answers.to({"INFO", "everything"}) = error("NOPERM no");
-    CHECK(*answers.read().modules == std::vector<std::string>{"search", "vectorset"});
+    CHECK(*answers.read().writing_modules == std::vector<std::string>{"search", "vectorset"});
 }
 
 TEST_CASE("The modules that come with Redis 8 count only if they can write outside a command") {
@@ -166,9 +166,9 @@ TEST_CASE("The modules that come with Redis 8 count only if they can write outsi
         modules.push_back(list({text("name"), text(name)}));
     answers.to({"MODULE", "LIST"}) = list(modules);
     answers.to({"INFO", "everything"}) = text("search_number_of_indexes:0\r\n");
-    CHECK(*answers.read().modules == std::vector<std::string>{"graph"});
+    CHECK(*answers.read().writing_modules == std::vector<std::string>{"graph"});
     answers.to({"INFO", "everything"}) = text("search_number_of_indexes:2\r\n");
-    CHECK(*answers.read().modules == std::vector<std::string>{"graph", "search"});
+    CHECK(*answers.read().writing_modules == std::vector<std::string>{"graph", "search"});
 }
 
 TEST_CASE("The engine of EVAL is no module of Valkey 9, a file of its name is one") {
@@ -178,46 +178,46 @@ TEST_CASE("The engine of EVAL is no module of Valkey 9, a file of its name is on
             {text("name"), text("lua"), text("ver"), number(1), text("path"), text(path), text("args"), list({})});
     };
     answers.to({"MODULE", "LIST"}) = list({lua("lua")});
-    CHECK(answers.read().modules->empty());
+    CHECK(answers.read().writing_modules->empty());
     answers.to({"MODULE", "LIST"}) = list({lua("/usr/lib/lua.so")});
-    CHECK(*answers.read().modules == std::vector<std::string>{"lua"});
+    CHECK(*answers.read().writing_modules == std::vector<std::string>{"lua"});
 }
 
 TEST_CASE("What the users of connected Sentinels may do is asked too: all of them must") {
     Answers answers;
     answers.to({"CLIENT", "LIST"}) = text(
         "id=3 name=sentinel-8f2a1b3c-cmd user=one\nid=4 name=sentinel-11111111-cmd user=two\nid=5 name= user=app\n");
-    NodeFacts facts = answers.read();
-    CHECK(facts.company->sentinel_users == std::vector<std::string>{"one", "two"});
-    const auto questions = permission_questions(facts);
+    NodeState node = answers.read();
+    CHECK(node.connections->sentinel_users == std::vector<std::string>{"one", "two"});
+    const auto questions = permission_questions(node);
     REQUIRE(questions.size() == 28);
     CHECK(questions[13] == Request{"ACL", "DRYRUN", "one", "SLAVEOF", "NO", "ONE"});
     CHECK(questions[27] == Request{"ACL", "DRYRUN", "two", "CLIENT", "UNPAUSE"});
     std::vector<Value> replies(questions.size(), status("OK"));
     replies[18] = text("User one has no permissions to run the 'client|pause' command");
     replies[27] = error("ERR no");
-    read_permissions(replies, facts);
-    CHECK(why_no_orders(facts).empty());
-    CHECK(facts.sentinel_abilities["failover"] == Ability::yes);
-    CHECK(facts.sentinel_abilities["client|pause"] == Ability::denied);
-    CHECK(facts.sentinel_abilities["client|unpause"] == Ability::unknown);
+    read_permissions(replies, node);
+    CHECK(why_refuses_sentinels(node).empty());
+    CHECK(node.sentinel_abilities["failover"] == model::Ability::yes);
+    CHECK(node.sentinel_abilities["client|pause"] == model::Ability::denied);
+    CHECK(node.sentinel_abilities["client|unpause"] == model::Ability::unknown);
 }
 
 TEST_CASE("A node refuses the orders of Sentinels whose user lacks a right, or that do not know a command's new name") {
     Answers answers;
     answers.to({"CLIENT", "LIST"}) = text("id=3 name=sentinel-8f2a1b3c-cmd user=watcher\n");
-    NodeFacts facts = answers.read();
-    std::vector<Value> replies(permission_questions(facts).size(), status("OK"));
-    read_permissions(replies, facts);
-    CHECK(why_no_orders(facts).empty());
+    NodeState node = answers.read();
+    std::vector<Value> replies(permission_questions(node).size(), status("OK"));
+    read_permissions(replies, node);
+    CHECK(why_refuses_sentinels(node).empty());
     replies[13] = replies[14] = text("User watcher has no permissions to run this command");
-    read_permissions(replies, facts);
-    CHECK(why_no_orders(facts) ==
+    read_permissions(replies, node);
+    CHECK(why_refuses_sentinels(node) ==
           "the Sentinels log in to this server as watcher, which is not allowed to run slaveof, config|rewrite (ACL "
           "SETUSER watcher +slaveof +config|rewrite)");
 
     answers.to_command("CONFIG") = nil();
-    CHECK(why_no_orders(answers.read()) ==
+    CHECK(why_refuses_sentinels(answers.read()) ==
           "config is renamed or disabled on this server: only Sentinels configured with the new name (sentinel "
           "rename-command) can reconfigure it");
 
@@ -227,14 +227,14 @@ TEST_CASE("A node refuses the orders of Sentinels whose user lacks a right, or t
     info.replace(info.find("7.0.15"), 6, "6.0.16");
     old.to({"INFO", "all"}) = text(info);
     old.to({"CLIENT", "LIST"}) = text("id=3 name=sentinel-8f2a1b3c-cmd user=watcher\n");
-    facts = old.read();
-    REQUIRE(permission_questions(facts) ==
+    node = old.read();
+    REQUIRE(permission_questions(node) ==
             std::vector<Request>{{"ACL", "GETUSER", "default"}, {"ACL", "GETUSER", "watcher"}});
     const auto rules = [](const char* commands) {
         return list({text("flags"), list({text("on")}), text("commands"), text(commands)});
     };
-    read_permissions({rules("+@all"), rules("-@all +multi +exec +config|rewrite +client|kill")}, facts);
-    CHECK(why_no_orders(facts) ==
+    read_permissions({rules("+@all"), rules("-@all +multi +exec +config|rewrite +client|kill")}, node);
+    CHECK(why_refuses_sentinels(node) ==
           "the Sentinels log in to this server as watcher, which is not allowed to run slaveof (ACL SETUSER watcher "
           "+slaveof)");
 }
@@ -242,20 +242,20 @@ TEST_CASE("A node refuses the orders of Sentinels whose user lacks a right, or t
 TEST_CASE("From 7.0 on the server is asked what our user may do") {
     Answers answers;
     answers.to_command("FAILOVER") = nil();  // renamed
-    NodeFacts facts = answers.read();
-    const auto questions = permission_questions(facts);
+    NodeState node = answers.read();
+    const auto questions = permission_questions(node);
     REQUIRE(questions.size() == 11);
     CHECK(questions[0] == Request{"ACL", "DRYRUN", "default", "REPLICAOF", "NO", "ONE"});
     std::vector<Value> replies(questions.size(), status("OK"));
     replies[1] = text("User default has no permissions to run the 'replconf' command");
     replies[2] = error("NOPERM this user has no permissions to run the 'acl|dryrun' command");
-    read_permissions(replies, facts);
-    CHECK(ability(facts, "failover") == Ability::missing);
-    CHECK(ability(facts, "replicaof") == Ability::yes);
-    CHECK(ability(facts, "replconf") == Ability::denied);
-    CHECK(ability(facts, "psync") == Ability::unknown);
-    CHECK(ability(facts, "set") == Ability::yes);
-    CHECK(ability(facts, "nosuch") == Ability::unknown);
+    read_permissions(replies, node);
+    CHECK(ability(node, "failover") == model::Ability::missing);
+    CHECK(ability(node, "replicaof") == model::Ability::yes);
+    CHECK(ability(node, "replconf") == model::Ability::denied);
+    CHECK(ability(node, "psync") == model::Ability::unknown);
+    CHECK(ability(node, "set") == model::Ability::yes);
+    CHECK(ability(node, "nosuch") == model::Ability::unknown);
 }
 
 TEST_CASE("On 6.x the user's rules decide, the last that fits, before 6.0 everybody may") {
@@ -266,28 +266,28 @@ TEST_CASE("On 6.x the user's rules decide, the last that fits, before 6.0 everyb
     answers.to_command("CONFIG") = command("config", {status("@admin"), status("@dangerous")});
     answers.to_command("CLIENT") = command("client", {status("@admin")});
     answers.to_command("SET") = command("set", {status("@write")});
-    NodeFacts facts = answers.read();
-    CHECK(permission_questions(facts) == std::vector<Request>{{"ACL", "GETUSER", "default"}});
+    NodeState node = answers.read();
+    CHECK(permission_questions(node) == std::vector<Request>{{"ACL", "GETUSER", "default"}});
     read_permissions({list({text("flags"), list({text("on")}), text("commands"),
                             text("-@all +@write -set +wait +@admin -client +client|kill")})},
-                     facts);
-    CHECK(ability(facts, "set") == Ability::denied);
-    CHECK(ability(facts, "wait") == Ability::yes);
-    CHECK(ability(facts, "config|set") == Ability::yes);
-    CHECK(ability(facts, "client|kill") == Ability::yes);
-    CHECK(ability(facts, "client|pause") == Ability::denied);
-    CHECK(ability(facts, "exec") == Ability::denied);
+                     node);
+    CHECK(ability(node, "set") == model::Ability::denied);
+    CHECK(ability(node, "wait") == model::Ability::yes);
+    CHECK(ability(node, "config|set") == model::Ability::yes);
+    CHECK(ability(node, "client|kill") == model::Ability::yes);
+    CHECK(ability(node, "client|pause") == model::Ability::denied);
+    CHECK(ability(node, "exec") == model::Ability::denied);
 
-    NodeFacts silent = answers.read();
+    NodeState silent = answers.read();
     read_permissions({error("NOPERM no")}, silent);
-    CHECK(ability(silent, "set") == Ability::unknown);
+    CHECK(ability(silent, "set") == model::Ability::unknown);
 
     old_info.replace(old_info.find("6.0.16"), 6, "5.0.14");
     answers.to({"INFO", "all"}) = text(old_info);
     answers.to({"ACL", "WHOAMI"}) = error("ERR unknown command `ACL`");
-    facts = answers.read();
-    CHECK(permission_questions(facts).empty());
-    CHECK(ability(facts, "config|set") == Ability::yes);
+    node = answers.read();
+    CHECK(permission_questions(node).empty());
+    CHECK(ability(node, "config|set") == model::Ability::yes);
 }
 
 TEST_CASE("Permissions are not asked for one by one if every user is unrestricted") {
@@ -298,11 +298,11 @@ TEST_CASE("Permissions are not asked for one by one if every user is unrestricte
         answers.to({"ACL", "LIST"}) = list({text("user default on nopass ~* &* +@all"), text("user watcher " + rules)});
         return answers.read();
     };
-    const NodeFacts facts = with_watcher("on nopass ~* &* +@all");
-    CHECK(permission_questions(facts).empty());
-    CHECK(ability(facts, "replicaof") == Ability::yes);
-    CHECK(ability(facts, "failover") == Ability::missing);
-    CHECK(facts.sentinel_abilities.at("slaveof") == Ability::yes);
+    const NodeState node = with_watcher("on nopass ~* &* +@all");
+    CHECK(permission_questions(node).empty());
+    CHECK(ability(node, "replicaof") == model::Ability::yes);
+    CHECK(ability(node, "failover") == model::Ability::missing);
+    CHECK(node.sentinel_abilities.at("slaveof") == model::Ability::yes);
     CHECK_FALSE(permission_questions(with_watcher("on nopass ~* &* +@all -slaveof")).empty());
     CHECK_FALSE(permission_questions(with_watcher("on nopass ~app:* &* +@all")).empty());
 }

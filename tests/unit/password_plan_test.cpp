@@ -1,5 +1,5 @@
 #include "base/sha256.h"
-#include "healthy_facts.h"
+#include "healthy_instance.h"
 #include "password/plan.h"
 
 #include <doctest/doctest.h>
@@ -15,13 +15,13 @@ using namespace redisctl::testing;
 namespace {
 
 // Every node accepts these passwords; replicas and redisctl log in with the last one.
-PasswordFacts with_passwords(const FactsWorld& world, const std::vector<std::string>& passwords) {
+PasswordFacts with_passwords(const HealthyInstance& world, const std::vector<std::string>& passwords) {
     redis::UserPasswords user{true, {}};
     for (const std::string& one : passwords) user.hashes.push_back(sha256_of(one));
-    PasswordFacts state{world.facts};
-    for (const std::string& name : world.facts.names())
-        state.nodes.push_back({{name, user, true, Secret(passwords.back()), Secret(passwords.back())}});
-    return state;
+    PasswordFacts input{world.state};
+    for (const std::string& name : world.state.names())
+        input.nodes.push_back({{name, user, true, Secret(passwords.back()), Secret(passwords.back())}});
+    return input;
 }
 
 FinishRequest keeping(const std::string& password) {
@@ -38,7 +38,7 @@ std::vector<std::string> step_ids(const Plan& plan) {
 }  // namespace
 
 TEST_CASE("A rotation needs every node, each with one password") {
-    FactsWorld world;
+    HealthyInstance world;
     CHECK(std::ranges::none_of(rotate_checks(with_passwords(world, {"old"}), {}), refuses));
     CHECK(verdict(rotate_checks(with_passwords(world, {"old", "new"}), {}), "one-password").starts_with("block: two"));
     world.silence("redis-2");
@@ -46,27 +46,27 @@ TEST_CASE("A rotation needs every node, each with one password") {
 }
 
 TEST_CASE("A rotation needs the user on every node, enabled") {
-    PasswordFacts state = with_passwords(FactsWorld(), {"old"});
-    state.nodes[1].user = fail(ErrorCode::not_found, "there is no such user");
-    CHECK(verdict(rotate_checks(state, {}), "user") == "block: default is missing on redis-1");
-    state.nodes[2].user->enabled = false;
-    CHECK(verdict(rotate_checks(state, {}), "user") == "block: default is disabled on redis-2");
+    PasswordFacts input = with_passwords(HealthyInstance(), {"old"});
+    input.nodes[1].user = fail(ErrorCode::not_found, "there is no such user");
+    CHECK(verdict(rotate_checks(input, {}), "user") == "block: default is missing on redis-1");
+    input.nodes[2].user->enabled = false;
+    CHECK(verdict(rotate_checks(input, {}), "user") == "block: default is disabled on redis-2");
 }
 
 TEST_CASE("Only the newest password is kept, and only if the user's replicas log in with it") {
-    PasswordFacts state = with_passwords(FactsWorld(), {"old", "new"});
-    CHECK(verdict(*finish_checks(state, keeping("new")), "new-password") == "ok: yes");
-    CHECK(verdict(*finish_checks(state, keeping("old")), "new-password")
+    PasswordFacts input = with_passwords(HealthyInstance(), {"old", "new"});
+    CHECK(verdict(*finish_checks(input, keeping("new")), "new-password") == "ok: yes");
+    CHECK(verdict(*finish_checks(input, keeping("old")), "new-password")
               .starts_with("block: the password to keep is not the newest one"));
-    state.nodes[1].sends = Secret("other");
-    CHECK(verdict(*finish_checks(state, keeping("new")), "new-password") ==
+    input.nodes[1].sends = Secret("other");
+    CHECK(verdict(*finish_checks(input, keeping("new")), "new-password") ==
           "block: these nodes log in with a different password: redis-1");
-    state.nodes[1].logs_in_as_user = false;
-    CHECK(verdict(*finish_checks(state, keeping("new")), "new-password") == "ok: yes");
+    input.nodes[1].logs_in_as_user = false;
+    CHECK(verdict(*finish_checks(input, keeping("new")), "new-password") == "ok: yes");
 }
 
 TEST_CASE("The old password is removed on trial from one replica, and then from the master") {
-    const Plan plan = plan_finish(with_passwords(FactsWorld(), {"old", "new"}), keeping("new"));
+    const Plan plan = plan_finish(with_passwords(HealthyInstance(), {"old", "new"}), keeping("new"));
     const std::vector<std::string> ids = step_ids(plan);
     CHECK(std::vector(ids.begin(), ids.begin() + 5) == std::vector<std::string>{"one-password-redis-1", "trial",
                                                                                 "one-password-redis-0", "trial-master",
@@ -76,35 +76,35 @@ TEST_CASE("The old password is removed on trial from one replica, and then from 
 }
 
 TEST_CASE("A new password is stored first, and a rotation can be undone if the old one is known") {
-    PasswordFacts state = with_passwords(FactsWorld(), {"old"});
-    const Plan plan = plan_rotate(state, {"/new-password"});
+    PasswordFacts input = with_passwords(HealthyInstance(), {"old"});
+    const Plan plan = plan_rotate(input, {"/new-password"});
     CHECK(plan.steps.front().id == "keep-password");
     CHECK(commit_step(plan) == nullptr);
-    for (NodeLogins& node : state.nodes) node.ours.reset();
-    CHECK(commit_step(plan_rotate(state, {"/new-password"}))->id == "second-password");
+    for (NodeLogins& node : input.nodes) node.ours.reset();
+    CHECK(commit_step(plan_rotate(input, {"/new-password"}))->id == "second-password");
 }
 
 TEST_CASE("--sentinels adds no step to an instance without Sentinels") {
-    const PasswordFacts state = with_passwords(FactsWorld(), {"old"});
-    CHECK(step_ids(plan_rotate(state, {"/new-password", false, true})) ==
-          step_ids(plan_rotate(state, {"/new-password", false, false})));
+    const PasswordFacts input = with_passwords(HealthyInstance(), {"old"});
+    CHECK(step_ids(plan_rotate(input, {"/new-password", false, true})) ==
+          step_ids(plan_rotate(input, {"/new-password", false, false})));
 }
 
 TEST_CASE("--sentinels names a user that is disabled on a Sentinel") {
-    PasswordFacts state = with_passwords(FactsWorld(), {"old"});
-    state.sentinels.push_back({{"sentinel-0", redis::UserPasswords{false, {}}}});
+    PasswordFacts input = with_passwords(HealthyInstance(), {"old"});
+    input.sentinels.push_back({{"sentinel-0", redis::UserPasswords{false, {}}}});
     const RotateRequest request{"/new-password", false, true};
-    CHECK(verdict(rotate_checks(state, request), "sentinel-password") == "block: user default is disabled");
-    state.sentinels.front().user->enabled = true;
-    CHECK(verdict(rotate_checks(state, request), "sentinel-password") == "block: no password is set");
+    CHECK(verdict(rotate_checks(input, request), "sentinel-password") == "block: user default is disabled");
+    input.sentinels.front().user->enabled = true;
+    CHECK(verdict(rotate_checks(input, request), "sentinel-password") == "block: no password is set");
 }
 
 TEST_CASE("A sync is refused if only nodes with another password answer") {
-    FactsWorld world;
+    HealthyInstance world;
     world.silence("redis-1");
     world.silence("redis-2");
-    PasswordFacts state = with_passwords(world, {"old"});
-    state.nodes[0].differs = true;
-    CHECK(plan_password_sync(state).command == "password sync");
-    CHECK(verdict(common_checks(state), "nodes-answer").starts_with("block: no response"));
+    PasswordFacts input = with_passwords(world, {"old"});
+    input.nodes[0].differs = true;
+    CHECK(plan_password_sync(input).command == "password sync");
+    CHECK(verdict(common_checks(input), "nodes-answer").starts_with("block: no response"));
 }

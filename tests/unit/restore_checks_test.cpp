@@ -1,4 +1,4 @@
-#include "healthy_facts.h"
+#include "healthy_instance.h"
 #include "restore/checks.h"
 
 #include <doctest/doctest.h>
@@ -22,11 +22,11 @@ struct RestoreCase {
     }
     std::string check(const char* name, RestoreMode mode, const std::vector<std::string>& overrides = {}) const {
         const std::string found =
-            verdict(*restore_checks(file, target, world.facts.picture, mode, resumed_at, overrides), name);
+            verdict(*restore_checks(file, target, world.state, mode, resumed_at, overrides), name);
         return found.substr(0, found.find(':'));
     }
 
-    FactsWorld world;
+    HealthyInstance world;
     RestoreFile file;
     RestoreTarget target;
     std::optional<uint64_t> resumed_at;
@@ -63,5 +63,5 @@ TEST_CASE("A restore is refused if the master cannot delete its keys or take a v
     one.file.largest = 2 << 20;
     one.target.max_bulk_bytes = 1 << 20;
     CHECK(one.check("largest-value", RestoreMode::merge) == "block");
-    CHECK_FALSE(restore_checks(one.file, one.target, one.world.facts.picture, RestoreMode::merge, {}, {"flush"}));
+    CHECK_FALSE(restore_checks(one.file, one.target, one.world.state, RestoreMode::merge, {}, {"flush"}));
 }

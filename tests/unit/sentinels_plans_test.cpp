@@ -10,14 +10,14 @@
 
 using namespace redisctl;
 using namespace redisctl::sentinels;
-using topology::Standing;
+using model::Standing;
 
 namespace {
 
 using Lines = std::vector<std::string>;
 
-topology::Recalled recalled(const std::string& node, const std::string& address, Standing standing) {
-    topology::Recalled one;
+model::ListedProcess recalled(const std::string& node, const std::string& address, Standing standing) {
+    model::ListedProcess one;
     one.node = node;
     one.address = address;
     one.told.host = address.substr(0, address.find(':'));
@@ -31,19 +31,19 @@ topology::Recalled recalled(const std::string& node, const std::string& address,
 }
 
 // A master m that lists two replicas, and three Sentinels that watch it and know all live nodes.
-GroupFacts healthy() {
-    GroupFacts facts;
-    facts.picture.name = "redis";
-    facts.picture.ns = "default";
-    facts.council.master = "m";
-    topology::NodePicture master;
+InstanceState healthy() {
+    InstanceState state;
+    state.name = "redis";
+    state.ns = "default";
+    state.masters.expected = "m";
+    NodeState master;
     master.name = "m";
     master.view.emplace();
     master.view->role = redis::Role::master;
     for (int i = 1; i <= 2; i++) master.view->replicas.push_back({fmt::format("10.0.0.{}", i), 6379, "online", 0, 0});
-    facts.picture.nodes = {master};
+    state.nodes = {master};
     for (int i = 0; i < 3; i++) {
-        topology::SentinelPicture sentinel;
+        SentinelState sentinel;
         sentinel.name = sentinel.pod = fmt::format("s{}", i);
         redis::SentinelMaster watched;
         watched.name = "mymaster";
@@ -59,8 +59,8 @@ GroupFacts healthy() {
         sentinel.view->masters = {watched};
         sentinel.master = watched;
         sentinel.master_node = "m";
-        facts.picture.sentinels.push_back(sentinel);
-        topology::CouncilMember member;
+        state.sentinels.push_back(sentinel);
+        model::GroupMember member;
         member.watches = "m";
         member.on_master = true;
         for (int r = 1; r <= 2; r++)
@@ -70,17 +70,17 @@ GroupFacts healthy() {
             if (s != i)
                 member.sentinels.push_back(
                     recalled(fmt::format("s{}", s), fmt::format("10.0.1.{}:26379", s), Standing::here));
-        facts.council.members.push_back(member);
+        state.sentinels.back().group = member;
     }
-    return facts;
+    return state;
 }
 
-void watch(GroupFacts& facts, size_t i, const redis::SentinelMaster& master, const std::string& node) {
-    facts.picture.sentinels[i].view->masters = {master};
-    facts.picture.sentinels[i].master = master;
-    facts.picture.sentinels[i].master_node = node;
-    facts.council.members[i].watches = node.empty() ? "10.9.9.9:6379" : node;
-    facts.council.members[i].on_master = node == "m";
+void watch(InstanceState& state, size_t i, const redis::SentinelMaster& master, const std::string& node) {
+    state.sentinels[i].view->masters = {master};
+    state.sentinels[i].master = master;
+    state.sentinels[i].master_node = node;
+    state.sentinels[i].group.watches = node.empty() ? "10.9.9.9:6379" : node;
+    state.sentinels[i].group.on_master = node == "m";
 }
 
 Lines steps(const Plan& plan) {
@@ -101,14 +101,14 @@ Lines refusing(const Result<std::vector<Check>>& checks) {
 }  // namespace
 
 TEST_CASE("a reset forgets what is gone, one Sentinel after the other") {
-    GroupFacts facts = healthy();
-    facts.picture.sentinels[0].master->name = facts.picture.sentinels[0].view->masters[0].name = "my[1]*";
-    facts.council.members[0].sentinels.push_back(recalled("", "10.0.1.7:26379", Standing::ghost));
-    facts.council.members[2].replicas.push_back(recalled("other/o/o-0", "10.0.0.5:6379", Standing::crossed));
+    InstanceState state = healthy();
+    state.sentinels[0].master->name = state.sentinels[0].view->masters[0].name = "my[1]*";
+    state.sentinels[0].group.sentinels.push_back(recalled("", "10.0.1.7:26379", Standing::ghost));
+    state.sentinels[2].group.replicas.push_back(recalled("other/o/o-0", "10.0.0.5:6379", Standing::crossed));
     const ResetOptions options;
-    CHECK(to_reset(facts, options) == std::vector<size_t>{0, 2});
-    CHECK(refusing(reset_checks(facts, options)) == Lines{});
-    const Plan plan = plan_reset(facts, options);
+    CHECK(to_reset(state, options) == std::vector<size_t>{0, 2});
+    CHECK(refusing(reset_checks(state, options)) == Lines{});
+    const Plan plan = plan_reset(state, options);
     CHECK(steps(plan) == Lines{"reset-s0", "find-s0", "reset-s2", "find-s2"});
     CHECK(lines_of(plan.steps[0].action) == Lines{"s0> SENTINEL RESET 'my\\[1\\]\\*'"});
     CHECK(plan.steps[0].achieved == "s0 forgot 10.0.1.7:26379 (no response for 2 h)");
@@ -133,71 +133,71 @@ TEST_CASE("a reset forgets what is gone, one Sentinel after the other") {
 
     ResetOptions only;
     only.sentinels = {"s1", "s2"};
-    CHECK(to_reset(facts, only) == std::vector<size_t>{2});
+    CHECK(to_reset(state, only) == std::vector<size_t>{2});
 }
 
 TEST_CASE("a reset is refused if it would remove a live node, or leave too few Sentinels") {
     struct {
-        void (*spoil)(GroupFacts&);
+        void (*spoil)(InstanceState&);
         Lines checks;
     } cases[] = {
-        {[](auto& f) { f.picture.nodes[0].view->replicas.pop_back(); }, {"live-nodes"}},
-        {[](auto& f) { f.council.members[0].replicas[0] = recalled("r1", "10.0.0.77:6379", Standing::silent); },
+        {[](auto& f) { f.nodes[0].view->replicas.pop_back(); }, {"live-nodes"}},
+        {[](auto& f) { f.sentinels[0].group.replicas[0] = recalled("r1", "10.0.0.77:6379", Standing::silent); },
          {"live-nodes"}},
         {[](auto& f) {
              auto one = recalled("", "10.0.1.8:26379", Standing::elsewhere);
              one.heard = true;
              one.told.hello_ms = 60'000;
-             f.council.members[0].sentinels.push_back(one);
+             f.sentinels[0].group.sentinels.push_back(one);
          },
          {"live-nodes"}},
-        {[](auto& f) { f.picture.sentinels[1].view->tilt = true; }, {"tilt"}},
-        {[](auto& f) { f.picture.sentinels[1].master->flags = "master,failover_in_progress"; }, {"failover"}},
-        {[](auto& f) { f.picture.nodes[0].view.reset(); }, {"master"}},
-        {[](auto& f) { f.picture.nodes[0].view->role = redis::Role::replica; }, {"master"}},
-        {[](auto& f) { f.council.members[1].on_master = f.council.members[2].on_master = false; },
+        {[](auto& f) { f.sentinels[1].view->tilt = true; }, {"tilt"}},
+        {[](auto& f) { f.sentinels[1].master->flags = "master,failover_in_progress"; }, {"failover"}},
+        {[](auto& f) { f.nodes[0].view = fail(ErrorCode::timeout, "no answer"); }, {"master"}},
+        {[](auto& f) { f.nodes[0].view->role = redis::Role::replica; }, {"master"}},
+        {[](auto& f) { f.sentinels[1].group.on_master = f.sentinels[2].group.on_master = false; },
          {"quorum-left", "live-nodes"}},
-        {[](auto& f) { f.picture.sentinels[0].master->flags = "master,s_down"; }, {"watches-master"}},
+        {[](auto& f) { f.sentinels[0].master->flags = "master,s_down"; }, {"watches-master"}},
         {[](auto& f) {
-             f.council.members[2].error = Error{ErrorCode::forbidden, "NOPERM", {}, {}, {}};
-             f.picture.sentinels[2].master->quorum = 1;
+             f.sentinels[2].group.error = Error{ErrorCode::forbidden, "NOPERM", {}, {}, {}};
+             f.sentinels[2].master->quorum = 1;
          },
          {"quorum-left", "memory"}},
     };
     for (const auto& one : cases) {
-        GroupFacts facts = healthy();
-        facts.council.members[0].sentinels.push_back(recalled("", "10.0.1.7:26379", Standing::ghost));
-        one.spoil(facts);
-        CHECK(refusing(reset_checks(facts, {})) == one.checks);
+        InstanceState state = healthy();
+        state.sentinels[0].group.sentinels.push_back(recalled("", "10.0.1.7:26379", Standing::ghost));
+        one.spoil(state);
+        CHECK(refusing(reset_checks(state, {})) == one.checks);
     }
     // A replica that follows the master is found again, even if the master lists it by another name.
-    GroupFacts facts = healthy();
-    facts.council.members[0].replicas[0].told.host = "redis-1.redis.default.svc";
-    topology::NodePicture replica;
+    InstanceState state = healthy();
+    state.sentinels[0].group.replicas[0].told.host = "redis-1.redis.default.svc";
+    NodeState replica;
     replica.name = "r1";
     replica.master_node = "m";
     replica.view.emplace();
     replica.view->link_up = true;
-    facts.picture.nodes.push_back(replica);
-    facts.council.members[0].sentinels.push_back(recalled("", "10.0.1.7:26379", Standing::ghost));
-    CHECK(refusing(reset_checks(facts, {})) == Lines{});
+    state.nodes.push_back(replica);
+    state.sentinels[0].group.sentinels.push_back(recalled("", "10.0.1.7:26379", Standing::ghost));
+    CHECK(refusing(reset_checks(state, {})) == Lines{});
 
     ResetOptions options;
     options.overrides = {"live-nodes"};
-    CHECK(reset_checks(facts, options).error().message == "check live-nodes cannot be overridden");
+    CHECK(reset_checks(state, options).error().message == "check live-nodes cannot be overridden");
 }
 
 TEST_CASE("a sync sets differing values to the majority's, and can be undone") {
-    GroupFacts facts = healthy();
-    CHECK(in_sync(facts, agreement_of(facts)));
-    auto drifted = *facts.picture.sentinels[1].master;
+    InstanceState state = healthy();
+    CHECK(in_sync(state, agreement_of(state)));
+    auto drifted = *state.sentinels[1].master;
     drifted.down_after_ms = 30'000;
     drifted.quorum = 1;
-    watch(facts, 1, drifted, "m");
-    const Agreement agreement = agreement_of(facts);
-    CHECK(!in_sync(facts, agreement));
-    CHECK(refusing(sync_checks(facts, agreement, {})) == Lines{});
-    const Plan plan = plan_sync(facts, agreement, {});
+    watch(state, 1, drifted, "m");
+    const Agreement agreement = agreement_of(state);
+    CHECK(!in_sync(state, agreement));
+    CHECK(refusing(sync_checks(state, agreement, {})) == Lines{});
+    const Plan plan = plan_sync(state, agreement, {});
     CHECK(steps(plan) == Lines{"set-s1"});
     CHECK(lines_of(plan.steps[0].action) == Lines{"s1> SENTINEL SET mymaster down-after-milliseconds 5000 quorum 2"});
     CHECK(lines_of(plan.steps[0].undo.at(0)) ==
@@ -207,25 +207,25 @@ TEST_CASE("a sync sets differing values to the majority's, and can be undone") {
 }
 
 TEST_CASE("a sync points a Sentinel that watches something else at the master") {
-    GroupFacts facts = healthy();
-    redis::SentinelMaster foreign = *facts.picture.sentinels[1].master;
+    InstanceState state = healthy();
+    redis::SentinelMaster foreign = *state.sentinels[1].master;
     foreign.host = "10.9.9.9";
     redis::SentinelMaster unrelated = foreign;
     unrelated.name = "another";
-    watch(facts, 1, foreign, "");
-    facts.picture.sentinels[1].view->masters.push_back(unrelated);
-    facts.picture.sentinels[2].view->masters.clear();
-    facts.picture.sentinels[2].master.reset();
-    facts.council.members[2].on_master = false;
-    facts.council.members[2].watches.clear();
+    watch(state, 1, foreign, "");
+    state.sentinels[1].view->masters.push_back(unrelated);
+    state.sentinels[2].view->masters.clear();
+    state.sentinels[2].master.reset();
+    state.sentinels[2].group.on_master = false;
+    state.sentinels[2].group.watches.clear();
     SyncOptions options;
     options.renamed.emplace();
-    const Agreement agreement = agreement_of(facts);
+    const Agreement agreement = agreement_of(state);
     CHECK(agreement.agreeing == 1);
-    CHECK(refusing(sync_checks(facts, agreement, options)) == Lines{"majority"});
+    CHECK(refusing(sync_checks(state, agreement, options)) == Lines{"majority"});
     options.overrides = {"majority"};
-    CHECK(refusing(sync_checks(facts, agreement, options)) == Lines{});
-    const Plan plan = plan_sync(facts, agreement, options);
+    CHECK(refusing(sync_checks(state, agreement, options)) == Lines{});
+    const Plan plan = plan_sync(state, agreement, options);
     CHECK(steps(plan) == Lines{"monitor-s1", "find-s1", "monitor-s2", "find-s2", "sentinels-agree"});
     CHECK(lines_of(plan.steps[0].action) ==
           Lines{"s1> SENTINEL REMOVE mymaster", "s1> SENTINEL MONITOR mymaster 10.0.0.9 6379 2",
@@ -238,34 +238,33 @@ TEST_CASE("a sync points a Sentinel that watches something else at the master") 
     CHECK(!plan.steps[1].essential);
 
     options.renamed = Lines{"CONFIG"};
-    CHECK(refusing(sync_checks(facts, agreement, options)) == Lines{"renamed-commands"});
+    CHECK(refusing(sync_checks(state, agreement, options)) == Lines{"renamed-commands"});
     options.renamed.reset();
-    CHECK(refusing(sync_checks(facts, agreement, options)) == Lines{"renamed-commands"});
+    CHECK(refusing(sync_checks(state, agreement, options)) == Lines{"renamed-commands"});
     options.renamed.emplace();
-    facts.picture.sentinels[1].view->masters[0].scripts = {"notification-script"};
-    CHECK(refusing(sync_checks(facts, agreement, options)) == Lines{"scripts"});
-    facts.picture.sentinels[0].master->host = "127.0.0.1";
-    facts.picture.sentinels[0].master->scripts = {"client-reconfig-script"};
+    state.sentinels[1].view->masters[0].scripts = {"notification-script"};
+    CHECK(refusing(sync_checks(state, agreement, options)) == Lines{"scripts"});
+    state.sentinels[0].master->host = "127.0.0.1";
+    state.sentinels[0].master->scripts = {"client-reconfig-script"};
     // A loopback address is not handed on: all three are sent to the master's own address.
-    std::ranges::find(facts.picture.nodes, facts.council.master, &topology::NodePicture::name)->address =
-        "10.0.0.9:6379";
-    CHECK(agreement_of(facts).host == "10.0.0.9");
-    CHECK(refusing(sync_checks(facts, agreement_of(facts), options)) ==
+    std::ranges::find(state.nodes, state.masters.expected, &NodeState::name)->address = {"10.0.0.9", 6379};
+    CHECK(agreement_of(state).host == "10.0.0.9");
+    CHECK(refusing(sync_checks(state, agreement_of(state), options)) ==
           Lines{"scripts-elsewhere", "scripts", "scripts-elsewhere", "scripts-elsewhere"});
 }
 
 TEST_CASE("a sync corrects Sentinels that were all restarted with the first master's name") {
-    GroupFacts facts = healthy();
-    facts.picture.nodes[0].address = "10.0.0.1:6379";
-    for (size_t i = 0; i < 3; i++) watch(facts, i, *facts.picture.sentinels[i].master, "first");
+    InstanceState state = healthy();
+    state.nodes[0].address = {"10.0.0.1", 6379};
+    for (size_t i = 0; i < 3; i++) watch(state, i, *state.sentinels[i].master, "first");
     SyncOptions options;
     options.renamed.emplace();
-    const Agreement agreement = agreement_of(facts);
+    const Agreement agreement = agreement_of(state);
     CHECK(agreement.agreeing == 0);
-    CHECK(refusing(sync_checks(facts, agreement, options)) == Lines{"majority"});
+    CHECK(refusing(sync_checks(state, agreement, options)) == Lines{"majority"});
     options.overrides = {"majority"};
-    CHECK(refusing(sync_checks(facts, agreement, options)) == Lines{});
-    const Plan plan = plan_sync(facts, agreement, options);
+    CHECK(refusing(sync_checks(state, agreement, options)) == Lines{});
+    const Plan plan = plan_sync(state, agreement, options);
     CHECK(steps(plan) ==
           Lines{"monitor-s0", "find-s0", "monitor-s1", "find-s1", "monitor-s2", "find-s2", "sentinels-agree"});
     CHECK(lines_of(plan.steps[0].action).at(1) == "s0> SENTINEL MONITOR mymaster 10.0.0.1 6379 2");
@@ -273,26 +272,26 @@ TEST_CASE("a sync corrects Sentinels that were all restarted with the first mast
 
     // The node that they watch follows the master, so they are outdated and do not vote against it.
     options.overrides = {};
-    topology::NodePicture first = facts.picture.nodes[0];
+    NodeState first = state.nodes[0];
     first.name = "first";
-    first.master_node = facts.council.master;
+    first.master_node = state.masters.expected;
     first.view->role = redis::Role::replica;
-    facts.picture.nodes.push_back(first);
-    CHECK(refusing(sync_checks(facts, agreement, options)) == Lines{});
-    facts.picture.nodes.back().master_node = "somebody";
-    CHECK(refusing(sync_checks(facts, agreement, options)) == Lines{"majority"});
+    state.nodes.push_back(first);
+    CHECK(refusing(sync_checks(state, agreement, options)) == Lines{});
+    state.nodes.back().master_node = "somebody";
+    CHECK(refusing(sync_checks(state, agreement, options)) == Lines{"majority"});
 
-    for (auto& sentinel : facts.picture.sentinels) sentinel.master_node.clear();
-    CHECK(refusing(sync_checks(facts, agreement_of(facts), options)) == Lines{"majority", "settings"});
+    for (auto& sentinel : state.sentinels) sentinel.master_node.clear();
+    CHECK(refusing(sync_checks(state, agreement_of(state), options)) == Lines{"majority", "settings"});
 }
 
 TEST_CASE("settings without a majority refuse a sync") {
-    GroupFacts facts = healthy();
-    for (size_t i = 0; i < 3; i++) facts.picture.sentinels[i].master->parallel_syncs = static_cast<int64_t>(i) + 1;
-    const Agreement agreement = agreement_of(facts);
+    InstanceState state = healthy();
+    for (size_t i = 0; i < 3; i++) state.sentinels[i].master->parallel_syncs = static_cast<int64_t>(i) + 1;
+    const Agreement agreement = agreement_of(state);
     CHECK(agreement.undecided == Lines{"parallel-syncs"});
-    CHECK(!in_sync(facts, agreement));
-    CHECK(refusing(sync_checks(facts, agreement, {})) == Lines{"settings"});
+    CHECK(!in_sync(state, agreement));
+    CHECK(refusing(sync_checks(state, agreement, {})) == Lines{"settings"});
 }
 
 TEST_CASE("a Sentinel's answer is compared with a plan's conditions") {

@@ -1,4 +1,4 @@
-#include "healthy_facts.h"
+#include "healthy_instance.h"
 #include "upgrade/gates.h"
 
 #include <doctest/doctest.h>
@@ -22,11 +22,9 @@ UpgradeState with_keys(int64_t keys) {
 }  // namespace
 
 TEST_CASE("An upgrade needs every replica linked, and one version") {
-    FactsWorld world;
+    HealthyInstance world;
     UpgradeState now = with_keys(100);
-    const auto check = [&](const char* name) {
-        return verdict(gates_of_any_time(world.facts.picture, now, 1 << 20), name);
-    };
+    const auto check = [&](const char* name) { return verdict(gates_of_any_time(world.state, now, 1 << 20), name); };
     CHECK(check("replicas") == "ok: 2 of 2 connected");
     CHECK(check("versions") == "ok: 7.0.15");
     now.versions["redis-1"] = "7.2.5";
@@ -37,9 +35,9 @@ TEST_CASE("An upgrade needs every replica linked, and one version") {
 }
 
 TEST_CASE("After an upgrade no node may be missing, and few keys") {
-    const FactsWorld world;
+    const HealthyInstance world;
     const auto check = [&](const char* name, const UpgradeState& now) {
-        return verdict(gates_since(world.facts.picture, with_keys(100), now, 5), name);
+        return verdict(gates_since(world.state, with_keys(100), now, 5), name);
     };
     CHECK(check("keys", with_keys(95)) == "ok: db0=100 -> db0=95");
     CHECK(check("keys", with_keys(94)) == "block: db0=100 -> db0=94");

@@ -13,8 +13,7 @@ constexpr int64_t max_lag = 1024;
 // redis-0 is the master, redis-1 has been replaced and is as it should be.
 struct World {
     kube::Pod pod;
-    fleet::Instance instance;
-    topology::Picture picture;
+    InstanceState state;
     std::vector<UpgradedSet> sets;
 
     World() {
@@ -33,24 +32,21 @@ struct World {
         pod.containers[0].name = "redis";
         pod.containers[0].image = "redis:8.0";
         pod.ready = true;
-        fleet::Node node;
-        node.name = node.pod = "redis-1";
-        instance.nodes = {node};
-        instance.pods = {&pod};
-        picture.master = "redis-0";
-        topology::NodePicture replica;
-        replica.name = "redis-1";
+        state.pods = {&pod};
+        state.masters.agreed = "redis-0";
+        NodeState replica;
+        replica.name = replica.pod = "redis-1";
         replica.master_node = "redis-0";
         replica.lag_bytes = 10;
         replica.view = redis::NodeView{};
         replica.view->role = redis::Role::replica;
         replica.view->link_up = true;
         replica.view->sync_in_progress = false;
-        picture.nodes = {replica};
+        state.nodes = {replica};
     }
 
-    redis::NodeView& view() { return *picture.nodes[0].view; }
-    std::string missing() const { return missing_of(instance, picture, sets, {"redis-1", "old"}, max_lag); }
+    redis::NodeView& view() { return *state.nodes[0].view; }
+    std::string missing() const { return missing_of(state, sets, {"redis-1", "old"}, max_lag); }
 };
 
 }  // namespace
@@ -79,11 +75,11 @@ TEST_CASE("a Ready pod is not a replica that has caught up") {
         CHECK(world.missing() == "redis-1 is still syncing");
     }
     SUBCASE("it is behind") {
-        world.picture.nodes[0].lag_bytes = 2 * max_lag;
+        world.state.nodes[0].lag_bytes = 2 * max_lag;
         CHECK(world.missing() == "redis-1 is 2KiB behind");
     }
     SUBCASE("nobody knows how far it is behind") {
-        world.picture.nodes[0].lag_bytes = std::nullopt;
+        world.state.nodes[0].lag_bytes = std::nullopt;
         CHECK(world.missing() == "the lag of redis-1 is unknown");
     }
     SUBCASE("it came back as a master") {
@@ -91,12 +87,12 @@ TEST_CASE("a Ready pod is not a replica that has caught up") {
         CHECK(world.missing() == "redis-1 reports that it is a master");
     }
     SUBCASE("it follows another") {
-        world.picture.nodes[0].master_node = "redis-2";
+        world.state.nodes[0].master_node = "redis-2";
         CHECK(world.missing() == "redis-1 replicates from redis-2, not from redis-0");
     }
     SUBCASE("it does not answer") {
-        world.picture.nodes[0].view = std::nullopt;
-        CHECK(world.missing() == "redis-1 does not respond");
+        world.state.nodes[0].view = fail(ErrorCode::timeout, "no answer");
+        CHECK(world.missing() == "redis-1 does not respond: no answer");
     }
 }
 
@@ -107,7 +103,7 @@ TEST_CASE("a pod that is not the new one, or not of the newest revision") {
         CHECK(world.missing() == "pod redis-1 still exists");
     }
     SUBCASE("none") {
-        world.instance.pods.clear();
+        world.state.pods.clear();
         CHECK(world.missing() == "pod redis-1 does not exist yet");
     }
     SUBCASE("of the revision before") {
@@ -131,9 +127,9 @@ TEST_CASE("a pod that is not the new one, or not of the newest revision") {
 
 TEST_CASE("critical findings of those that are still to be replaced are no news") {
     World world;
-    world.picture.findings = {{"REPLICA_LINK_DOWN", Severity::critical, "redis", "redis-1", "down", ""},
-                              {"HOME_DRIFT", Severity::critical, "redis", "redis-0", "away", ""},
-                              {"LAG", Severity::warning, "redis", "redis-0", "far", ""}};
-    CHECK(critical_findings(world.picture, {"redis-1"}).empty());
-    CHECK(critical_findings(world.picture, {}) == "REPLICA_LINK_DOWN: down");
+    world.state.findings = {{"REPLICA_LINK_DOWN", Severity::critical, "redis", "redis-1", "down", ""},
+                            {"HOME_DRIFT", Severity::critical, "redis", "redis-0", "away", ""},
+                            {"LAG", Severity::warning, "redis", "redis-0", "far", ""}};
+    CHECK(critical_findings(world.state, {"redis-1"}).empty());
+    CHECK(critical_findings(world.state, {}) == "REPLICA_LINK_DOWN: down");
 }

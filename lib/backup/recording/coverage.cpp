@@ -1,6 +1,6 @@
 #include "backup/recording/coverage.h"
 
-#include "topology/surviving_data.h"
+#include "model/surviving_data.h"
 
 #include <ctime>
 
@@ -33,7 +33,7 @@ Result<void> CoverageCheck::confirm() {
     const bool is_replica = view->role == redis::Role::replica;
     if (is_replica && view->link_up != true)
         return fail(Error{ErrorCode::conflict, source_.name + " has lost its master", {}, {}, "NO_LINK"});
-    const bool has_latest_writes = !is_replica || topology::has_live_link(*view);
+    const bool has_latest_writes = !is_replica || model::has_live_link(*view);
     const bool has_sent_all = view->master_offset && *view->master_offset <= recording_.received();
     if (view->replid == replid_ && has_latest_writes && has_sent_all) recording_.confirm(now);
     return {};

@@ -70,7 +70,7 @@ class Recorder {
   private:
     Result<void> start() {
         TRY_ASSIGN(std::unique_ptr<RecorderLink> link, find_source(settings_.from));
-        instance_name_ = link->instance().name;
+        instance_name_ = link->state().name;
         place_ = {nullptr, save_.dir, backup::work_directory(context_->environment()), save_.encodings.data};
         TRY(use_storage_of(*context_));
         TRY_ASSIGN(auto base, begin_base(*link));
@@ -123,7 +123,7 @@ class Recorder {
 
     // Before the server forks, so that an outage of the storage costs it nothing.
     Result<Base> begin_base(const RecorderLink& link) {
-        backup::Manifest manifest = backup::manifest_for(*context_, link.instance());
+        backup::Manifest manifest = backup::manifest_for(*context_, link.state());
         manifest.id = backup::new_id();
         manifest.instance = instance_name_;
         manifest.file = backup::aof_folder_name(manifest) + "/" + backup::aof_base_name + place_.encoding.ending();
@@ -136,7 +136,7 @@ class Recorder {
 
     Result<void> receive_base(std::unique_ptr<RecorderLink> link, Base base) {
         const BackupSource& source = link->source;
-        note_of_source(*context_, link->instance(), source);
+        note_of_source(*context_, link->state(), source);
         measure_data(*context_, source, base.manifest);
         const auto facts = receive_rdb(*context_, source, *link->snapshot, fleet::SnapshotOf::rdb_and_commands,
                                        *base.file, base.manifest);
@@ -209,7 +209,7 @@ class Recorder {
             return follow(active, std::move(link));
         }
         // A replica may be behind the recording, or have lost its backlog in a restart.
-        const bool is_replica = link->source.picture->view->role == redis::Role::replica;
+        const bool is_replica = link->source.state->view->role == redis::Role::replica;
         if (is_replica && settings_.from == BackupFrom::best)
             if (auto master = find_source(BackupFrom::master)) return resume(active, std::move(*master));
         end_as_broken(active);

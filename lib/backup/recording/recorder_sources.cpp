@@ -10,26 +10,26 @@ namespace redisctl {
 
 namespace {
 
-void remember_recorded_instance(Context& context, const fleet::Instance& instance) {
-    if (context.in_kubernetes()) return context.choose(instance.ns, instance.name);
+void remember_recorded_instance(Context& context, const InstanceState& state) {
+    if (context.in_kubernetes()) return context.choose(state.ns, state.name);
     if (!context.globals().sentinels.empty()) return;
     std::vector<net::HostPort> hosts = context.globals().hosts;
-    for (const fleet::Node& node : instance.nodes)
+    for (const NodeState& node : state.nodes)
         if (!net::is_socket_path(node.name)) hosts.push_back(node.address);
-    context.aim_at_hosts(hosts, {}, instance.name);
+    context.aim_at_hosts(hosts, {}, state.name);
 }
 
 }  // namespace
 
 Result<std::unique_ptr<RecorderLink>> find_recorder_source(Context& context, BackupFrom from,
                                                            std::optional<Millis> idle_timeout) {
-    TRY_ASSIGN(Look seen, look_at_one(context));
+    TRY_ASSIGN(Observation seen, observe::roles_of_one(context));
     auto link = std::make_unique<RecorderLink>(RecorderLink{std::move(seen)});
     const bool is_named = !context.globals().nodes.empty();
     TRY_ASSIGN(const NodeNames wanted, NodeNames::among(link->seen.found, {}, context.globals().nodes));
-    TRY_ASSIGN(link->source, choose_source(link->instance(), link->seen.pictures.front(), wanted, is_named, from));
+    TRY_ASSIGN(link->source, choose_source(link->state(), wanted, is_named, from));
     link->snapshot = context.fleet().snapshot(*link->source.node, {Deadline::never(), idle_timeout});
-    remember_recorded_instance(context, link->instance());
+    remember_recorded_instance(context, link->state());
     return link;
 }
 

@@ -6,8 +6,8 @@
 #include "base/time.h"
 #include "fleet/node.h"
 #include "fleet/snapshot.h"
+#include "observe/roles.h"
 #include "session/context.h"
-#include "session/look.h"
 
 #include <memory>
 #include <optional>
@@ -16,15 +16,15 @@ namespace redisctl {
 
 // `source` and `snapshot` refer to a node of `seen`.
 struct RecorderLink {
-    Look seen;
+    Observation seen;
     BackupSource source = {};
     std::optional<fleet::Snapshot> snapshot = {};
 
-    const fleet::Instance& instance() const { return seen.found.inventory.instances.front(); }
+    const InstanceState& state() const { return seen.state(); }
 };
 
 // Also makes the context's later observations find the same instance, even if the named host fails.
-// Errors: those of look_at_one() and choose_source().
+// Errors: those of roles_of_one() and choose_source().
 Result<std::unique_ptr<RecorderLink>> find_recorder_source(Context& context, BackupFrom from,
                                                            std::optional<Millis> idle_timeout);
 

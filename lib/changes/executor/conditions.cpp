@@ -183,7 +183,7 @@ class ConditionEvaluator {
                 continue;
             }
             const std::string address = fmt::format("{}:{}", master->host, master->port.value_or(0));
-            const bool settled = !redis::has_flag(master->flags, "failover_in_progress");
+            const bool settled = !redis::is_failing_over(*master);
             if (settled && is_address_of(plan_, c.node, master->host, master->port.value_or(0)))
                 agree++;
             else
@@ -217,7 +217,7 @@ class ConditionEvaluator {
     Result<Holds> operator()(const SentinelInFailover& c) const {
         TRY_ASSIGN(const auto replies, client_.ask_one({c.node, {{"SENTINEL", "MASTER", c.master}}}, deadline_));
         TRY_ASSIGN(const redis::SentinelMaster master, redis::parse_sentinel_master(replies.front()));
-        return Holds::yes_if(redis::has_flag(master.flags, "failover_in_progress"),
+        return Holds::yes_if(redis::is_failing_over(master),
                              fmt::format("Sentinel {} is not running a failover of {}", c.node, c.master));
     }
 

@@ -25,9 +25,7 @@ tl::unexpected<Error> LiveInstanceClient::no_kubernetes() {
 }
 
 Result<const fleet::Node*> LiveInstanceClient::find(const std::string& name) const {
-    for (const std::vector<fleet::Node>* nodes : {&instance_.nodes, &instance_.sentinels})
-        for (const fleet::Node& node : *nodes)
-            if (node.name == name) return &node;
+    if (const ProcessState* process = instance_.process(name)) return process;
     return fail(ErrorCode::not_found, fmt::format("node {} no longer exists", name));
 }
 
@@ -62,9 +60,8 @@ std::vector<Answer> LiveInstanceClient::ask(std::span<const Ask> asks, Deadline 
 
 std::vector<std::string> LiveInstanceClient::nodes_with_abandoned_changes() const {
     std::vector<std::string> names;
-    for (const std::vector<fleet::Node>* nodes : {&instance_.nodes, &instance_.sentinels})
-        for (const fleet::Node& node : *nodes)
-            if (fleet_.has_abandoned_change(node)) names.push_back(node.name);
+    for (const ProcessState* process : instance_.processes())
+        if (fleet_.has_abandoned_change(*process)) names.push_back(process->name);
     for (const auto& [kind, name] : abandoned_patches_)
         names.push_back((kind == ObjectKind::service ? "Service " : "pod ") + name);
     return names;

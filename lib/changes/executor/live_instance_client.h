@@ -5,6 +5,7 @@
 #include "changes/lock/lock.h"
 #include "fleet/fleet.h"
 #include "kube/client.h"
+#include "model/instance_state.h"
 #include "net/loop.h"
 
 #include <functional>
@@ -18,7 +19,7 @@ namespace redisctl::changes {
 class LiveInstanceClient final : public InstanceClient {
   public:
     // All arguments must outlive it. `client` is nullptr on plain hosts.
-    LiveInstanceClient(net::Loop& loop, fleet::Fleet& fleet, const fleet::Instance& instance, kube::Client* client)
+    LiveInstanceClient(net::Loop& loop, fleet::Fleet& fleet, const InstanceState& instance, kube::Client* client)
         : loop_(loop), fleet_(fleet), instance_(instance), client_(client) {}
 
     void hold(Lock* lock) { lock_ = lock; }
@@ -61,7 +62,7 @@ class LiveInstanceClient final : public InstanceClient {
 
     net::Loop& loop_;
     fleet::Fleet& fleet_;
-    const fleet::Instance& instance_;
+    const InstanceState& instance_;
     kube::Client* client_;
     Lock* lock_ = nullptr;
     SaveAll save_;

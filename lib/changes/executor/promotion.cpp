@@ -87,7 +87,7 @@ class PromotionCheck {
         if (master.failover_state == "reconf_slaves" || master.failover_state == "update_config" ||
             is_address_of(plan_, plan_.to, master.host, master.port.value_or(0)))
             return fail(ErrorCode::timeout, fmt::format("Sentinel {} reports a promotion", failover_->sentinel));
-        if (redis::has_flag(master.flags, "failover_in_progress"))
+        if (redis::is_failing_over(master))
             TRY(client_.ask_one({failover_->sentinel, {reset_words(failover_->master)}}, promotion_probe_timeout));
         return {};
     }

@@ -8,7 +8,6 @@ namespace redisctl::changes {
 
 namespace {
 
-using redis::has_flag;
 using redis::Remembered;
 
 std::string address_of(const Remembered& one) {
@@ -21,8 +20,7 @@ std::string missing(const std::map<std::string, std::string>& wanted, const std:
         const auto found = std::ranges::find_if(remembered, [&](const Remembered& one) {
             return address_of(one) == address || (!id.empty() && one.id == id);
         });
-        if (found == remembered.end() || has_flag(found->flags, "s_down") || has_flag(found->flags, "disconnected"))
-            return address;
+        if (found == remembered.end() || redis::is_unreachable(found->flags)) return address;
     }
     return {};
 }
@@ -50,14 +48,14 @@ Result<SentinelAnswer> read_sentinel(const Answer& answer, const std::string& ma
 
 std::string what_differs(const SentinelIdle& condition, const SentinelAnswer& state) {
     if (state.view.tilt == true) return condition.node + " is in TILT mode";
-    if (state.master && has_flag(state.master->flags, "failover_in_progress"))
+    if (state.master && redis::is_failing_over(*state.master))
         return fmt::format("{} is running a failover of {}", condition.node, condition.master);
     return {};
 }
 
 std::string what_differs(const SentinelKnows& condition, const SentinelAnswer& state) {
     if (!state.master) return fmt::format("{} does not monitor {}", condition.node, condition.master);
-    if (has_flag(state.master->flags, "s_down") || has_flag(state.master->flags, "disconnected"))
+    if (redis::is_unreachable(state.master->flags))
         return fmt::format("{} has no connection to the master", condition.node);
     if (const std::string one = missing(condition.replicas, state.memory.replicas); !one.empty())
         return fmt::format("{} has no connection to replica {} yet", condition.node, one);

@@ -204,7 +204,7 @@ class SentinelFailoverSupervisor {
             limit_ = Millis(master->failover_timeout_ms.value_or(180'000)) + failover_timeout_grace;
             current_master_ = fmt::format("{}:{}", master->host, master->port.value_or(0));
             if (first_master_.empty()) first_master_ = current_master_;
-            if (redis::has_flag(master->flags, "failover_in_progress")) {
+            if (redis::is_failing_over(*master)) {
                 begun_ = true;
                 idle_since_.reset();
                 return {};

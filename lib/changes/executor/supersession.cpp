@@ -119,8 +119,7 @@ class SupersessionRules {
         const redis::SentinelMaster& master = found->second;
         // The leader of a failover raises its epoch before it reports the new address (redis src/sentinel.c
         // sentinelRefreshInstanceInfo), and keeps that epoch if it is reset in between.
-        if (master.config_epoch.value_or(0) < planned_epoch || redis::has_flag(master.flags, "failover_in_progress"))
-            return std::nullopt;
+        if (master.config_epoch.value_or(0) < planned_epoch || redis::is_failing_over(master)) return std::nullopt;
         const std::string named = node_named_by(hello, master);
         if (is_alternative(named) || (named == plan_.from && !old_master_has_new_history())) return std::nullopt;
         if (named != plan_.to) return Supersession{fmt::format("the Sentinels have elected {}", named), named};

@@ -29,6 +29,7 @@ struct Check {
     std::string hint = {};     // what to do if the check fails; may be empty
     bool overridable = false;  // --override NAME turns block and unknown into warn
     bool overridden = false;
+    bool is_unread = false;  // its fact is unknown, also if it only warns; not stored
 
     bool is_ok() const { return verdict == Verdict::ok; }
     bool has_failed() const { return verdict == Verdict::block; }

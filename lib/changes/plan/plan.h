@@ -366,7 +366,7 @@ struct CopyKeys {
     std::string secret;
     std::map<std::string, std::string> to_from;
 };
-// Puts one line at the top of shell scripts in a ConfigMap, in place of an earlier one (topology/pod_scripts.h). An
+// Puts one line at the top of shell scripts in a ConfigMap, in place of an earlier one (rules/pod_scripts.h). An
 // empty line only removes that. Then it changes an annotation of the pods, which makes the kubelet update their files
 // at once.
 struct PatchScripts {

@@ -1,7 +1,7 @@
 #include "changes/plan/same_system.h"
 
 #include "base/text.h"
-#include "topology/addresses.h"
+#include "model/addresses.h"
 
 #include <fmt/core.h>
 
@@ -16,7 +16,7 @@ std::string key_of(const std::string& name) {
     return address && address->port != 0 ? server_key(*address) : name;
 }
 
-std::set<std::string> keys_of(const std::vector<fleet::Node>& nodes) {
+std::set<std::string> keys_of(const auto& nodes) {
     std::set<std::string> keys;
     for (const fleet::Node& node : nodes) {
         keys.insert(key_of(node.name));
@@ -45,8 +45,8 @@ bool same_cluster(const SystemId& a, const SystemId& b) {
 }  // namespace
 
 std::string server_key(const net::HostPort& address) {
-    return topology::is_loopback(address.host) ? fmt::format("localhost:{}", address.port)
-                                               : lower(net::to_string(address));
+    return model::is_loopback(address.host) ? fmt::format("localhost:{}", address.port)
+                                            : lower(net::to_string(address));
 }
 
 SystemId system_of(const Plan& plan) {
@@ -65,9 +65,9 @@ SystemId system_of(const Plan& plan) {
     return id;
 }
 
-SystemId system_of(const fleet::Instance& instance, const topology::Picture& picture) {
-    SystemId id{"", instance.ns, instance.name, keys_of(instance.nodes), keys_of(instance.sentinels)};
-    for (const topology::NodePicture& node : picture.nodes)
+SystemId system_of(const InstanceState& state) {
+    SystemId id{"", state.ns, state.name, keys_of(state.nodes), keys_of(state.sentinels)};
+    for (const NodeState& node : state.nodes)
         if (node.view && !node.view->run_id.empty()) id.run_ids.insert(node.view->run_id);
     return id;
 }

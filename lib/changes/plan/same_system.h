@@ -4,8 +4,8 @@
 
 #include "changes/plan/plan.h"
 #include "fleet/node.h"
+#include "model/instance_state.h"
 #include "net/endpoint.h"
-#include "topology/picture.h"
 
 #include <set>
 #include <string>
@@ -25,7 +25,7 @@ struct SystemId {
 
 SystemId system_of(const Plan& plan);
 // Lacks the cluster, which session/identity.h adds.
-SystemId system_of(const fleet::Instance& instance, const topology::Picture& picture);
+SystemId system_of(const InstanceState& state);
 
 bool same_system(const SystemId& a, const SystemId& b);
 

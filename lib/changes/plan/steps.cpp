@@ -1,7 +1,7 @@
 #include "changes/plan/steps.h"
 
 #include "base/text.h"
-#include "topology/routes.h"
+#include "model/routes.h"
 
 #include <fmt/core.h>
 
@@ -75,9 +75,8 @@ NotifySentinels::Hello hello_for(const std::string& sentinel, const redis::Senti
     hello.from_host = master.host;
     hello.from_port = master.port.value_or(0);
     if (peers.empty()) return hello;
-    const auto connected = std::ranges::find_if(peers, [](const redis::Remembered& peer) {
-        return !redis::has_flag(peer.flags, "s_down") && !redis::has_flag(peer.flags, "disconnected");
-    });
+    const auto connected =
+        std::ranges::find_if(peers, [](const redis::Remembered& peer) { return !redis::is_unreachable(peer.flags); });
     const redis::Remembered& sender = connected == peers.end() ? peers.front() : *connected;
     hello.by_host = sender.host;
     hello.by_port = sender.port.value_or(0);
@@ -85,12 +84,12 @@ NotifySentinels::Hello hello_for(const std::string& sentinel, const redis::Senti
     return hello;
 }
 
-Plan plan_about(const topology::Picture& picture, std::string command) {
+Plan plan_about(const InstanceState& state, std::string command) {
     Plan plan;
     plan.command = std::move(command);
-    plan.instance = picture.name;
-    plan.ns = picture.ns;
-    plan.system = picture.system;
+    plan.instance = state.name;
+    plan.ns = state.ns;
+    plan.system = state.system;
     return plan;
 }
 
@@ -142,7 +141,7 @@ Step& add_route(Plan& plan, const MovedService& service, const std::string& targ
                        fmt::format("Label pod {} with its name, so that a Service can select it.", pod),
                        {pod, std::string(kube::pod_name_label), "", pod}, true);
     if (!service.original.empty()) {
-        const std::string key = topology::original_selector_annotation;
+        const std::string key = model::original_selector_annotation;
         Step& record = add_step(plan, "record-" + service.name, "Record the Service's selector, to restore it later.",
                                 "", Annotate{service.name, {{key, service.original}}});
         record.already = record.after = {AnnotationIs{service.name, key, service.original}};

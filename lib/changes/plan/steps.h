@@ -2,8 +2,8 @@
 #pragma once
 
 #include "changes/plan/plan.h"
+#include "model/instance_state.h"
 #include "redis/node_view.h"
-#include "topology/picture.h"
 
 #include <cstdint>
 #include <string>
@@ -73,7 +73,7 @@ NotifySentinels::Hello hello_for(const std::string& sentinel, const redis::Senti
                                  const std::vector<redis::Remembered>& peers);
 
 // A plan without steps that names the instance.
-Plan plan_about(const topology::Picture& picture, std::string command);
+Plan plan_about(const InstanceState& state, std::string command);
 
 // Appends a step. The reference is valid until the next one is added.
 Step& add_step(Plan& plan, std::string id, std::string why, std::string node, Action action);

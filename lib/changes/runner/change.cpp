@@ -72,18 +72,18 @@ void Change::resume(Recorded recorded, Continue how) {
     if (!is_dry_run()) context_.begin_operation(id_);
 }
 
-void Change::examined(const fleet::Instance& instance, const topology::Picture& picture) {
-    instance_ = instance;
-    before_ = picture;
-    result_.instance = picture.name;
-    result_.ns = picture.ns;
+void Change::examined(const InstanceState& state) {
+    state_ = state;
+    before_ = state;
+    result_.instance = state.name;
+    result_.ns = state.ns;
 }
 
 Plan Change::empty_plan() const {
     Plan plan = plan_about(before_, command());
     plan.context = context_.kube_context();
-    plan.master = before_.master;
-    for (const topology::NodePicture& node : before_.nodes) plan.others.push_back(node.name);
+    plan.master = before_.masters.agreed;
+    for (const NodeState& node : before_.nodes) plan.others.push_back(node.name);
     return plan;
 }
 
@@ -104,7 +104,7 @@ OperationResult Change::refuse(const Error& why) const {
 Result<Ended> Change::run(Plan plan, const Proposal& proposal, const std::vector<Task>& tasks) {
     if (!resumed_) {
         plan.context = context_.kube_context();
-        plan.identity = kubernetes_identity(context_, instance_);
+        plan.identity = kubernetes_identity(context_, state_);
     }
     result_ = result_for(id_, plan);
     // The checks of a stored plan passed when it started.
@@ -123,17 +123,16 @@ Result<Ended> Change::run(Plan plan, const Proposal& proposal, const std::vector
     }
     if (!ready) return refuse(ready.error());
 
-    LiveInstanceClient client(context_.loop(), context_.fleet(), instance_, context_.client());
+    LiveInstanceClient client(context_.loop(), context_.fleet(), state_, context_.client());
     bool is_over = true;
     if (tasks.empty()) {
         client.save_by([this](const fleet::Node& node, const std::string& directory) {
-            return save_all_of(context_, instance_, node, directory);
+            return save_all_of(context_, state_, node, directory);
         });
         client.hold(held.lock);
         const std::string connection = context_.connection_name();
         const StepsEnded ended = run_plan_steps(
-            {client, observer_, instance_, connection, *held.journal, resumed_, how_, proposal.abandoned}, plan,
-            result_);
+            {client, observer_, state_, connection, *held.journal, resumed_, how_, proposal.abandoned}, plan, result_);
         is_over = ended.is_over;
         if (resumed_ && !is_over && result_.report.outcome != Outcome::refused)
             result_.report.warnings.push_back(
@@ -154,7 +153,7 @@ Result<Ended> Change::run(Plan plan, const Proposal& proposal, const std::vector
     if (proposal.describe) proposal.describe(result_);
     if (plan.engine.empty() && parent_ == nullptr)
         observe_master_afterwards(client, before_, proposal.restarts_nodes, result_);
-    const ChangeEvent event(context_, instance_, result_);
+    const ChangeEvent event(context_, state_, result_);
 
     // Clear the plan on the lock before the journal ends. After a kill in between, resume finds the work done; in the
     // other order nobody could take the lock again.
@@ -212,11 +211,11 @@ Result<void> Change::acquire(const Plan& plan, const Proposal& proposal, bool ha
         Takeover takeover =
             takeover_for(context_, std::move(taken_over), proposal.abandoned ? proposal.abandoned->operation() : "");
         takeover.any = resumed_ || plan.mode == Mode::emergency;
-        TRY_ASSIGN(held.own_lock, lock_instance(context_, instance_, plan, id_, takeover,
+        TRY_ASSIGN(held.own_lock, lock_instance(context_, state_, plan, id_, takeover,
                                                 {proposal.lock_is_optional, proposal.writes_lock_key}));
     }
     if (parent_ == nullptr && proposal.rechecks_state) {
-        LiveInstanceClient client(context_.loop(), context_.fleet(), instance_, context_.client());
+        LiveInstanceClient client(context_.loop(), context_.fleet(), state_, context_.client());
         const bool loss_accepted = resumed_ || !proposal.consent.warning.empty();
         TRY(recheck_state(client, before_, plan, loss_accepted));
     }

@@ -12,8 +12,8 @@
 #include "changes/runner/observer.h"
 #include "changes/runner/task.h"
 #include "changes/runner/task_run.h"
+#include "model/instance_state.h"
 #include "session/context.h"
-#include "topology/picture.h"
 
 #include <nlohmann/json.hpp>
 
@@ -79,7 +79,7 @@ class Change {
     void resume(Recorded recorded, Continue how = Continue::forward);
 
     // The instance and its state before the change. Call it before any of the following.
-    void examined(const fleet::Instance& instance, const topology::Picture& picture);
+    void examined(const InstanceState& state);
     // A plan without steps, for tasks.
     Plan empty_plan() const;
 
@@ -105,8 +105,8 @@ class Change {
     std::string id_;
     std::optional<Recorded> resumed_;
     Continue how_ = Continue::fresh;
-    fleet::Instance instance_;
-    topology::Picture before_;
+    InstanceState state_;
+    InstanceState before_;
     OperationResult result_;
 };
 

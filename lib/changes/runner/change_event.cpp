@@ -82,11 +82,11 @@ PublishedChange published_change(const kube::RecordedEvent& event, const Json& f
 
 }  // namespace
 
-ChangeEvent::ChangeEvent(Context& context, const fleet::Instance& instance, const OperationResult& result)
+ChangeEvent::ChangeEvent(Context& context, const InstanceState& state, const OperationResult& result)
     : context_(context) {
     if (!context.in_kubernetes() || !result.report.changed) return;
     const fleet::Node* subject = nullptr;
-    for (const fleet::Node& node : instance.nodes) {
+    for (const NodeState& node : state.nodes) {
         if (node.pod.empty() || node.of_other_system) continue;
         if (subject == nullptr || node.name == result.to) subject = &node;
     }

@@ -20,7 +20,7 @@ namespace redisctl::changes {
 class ChangeEvent {
   public:
     // Sends nothing on plain hosts, or for a result that changed nothing.
-    ChangeEvent(Context& context, const fleet::Instance& instance, const OperationResult& result);
+    ChangeEvent(Context& context, const InstanceState& state, const OperationResult& result);
     // A warning about a pod, which `history` does not list.
     ChangeEvent(Context& context, const fleet::Node& node, const std::string& reason, const std::string& message);
     ChangeEvent(const ChangeEvent&) = delete;

@@ -16,20 +16,20 @@ namespace redisctl::changes {
 
 namespace {
 
-bool answers_as_master(const topology::Picture& picture, const std::string& name) {
-    const topology::NodePicture* node = picture.node(name);
+bool answers_as_master(const InstanceState& state, const std::string& name) {
+    const NodeState* node = state.node(name);
     return node != nullptr && node->is_master();
 }
 
-bool has_both_masters(const topology::Picture& picture, const Plan& plan) {
-    return plan.from != plan.to && answers_as_master(picture, plan.from) && answers_as_master(picture, plan.to);
+bool has_both_masters(const InstanceState& state, const Plan& plan) {
+    return plan.from != plan.to && answers_as_master(state, plan.from) && answers_as_master(state, plan.to);
 }
 
 // Fence the old master before anything else: the killed run's pause expires by itself, and taking the lock is a write.
 // Both resume and abort restore the setting later.
-void fence_paused_master(InstanceClient& client, const topology::Picture& picture, const Recorded& recorded) {
+void fence_paused_master(InstanceClient& client, const InstanceState& state, const Recorded& recorded) {
     const SentinelFailover* held = held_by(recorded.plan);
-    if (!held || !recorded.intended.contains("hold") || !answers_as_master(picture, held->from)) return;
+    if (!held || !recorded.intended.contains("hold") || !answers_as_master(state, held->from)) return;
     (void)client.ask_one({held->from, held->refuse}, Millis(2'000));
 }
 
@@ -56,13 +56,13 @@ bool fenced_by_us(InstanceClient& client, const Recorded& recorded) {
 
 }  // namespace
 
-Result<Plan> plan_to_continue(InstanceClient& client, const topology::Picture& picture, Recorded& recorded,
+Result<Plan> plan_to_continue(InstanceClient& client, const InstanceState& state, Recorded& recorded,
                               bool starts_at_once) {
     // After the target's promotion, another master is the result of a later election, not of this failover.
     Plan plan = recorded.promoted ? recorded.plan : plan_for_promoted(client, recorded.plan, recorded.intended);
     // If the pause expires during a prompt, heal must resolve the two masters.
-    if (starts_at_once) fence_paused_master(client, picture, recorded);
-    const bool two_masters = has_both_masters(picture, plan);
+    if (starts_at_once) fence_paused_master(client, state, recorded);
+    const bool two_masters = has_both_masters(state, plan);
     if (two_masters && !fenced_by_us(client, recorded))
         return fail(Error{ErrorCode::refused, fmt::format("{} and {} are both masters", plan.from, plan.to),
                           "one of them was restarted, or promoted outside this operation; redisctl heal "
@@ -74,12 +74,12 @@ Result<Plan> plan_to_continue(InstanceClient& client, const topology::Picture& p
     return plan;
 }
 
-bool cannot_be_resumed(const Recorded& recorded, const topology::Picture& picture) {
-    if (has_both_masters(picture, recorded.plan)) return true;
+bool cannot_be_resumed(const Recorded& recorded, const InstanceState& state) {
+    if (has_both_masters(state, recorded.plan)) return true;
     ObservedRoles roles;
-    for (const topology::NodePicture& node : picture.nodes)
+    for (const NodeState& node : state.nodes)
         if (node.view) roles.nodes.emplace(node.name, *node.view);
-    for (const topology::SentinelPicture& sentinel : picture.sentinels)
+    for (const SentinelState& sentinel : state.sentinels)
         if (sentinel.master) roles.sentinels.emplace(sentinel.name, *sentinel.master);
     const std::optional<Supersession> found = find_supersession(recorded.plan, roles, recorded.promoted);
     return found && !found->can_undo;

@@ -15,15 +15,10 @@ namespace {
 
 constexpr Millis replacement_check_timeout{3'000};
 
-// Labels and Sentinels may still be catching up with a switch, so only the nodes' own roles count.
-const topology::NodePicture* master_by_role(const topology::Picture& picture) {
-    if (std::ranges::count_if(picture.nodes, &topology::NodePicture::is_master) != 1) return nullptr;
-    return &*std::ranges::find_if(picture.nodes, &topology::NodePicture::is_master);
-}
-
 // Empty if the node's data may be replaced.
-std::string replacement_risk(InstanceClient& client, const topology::Picture& picture, const std::string& node) {
-    const topology::NodePicture* master = master_by_role(picture);
+std::string replacement_risk(InstanceClient& client, const InstanceState& state, const std::string& node) {
+    // Labels and Sentinels may still be catching up with a switch, so only the nodes' own roles count.
+    const NodeState* master = state.only_master();
     if (master == nullptr) return "there is no single master that responds";
     if (master->name == node) return fmt::format("{} is the master", node);
     const NodeViews views = look_at_data(client, {node, master->name}, replacement_check_timeout);
@@ -35,7 +30,7 @@ std::string replacement_risk(InstanceClient& client, const topology::Picture& pi
     // Deleting its pod is the usual repair for a replica that does not respond.
     if (!own) return restarted ? fmt::format("the master {} was restarted", master->name) : "";
     // A replica that already follows the master is overwritten by its next resync, with or without the deletion.
-    const topology::NodePicture* seen = picture.node(node);
+    const NodeState* seen = state.node(node);
     const bool follows_master = seen != nullptr && seen->master_node == master->name;
     return data_at_risk(node, *own, master->name, *source,
                         {.source_restarted = restarted, .source_may_be_behind = !follows_master});
@@ -43,10 +38,9 @@ std::string replacement_risk(InstanceClient& client, const topology::Picture& pi
 
 }  // namespace
 
-Result<void> check_data_replacement(Context& context, const fleet::Instance& instance, const topology::Picture& picture,
-                                    const std::string& node) {
-    LiveInstanceClient client(context.loop(), context.fleet(), instance, context.client());
-    std::string cause = replacement_risk(client, picture, node);
+Result<void> check_data_replacement(Context& context, const InstanceState& state, const std::string& node) {
+    LiveInstanceClient client(context.loop(), context.fleet(), state, context.client());
+    std::string cause = replacement_risk(client, state, node);
     if (cause.empty()) return {};
     return fail(Error{ErrorCode::conflict, fmt::format("the data of {} was not replaced", node), std::move(cause),
                       Hint("heal"), data_at_risk_reason});

@@ -2,16 +2,15 @@
 #pragma once
 
 #include "base/result.h"
+#include "model/instance_state.h"
 #include "session/context.h"
-#include "topology/picture.h"
 
 #include <string>
 
 namespace redisctl::changes {
 
-// Compares the node with the master of `picture`, just before its data is replaced.
+// Compares the node with the master of `state`, just before its data is replaced.
 // Errors: conflict (DATA_AT_RISK).
-Result<void> check_data_replacement(Context& context, const fleet::Instance& instance, const topology::Picture& picture,
-                                    const std::string& node);
+Result<void> check_data_replacement(Context& context, const InstanceState& state, const std::string& node);
 
 }  // namespace redisctl::changes

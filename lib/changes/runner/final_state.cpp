@@ -91,17 +91,17 @@ std::string sentinel_in_failover(InstanceClient& client, const Plan& plan, const
     for (const auto& [name, state] : observe_roles(client, plan, final_probe_timeout).sentinels) {
         const bool is_about_master = is_address_of(plan, master, state.host, state.port.value_or(0));
         const bool may_be_own = sentinel_failover_of(plan) != nullptr && !is_about_master;
-        if (!may_be_own && redis::has_flag(state.flags, "failover_in_progress")) return name;
+        if (!may_be_own && redis::is_failing_over(state)) return name;
     }
     return {};
 }
 
-struct Observation {
+struct FinalRoles {
     Truth truth = Truth::yes;
     Error error;
 };
 
-Observation observe_once(InstanceClient& client, const Plan& plan, const std::string& expected) {
+FinalRoles observe_once(InstanceClient& client, const Plan& plan, const std::string& expected) {
     const bool emergency = plan.mode == Mode::emergency;
     std::vector<std::string> nodes{plan.to}, masters;
     if (!plan.from.empty()) nodes.push_back(plan.from);
@@ -160,7 +160,7 @@ FinalState observe_final_state(InstanceClient& client, const Plan& plan, Report&
     const bool claimed = undone || report.outcome == Outcome::done;
     const std::string& expected = report.committed ? plan.to : plan.from;
     const TimePoint began = SteadyClock::now();
-    Observation seen = observe_once(client, plan, expected);
+    FinalRoles seen = observe_once(client, plan, expected);
     while (claimed && seen.truth != Truth::yes &&
            SteadyClock::now() - began < (seen.truth == Truth::no ? contradiction_timeout : silence_timeout) &&
            client.pause(final_probe_interval))
@@ -183,11 +183,11 @@ FinalState observe_final_state(InstanceClient& client, const Plan& plan, Report&
     return state;
 }
 
-void observe_master_afterwards(InstanceClient& client, const topology::Picture& before, bool restarts_nodes,
+void observe_master_afterwards(InstanceClient& client, const InstanceState& before, bool restarts_nodes,
                                OperationResult& result) {
     Report& report = result.report;
     // Before a heal, the nodes may disagree about the master.
-    const topology::NodePicture* master = before.node(before.master.empty() ? result.to : before.master);
+    const NodeState* master = before.node(before.masters.agreed.empty() ? result.to : before.masters.agreed);
     if (!report.changed || report.superseded || master == nullptr || !master->view) return;
     if (restarts_nodes && report.outcome == Outcome::done) return;
     const Result<redis::NodeView> now = look_at_data(client, {master->name}, final_probe_timeout).at(master->name);

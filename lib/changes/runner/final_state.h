@@ -5,7 +5,7 @@
 #include "changes/executor/instance_client.h"
 #include "changes/plan/plan.h"
 #include "changes/runner/documents.h"
-#include "topology/picture.h"
+#include "model/instance_state.h"
 
 namespace redisctl::changes {
 
@@ -22,7 +22,7 @@ FinalState observe_final_state(InstanceClient& client, const Plan& plan, Report&
 
 // For all other changes. Withdraws "done", "rolled back" and a loss of 0 bytes if the master was restarted meanwhile.
 // `restarts_nodes`: the change does that on purpose, and vouches for the data only if it has succeeded.
-void observe_master_afterwards(InstanceClient& client, const topology::Picture& before, bool restarts_nodes,
+void observe_master_afterwards(InstanceClient& client, const InstanceState& before, bool restarts_nodes,
                                OperationResult& result);
 
 }  // namespace redisctl::changes

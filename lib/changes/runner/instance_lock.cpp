@@ -30,13 +30,13 @@ class LockSet final : public Lock {
     std::vector<std::unique_ptr<Lock>> locks;
 };
 
-HostLockRequest host_lock_request(Context& context, const fleet::Instance& instance, const Plan& plan) {
+HostLockRequest host_lock_request(Context& context, const InstanceState& state, const Plan& plan) {
     constexpr int round_trips_to_log_in = 6;
     HostLockRequest request;
     request.instance = plan.instance;
     request.connect = [&context](const fleet::Node& node) { return context.pipeline(node, {}); };
     Micros slowest(0);
-    for (const fleet::Node& node : instance.nodes) {
+    for (const NodeState& node : state.nodes) {
         const Micros round_trip = context.fleet().round_trip(node);
         // A node that has never answered would only delay the change.
         if (round_trip > Micros(0)) request.nodes.push_back(node);
@@ -52,7 +52,7 @@ HostLockRequest host_lock_request(Context& context, const fleet::Instance& insta
 
 }  // namespace
 
-Result<std::unique_ptr<Lock>> lock_instance(Context& context, const fleet::Instance& instance, const Plan& plan,
+Result<std::unique_ptr<Lock>> lock_instance(Context& context, const InstanceState& state, const Plan& plan,
                                             const std::string& operation, const Takeover& takeover,
                                             LockOptions options) {
     const std::string holder = holder_identity(context.environment(), operation);
@@ -62,16 +62,16 @@ Result<std::unique_ptr<Lock>> lock_instance(Context& context, const fleet::Insta
     Takeover shared_takeover = takeover;
     shared_takeover.wait = [expired, wait = takeover.wait](const std::string& other) { wait(*expired = other); };
     // The other instance is locked first, so that a refusal there leaves nothing on this one's Lease.
-    const auto other = std::ranges::find_if(instance.nodes, &fleet::Node::of_other_system);
-    if (kube::Client* client = other == instance.nodes.end() ? nullptr : context.fleet().client_of(*other)) {
+    const auto other = std::ranges::find_if(state.nodes, &fleet::Node::of_other_system);
+    if (kube::Client* client = other == state.nodes.end() ? nullptr : context.fleet().client_of(*other)) {
         TRY_ASSIGN(set->locks.emplace_back(),
-                   LeaseLock::acquire(*client, other->ns, instance.other_system, holder, shared_takeover));
+                   LeaseLock::acquire(*client, other->ns, state.other_system, holder, shared_takeover));
         shared_takeover.has_ended = [ended = *expired, has_ended = takeover.has_ended](const std::string& one) {
             return one == ended || has_ended(one);
         };
     }
     if (context.client() == nullptr) {
-        HostLockRequest request = host_lock_request(context, instance, plan);
+        HostLockRequest request = host_lock_request(context, state, plan);
         request.holder = holder;
         request.with_key = options.writes_key;
         TRY_ASSIGN(set->locks.emplace_back(),

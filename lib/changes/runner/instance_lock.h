@@ -18,7 +18,7 @@ struct LockOptions {
 };
 
 // In a migration the other instance's Lease is taken too. Errors: refused, naming the holder; those of the API.
-Result<std::unique_ptr<Lock>> lock_instance(Context& context, const fleet::Instance& instance, const Plan& plan,
+Result<std::unique_ptr<Lock>> lock_instance(Context& context, const InstanceState& state, const Plan& plan,
                                             const std::string& operation, const Takeover& takeover,
                                             LockOptions options);
 

@@ -1,7 +1,7 @@
 #include "changes/runner/new_findings.h"
 
 #include "base/interrupt.h"
-#include "session/look.h"
+#include "observe/roles.h"
 
 #include <fmt/core.h>
 
@@ -16,36 +16,37 @@ bool is_silent_among(const Servers& servers, const std::string& name) {
     return std::ranges::any_of(servers, [&](const auto& one) { return one.name == name && !one.view; });
 }
 
-Result<topology::Picture> observe_again(Context& context, const topology::Picture& before) {
+Result<InstanceState> observe_again(Context& context, const InstanceState& before) {
     // A node that was silent before is probably silent again, and must not delay the result for long.
     const auto is_silent = [](const auto& node) { return !node.view; };
     if (std::ranges::any_of(before.nodes, is_silent) || std::ranges::any_of(before.sentinels, is_silent))
         context.look_until(Deadline::after(Millis(2'000)));
-    Result<Look> seen = look(context);
+    Result<Observation> seen = observe::roles(context);
     context.look_until(std::nullopt);
     if (interrupt::count() > 0) return fail(ErrorCode::interrupted, "interrupted");
     TRY(seen);
     // Plain hosts are one instance, which may be named after its master.
-    for (topology::Picture& picture : seen->pictures)
-        if (!context.in_kubernetes() || picture.full_name() == before.full_name()) return std::move(picture);
+    for (InstanceState& state : seen->instances)
+        if (!context.in_kubernetes() || state.full_name() == before.full_name()) return std::move(state);
     return fail(ErrorCode::not_found, fmt::format("{} was not found", before.full_name()));
 }
 
 }  // namespace
 
-std::vector<Finding> new_critical_findings(const topology::Picture& before, const topology::Picture& after,
+std::vector<Finding> new_critical_findings(const InstanceState& before, const InstanceState& after,
                                            const std::vector<std::string_view>& expected) {
     std::vector<Finding> found = after.findings;
     std::erase_if(found, [&](const Finding& finding) {
         // A switch moves a finding about the master to another node.
         const auto is_same = [&](const Finding& old) {
             return old.code == finding.code && old.severity == Severity::critical &&
-                   (old.node == finding.node || (old.node == before.master && finding.node == after.master));
+                   (old.node == finding.node ||
+                    (old.node == before.masters.agreed && finding.node == after.masters.agreed));
         };
         // A switch stops no Sentinel, and warns of a silent one itself. A lost quorum is a finding of its own.
-        const bool is_unrelated = is_silent_among(before.nodes, finding.node) ||
-                                  is_silent_among(before.sentinels, finding.node) ||
-                                  (before.master != after.master && is_silent_among(after.sentinels, finding.node));
+        const bool is_unrelated =
+            is_silent_among(before.nodes, finding.node) || is_silent_among(before.sentinels, finding.node) ||
+            (before.masters.agreed != after.masters.agreed && is_silent_among(after.sentinels, finding.node));
         return finding.severity != Severity::critical || std::ranges::count(expected, finding.code) > 0 ||
                is_unrelated || std::ranges::any_of(before.findings, is_same);
     });
@@ -68,11 +69,11 @@ bool is_intended(const Plan& plan, const Finding& finding) {
            (finding.code == "SENTINEL_CANNOT_FAIL_OVER" || finding.code == "REPLICA_DATA_DIFFERS");
 }
 
-Result<std::vector<Finding>> await_new_findings(Context& context, const topology::Picture& before, const Plan& plan,
+Result<std::vector<Finding>> await_new_findings(Context& context, const InstanceState& before, const Plan& plan,
                                                 const std::vector<std::string_view>& expected) {
     constexpr Millis settle_timeout{10'000}, poll_interval{300};
     for (const Deadline end = Deadline::after(settle_timeout);;) {
-        TRY_ASSIGN(const topology::Picture after, observe_again(context, before));
+        TRY_ASSIGN(const InstanceState after, observe_again(context, before));
         std::vector<Finding> found = new_critical_findings(before, after, expected);
         std::erase_if(found, [&](const Finding& finding) { return is_intended(plan, finding); });
         if (found.empty() || end.passed()) return found;

@@ -4,8 +4,8 @@
 #include "base/finding.h"
 #include "base/result.h"
 #include "changes/plan/plan.h"
+#include "model/instance_state.h"
 #include "session/context.h"
-#include "topology/picture.h"
 
 #include <string_view>
 #include <vector>
@@ -13,7 +13,7 @@
 namespace redisctl::changes {
 
 // The critical findings of `after` that `before` lacks. A node that did not answer before has no new ones.
-std::vector<Finding> new_critical_findings(const topology::Picture& before, const topology::Picture& after,
+std::vector<Finding> new_critical_findings(const InstanceState& before, const InstanceState& after,
                                            const std::vector<std::string_view>& expected);
 
 // Whether the plan itself explains the finding.
@@ -21,7 +21,7 @@ bool is_intended(const Plan& plan, const Finding& finding);
 
 // Polls for some seconds until no new finding is left, because Sentinels and endpoints follow a change with a delay.
 // Errors: those of the observation.
-Result<std::vector<Finding>> await_new_findings(Context& context, const topology::Picture& before, const Plan& plan,
+Result<std::vector<Finding>> await_new_findings(Context& context, const InstanceState& before, const Plan& plan,
                                                 const std::vector<std::string_view>& expected);
 
 }  // namespace redisctl::changes

@@ -168,10 +168,9 @@ void report_other_choice(const Plan& plan, OperationResult& result) {
               Hint("switchover", "--promote", plan.wanted), "OTHER_MASTER"});
 }
 
-std::vector<std::string> names_in(const fleet::Instance& instance) {
+std::vector<std::string> names_in(const InstanceState& state) {
     std::vector<std::string> names;
-    for (const std::vector<fleet::Node>* nodes : {&instance.nodes, &instance.sentinels})
-        for (const fleet::Node& node : *nodes) names.push_back(node.name);
+    for (const ProcessState* node : state.processes()) names.push_back(node->name);
     return names;
 }
 
@@ -182,7 +181,7 @@ StepsEnded run_plan_steps(const PlanRun& run, Plan& plan, OperationResult& resul
     const std::string& connection = run.connection;
     // A command that an earlier run has sent must not arrive in the middle of this one.
     if (run.resumed || run.abandoned)
-        close_connections_named(client, names_in(run.instance), run.abandoned ? run.abandoned->connection : connection);
+        close_connections_named(client, names_in(run.state), run.abandoned ? run.abandoned->connection : connection);
 
     // The first signal stops at the next safe point. The second exits at once, and the journal records the step.
     const interrupt::Patience until_second_signal(2);

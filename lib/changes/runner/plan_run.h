@@ -12,7 +12,7 @@ namespace redisctl::changes {
 struct PlanRun {
     InstanceClient& client;
     ChangeObserver& observer;
-    const fleet::Instance& instance;
+    const InstanceState& state;
     const std::string& connection;  // the name of this run's connections
     Journal& journal;
     const std::optional<Recorded>& resumed;

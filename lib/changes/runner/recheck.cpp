@@ -22,15 +22,14 @@ constexpr Millis recheck_silent_timeout{500}, recheck_live_timeout{5'000};
 using StateChanges = std::vector<std::string>;
 
 // Empty if nothing has changed that the plan may depend on.
-std::string describe_node_change(const Plan& plan, const topology::NodePicture& node,
-                                 const Result<redis::NodeView>& now) {
+std::string describe_node_change(const Plan& plan, const NodeState& node, const Result<redis::NodeView>& now) {
     if (!node.view) return now ? "responds again" : "";
     if (!now) return fmt::format("no longer responds ({})", now.error().message);
     const redis::NodeView& before = *node.view;
     if (now->run_id != before.run_id) return "was restarted";
     if (now->role != before.role) return fmt::format("is now a {}", redis::role_name(now->role));
     if (now->master_host != before.master_host || now->master_port != before.master_port)
-        return "now replicates from " + topology::reported_address(now->master_host, now->master_port);
+        return "now replicates from " + model::reported_address(now->master_host, now->master_port);
     if (before.link_up == true && now->link_up != true) return "has lost its replication link";
     // A recovery matters only to a plan that gives up data because of the failure.
     if (plan.mode == Mode::emergency) {
@@ -42,31 +41,31 @@ std::string describe_node_change(const Plan& plan, const topology::NodePicture& 
     return {};
 }
 
-void add_node_changes(InstanceClient& client, const topology::Picture& agreed, const Plan& plan, StateChanges& out) {
+void add_node_changes(InstanceClient& client, const InstanceState& agreed, const Plan& plan, StateChanges& out) {
     std::vector<std::string> live, silent;
-    for (const topology::NodePicture& node : agreed.nodes) (node.view ? live : silent).push_back(node.name);
+    for (const NodeState& node : agreed.nodes) (node.view ? live : silent).push_back(node.name);
     NodeViews views = look_at_data(client, silent, recheck_silent_timeout);
     views.merge(look_at_data(client, live, recheck_live_timeout));
-    for (const topology::NodePicture& node : agreed.nodes)
+    for (const NodeState& node : agreed.nodes)
         if (const std::string change = describe_node_change(plan, node, views.at(node.name)); !change.empty())
             out.push_back(fmt::format("{} {}", node.name, change));
 }
 
 // A Sentinel that only catches up with the master that the plan was made for changes nothing.
-void add_sentinel_changes(InstanceClient& client, const topology::Picture& agreed, StateChanges& out) {
+void add_sentinel_changes(InstanceClient& client, const InstanceState& agreed, StateChanges& out) {
     std::vector<Ask> asks;
     std::set<std::string> known_addresses;
-    for (const topology::SentinelPicture& sentinel : agreed.sentinels) {
+    for (const SentinelState& sentinel : agreed.sentinels) {
         if (!sentinel.master) continue;
         asks.push_back({sentinel.name, {{"SENTINEL", "MASTER", sentinel.master->name}}});
-        known_addresses.insert(topology::reported_address(sentinel.master->host, sentinel.master->port));
+        known_addresses.insert(model::reported_address(sentinel.master->host, sentinel.master->port));
     }
     const std::vector<Answer> answers = client.ask(asks, Deadline::after(recheck_silent_timeout));
     for (size_t i = 0; i < answers.size(); i++) {
         if (!answers[i]) continue;
         const Result<redis::SentinelMaster> master = redis::parse_sentinel_master(answers[i]->front());
         if (!master) continue;
-        const std::string address = topology::reported_address(master->host, master->port);
+        const std::string address = model::reported_address(master->host, master->port);
         if (!known_addresses.contains(address))
             out.push_back(fmt::format("Sentinel {} now reports {} as the master", asks[i].node, address));
     }
@@ -84,8 +83,7 @@ void add_new_divergent_writes(InstanceClient& client, const Plan& plan, StateCha
 
 }  // namespace
 
-Result<void> recheck_state(InstanceClient& client, const topology::Picture& agreed, const Plan& plan,
-                           bool loss_accepted) {
+Result<void> recheck_state(InstanceClient& client, const InstanceState& agreed, const Plan& plan, bool loss_accepted) {
     StateChanges found;
     add_sentinel_changes(client, agreed, found);
     add_node_changes(client, agreed, plan, found);

@@ -5,13 +5,12 @@
 #include "base/result.h"
 #include "changes/executor/instance_client.h"
 #include "changes/plan/plan.h"
-#include "topology/picture.h"
+#include "model/instance_state.h"
 
 namespace redisctl::changes {
 
 // Asks the nodes and Sentinels again. `loss_accepted`: the user was warned that writes can be lost.
 // Errors: refused (STATE_CHANGED), with each difference in the cause.
-Result<void> recheck_state(InstanceClient& client, const topology::Picture& agreed, const Plan& plan,
-                           bool loss_accepted);
+Result<void> recheck_state(InstanceClient& client, const InstanceState& agreed, const Plan& plan, bool loss_accepted);
 
 }  // namespace redisctl::changes

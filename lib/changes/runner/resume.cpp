@@ -11,9 +11,9 @@
 #include "changes/runner/read_only.h"
 #include "net/endpoint.h"
 #include "observe/observe.h"
+#include "observe/roles.h"
 #include "session/identity.h"
 #include "session/journal_directory.h"
-#include "session/look.h"
 #include "session/restore_record.h"
 
 #include <fmt/core.h>
@@ -57,7 +57,7 @@ Error needs_own_command(const Recorded& recorded, Continue how) {
     return error;
 }
 
-Error of_other_instance(const Recorded& recorded, const fleet::Instance& target, Continue how) {
+Error of_other_instance(const Recorded& recorded, const InstanceState& target, Continue how) {
     const Hint again(command_for(how), recorded.operation);
     Error error{ErrorCode::refused, fmt::format("operation {} belongs to another instance", recorded.operation),
                 fmt::format("the operation ({} of {}) has no servers in common with {}", recorded.plan.command,
@@ -123,12 +123,12 @@ Result<std::optional<Recorded>> recorded_here(const Context& context, const std:
 
 // The operation that a run on another machine left on the Lease. The Lease has the plan but not the progress, so every
 // changing step counts as begun, and the executor observes which ones took effect.
-Result<Recorded> recorded_on_lease(Context& context, const fleet::Instance& instance, const std::string& wanted) {
+Result<Recorded> recorded_on_lease(Context& context, const InstanceState& state, const std::string& wanted) {
     TRY_ASSIGN(const auto holder,
-               LeaseLock::peek(*context.client(), instance.ns, instance.name, Deadline::after(Millis(10'000))));
+               LeaseLock::peek(*context.client(), state.ns, state.name, Deadline::after(Millis(10'000))));
     TRY_ASSIGN(std::optional<LockNote> noted, read_lock_note(holder.note));
     if (!noted)
-        return fail(ErrorCode::not_found, fmt::format("no unfinished operation found for {}", instance.full_name()),
+        return fail(ErrorCode::not_found, fmt::format("no unfinished operation found for {}", state.full_name()),
                     "none is recorded on this machine or in the Lease", Hint("status"));
     Recorded recorded;
     recorded.operation = std::move(noted->operation);
@@ -137,7 +137,7 @@ Result<Recorded> recorded_on_lease(Context& context, const fleet::Instance& inst
                     "the unfinished operation is " + recorded.operation, Hint("resume", recorded.operation));
     recorded.plan = std::move(noted->plan);
     // The Lease proves that the plan is for this instance, however the other machine reached the cluster.
-    recorded.plan.identity = kubernetes_identity(context, instance);
+    recorded.plan.identity = kubernetes_identity(context, state);
     if (recorded.plan.steps.empty())
         return fail(ErrorCode::refused, fmt::format("a {} cannot be resumed", recorded.plan.command),
                     "run the command again: it overwrites the interrupted run's changes and continues",
@@ -172,10 +172,10 @@ std::string unfinished_elsewhere(const Context& context) {
 }
 
 // The restore with this ID that the target's master has a record of, whichever machine ran it.
-std::optional<RecordedRestore> restore_on_master(Context& context, const Result<Look>& seen,
+std::optional<RecordedRestore> restore_on_master(Context& context, const Result<Observation>& seen,
                                                  const std::string& operation) {
     if (!seen) return std::nullopt;
-    auto found = find_recorded_restore(context, seen->found.inventory.instances.front(), seen->pictures.front());
+    auto found = find_recorded_restore(context, seen->state());
     return found && found->record.operation == operation ? found : std::nullopt;
 }
 
@@ -189,7 +189,7 @@ Result<Ended> forget_operation(Context& context, const std::string& operation, C
     TRY_ASSIGN(Recorded recorded, has_journal ? read_damaged_journal(path) : Recorded{});
     const bool may_be_restore = !has_journal || restores_keys(recorded.plan.command);
     if (has_journal && may_be_restore) target_instance_of(context, recorded.plan);
-    const Result<Look> seen = may_be_restore ? look_at_one(context) : fail(Error{});
+    const Result<Observation> seen = may_be_restore ? observe::roles_of_one(context) : fail(Error{});
     const std::optional<RecordedRestore> restore = restore_on_master(context, seen, operation);
     if (!has_journal && !restore)
         return fail(ErrorCode::not_found, fmt::format("there is no operation {}", printable(operation)),
@@ -197,7 +197,7 @@ Result<Ended> forget_operation(Context& context, const std::string& operation, C
     if (restore && restore->is_running)
         return fail(Error{ErrorCode::refused, fmt::format("operation {} is running", printable(operation)), "",
                           Hint("status"), reasons::locked});
-    if (!has_journal) recorded.plan.instance = seen->pictures.front().name;
+    if (!has_journal) recorded.plan.instance = seen->state().name;
     if (observer.is_dry_run()) {
         const std::vector<Task> steps{{"forget", fmt::format("Close operation {} without undoing it.", operation)}};
         Plan plan;
@@ -242,24 +242,24 @@ Result<Ended> end_operation(Context& context, const std::string& wanted, Continu
         TRY_ASSIGN(recorded, read_journal(recorded->path));
         if (recorded->ended) return ended_by_another(*recorded, how);
     }
-    TRY_ASSIGN(observe::OneInstance one, observe::roles_of_one(context));
+    TRY_ASSIGN(Observation one, observe::roles_of_one(context));
     if (!recorded) {
         if (!context.client())
             return fail(ErrorCode::not_found, "no unfinished operation found", unfinished_elsewhere(context),
                         Hint("history"));
-        TRY_ASSIGN(recorded, recorded_on_lease(context, one.facts.instance, wanted));
+        TRY_ASSIGN(recorded, recorded_on_lease(context, one.state(), wanted));
         if (recorded->plan.other.given()) {
             context.add_system(recorded->plan.other);
             TRY_ASSIGN(one, observe::roles_of_one(context));
         }
     }
-    if (!same_system(system_of(recorded->plan), identify(context, one.facts.instance, one.facts.picture)))
-        return fail(of_other_instance(*recorded, one.facts.instance, how));
+    if (!same_system(system_of(recorded->plan), identify(context, one.state())))
+        return fail(of_other_instance(*recorded, one.state(), how));
     change.resume(*recorded, how);
-    change.examined(one.facts.instance, one.facts.picture);
-    LiveInstanceClient client(context.loop(), context.fleet(), one.facts.instance, context.client());
+    change.examined(one.state());
+    LiveInstanceClient client(context.loop(), context.fleet(), one.state(), context.client());
     const bool starts_at_once = has_consent && !change.is_dry_run() && changes_allowed(context.environment());
-    const Result<Plan> plan = plan_to_continue(client, one.facts.picture, *recorded, starts_at_once);
+    const Result<Plan> plan = plan_to_continue(client, one.state(), *recorded, starts_at_once);
     if (!plan) return change.refuse(plan.error());
     change.resume(std::move(*recorded), how);
     // A prompt must not block the watchdog. run() locks the journal again after it.

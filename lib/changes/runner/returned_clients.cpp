@@ -2,7 +2,7 @@
 
 #include "base/text.h"
 #include "redis/client_list.h"
-#include "topology/findings.h"
+#include "rules/findings.h"
 
 #include <fmt/core.h>
 
@@ -43,8 +43,7 @@ std::optional<std::string> ReturnedClients::describe() const {
     if (most_ == 0) return std::nullopt;
     return fmt::format("{} came back to the old master {}, from {}; restart any that still write or publish there: {}",
                        counted(static_cast<int64_t>(most_), "client"), old_master_,
-                       topology::some_of(std::vector<std::string>(hosts_.begin(), hosts_.end())),
-                       Hint("clients", old_master_));
+                       some_of(std::vector<std::string>(hosts_.begin(), hosts_.end())), Hint("clients", old_master_));
 }
 
 }  // namespace redisctl::changes

@@ -5,7 +5,7 @@
 #include "base/result.h"
 #include "changes/plan/check.h"
 #include "failover/switch_options.h"
-#include "health/facts.h"
+#include "model/instance_state.h"
 
 #include <string>
 #include <vector>
@@ -20,12 +20,12 @@ struct Evidence {
     std::string sentence;
 };
 
-// What each witness says of facts.master: ourselves first, then replicas, Sentinels, Kubernetes.
-std::vector<Evidence> hear_evidence(const Facts& facts);
+// What each witness says of masters.current: ourselves first, then replicas, Sentinels, Kubernetes.
+std::vector<Evidence> hear_evidence(const InstanceState& state);
 
 // Refuses when any witness says that it lives, when nobody but us says that it does not, when it answers us and could
 // be switched in peace, and what else stands in the way of promoting `target`. wish.overrides as in pre_checks.
-Result<std::vector<Check>> emergency_checks(const Facts& facts, const SwitchOptions& options,
+Result<std::vector<Check>> emergency_checks(const InstanceState& state, const SwitchOptions& options,
                                             const std::string& target);
 
 // A replica whose link to the silent master is up, and has not yet missed a replication ping.
@@ -33,6 +33,6 @@ struct OpenLink {
     std::string replica;
     Millis silent_for{}, limit{};
 };
-std::optional<OpenLink> open_link(const Facts& facts);
+std::optional<OpenLink> open_link(const InstanceState& state);
 
 }  // namespace redisctl::failover

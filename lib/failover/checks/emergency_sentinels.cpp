@@ -1,6 +1,6 @@
 #include "failover/checks/check_names.h"
-#include "failover/election.h"
 #include "failover/checks/pre_checks_parts.h"
+#include "failover/election.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -30,9 +30,9 @@ std::string words_about(const Outlook& outlook, const std::string& node) {
     return fmt::format("{}", fmt::join(parts, "; "));
 }
 
-void check_each_replica(const Facts& facts, const Outlook& outlook, Checks& out) {
-    for (const fleet::Node& node : facts.instance.nodes) {
-        if (node.name == facts.master) continue;
+void check_each_replica(const InstanceState& state, const Outlook& outlook, Checks& out) {
+    for (const NodeState& node : state.nodes) {
+        if (node.name == state.masters.current) continue;
         const bool could =
             std::ranges::any_of(outlook.elections, [&](const Election& one) { return one.could_promote(node.name); });
         Verdicts(out, check_names::sentinel_candidate, node.name, "eligible for promotion by a Sentinel")
@@ -54,23 +54,23 @@ void check_calm(const Outlook& outlook, const SwitchOptions& options, Checks& ou
 
 }  // namespace
 
-void check_sentinels_in_emergency(const Facts& facts, const SwitchOptions& options, const std::string& target,
+void check_sentinels_in_emergency(const InstanceState& state, const SwitchOptions& options, const std::string& target,
                                   Checks& out) {
-    if (!watched_by_sentinels(facts)) {
-        if (facts.sentinels.empty())
-            return check_no_sentinels(facts, out, "specify a reachable Sentinel: --sentinel HOST:PORT");
+    if (!watched_by_sentinels(state)) {
+        if (state.sentinels.empty())
+            return check_no_sentinels(state, out, "specify a reachable Sentinel: --sentinel HOST:PORT");
         std::vector<std::string> silent;
-        for (const SentinelFacts& sentinel : facts.sentinels)
-            silent.push_back(fmt::format("{}: {}", sentinel.name, shown(sentinel.word.error())));
+        for (const SentinelState& sentinel : state.sentinels)
+            silent.push_back(fmt::format("{}: {}", sentinel.name, shown(sentinel.details.error())));
         return Verdicts(out, "sentinels-silent", {}, "at least one Sentinel responds",
                         "start a Sentinel, or use --override sentinels-silent to promote without the Sentinels. If "
                         "they choose another master when they come back, run this command again: " +
                             Hint("failover"))
             .block(fmt::format("{}", fmt::join(silent, "; ")));
     }
-    const Outlook seen = outlook(facts);
+    const Outlook seen = outlook(state);
     check_calm(seen, options, out);
-    check_each_replica(facts, seen, out);
+    check_each_replica(state, seen, out);
     const std::string promoter = promoter_of(seen, target);
     Verdicts sentinels(out, check_names::sentinels, target, "promotion by a Sentinel",
                        "the replica is promoted without the Sentinels, and every Sentinel that responds is notified");

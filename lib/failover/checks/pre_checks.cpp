@@ -16,29 +16,22 @@ namespace redisctl::failover {
 
 namespace {
 
-bool needs_settings(const Check& check) {
-    static const std::vector<std::string_view> names{
-        "master-read-only",     check_names::reverse_login,    "rollback-login",         check_names::tls_replication,
-        check_names::maxmemory, check_names::maxmemory_policy, check_names::persistence, check_names::maxclients,
-        "min-replicas",         check_names::settings};
-    return std::ranges::count(names, check.name) > 0;
-}
-
 // One check replaces all that could not be made without CONFIG GET. FAILOVER aborts by itself if the nodes cannot
 // replicate from each other; the other engines must restore the settings that they change.
 void merge_unread_settings(const Pair& pair, Checks& checks) {
     const bool is_master = !pair.master.settings;
-    const NodeFacts& node = is_master ? pair.master : pair.target;
+    const NodeState& node = is_master ? pair.master : pair.target;
     if (!pair.master.view || !pair.target.view || node.settings) return;
     std::erase_if(checks,
-                  [](const Check& check) { return needs_settings(check) && check.value.starts_with("unknown"); });
+                  [](const Check& check) { return check.is_unread && has_trait(check, CheckTrait::needs_settings); });
     const bool is_denied = node.settings.error().reason == reasons::noperm;
     const Verdicts config(checks, "config", is_master ? pair.master_name() : pair.target_name,
                           "readable, to compare logins, limits and persistence",
-                          is_denied ? fmt::format("ask an administrator to run: ACL SETUSER {} +config|get", node.user)
-                                    : "check its configuration for rename-command");
+                          is_denied
+                              ? fmt::format("ask an administrator to run: ACL SETUSER {} +config|get", node.own_user)
+                              : "check its configuration for rename-command");
     const bool changes_settings = pair.engine == engines::fenced || pair.engine == engines::sentinel;
-    const bool is_reported = ability(pair.master, "config|set") == Ability::missing;
+    const bool is_reported = ability(pair.master, "config|set") == model::Ability::missing;
     if (changes_settings && is_master && !is_reported) return config.unknown(shown(node.settings.error()));
     config.warn_unknown(shown(node.settings.error()));
 }
@@ -46,41 +39,13 @@ void merge_unread_settings(const Pair& pair, Checks& checks) {
 // Both checks need CLIENT LIST, and the first has the repair.
 void merge_unread_clients(Checks& checks) {
     const auto is_unread = [](const Check& check) {
-        return needs_client_list(check) && check.verdict == Verdict::unknown;
+        return has_trait(check, CheckTrait::needs_clients) && check.verdict == Verdict::unknown;
     };
     if (std::ranges::count_if(checks, is_unread) < 2) return;
     std::erase_if(checks, [&](const Check& check) { return is_unread(check) && check.name == check_names::sentinels; });
 }
 
 }  // namespace
-
-const std::vector<std::string_view>& overridable_checks() {
-    static const std::vector<std::string_view> names = {
-        "background-save",
-        "last-save",
-        "latency",
-        "modules",
-        check_names::maxmemory_policy,
-        check_names::persistence,
-        check_names::backlog_size,
-        "other-nodes",
-        "drift",
-        "k8s-node",
-        "sentinels-silent",
-        "sentinel-rights",
-        check_names::data,
-        check_names::replication_errors,
-        check_names::features,
-        check_names::users,
-        check_names::services,
-        check_names::maxmemory,
-        "offset-gap",
-        "sentinel-agreement",
-        check_names::sentinel_quorum,
-        check_names::probes,
-    };
-    return names;
-}
 
 Result<void> apply_overrides(std::vector<Check>& checks, const std::vector<std::string>& overrides,
                              const std::vector<std::string_view>& names) {
@@ -103,22 +68,23 @@ Result<void> apply_overrides(std::vector<Check>& checks, const std::vector<std::
     return {};
 }
 
-Result<std::vector<Check>> pre_checks(const Facts& facts, const SwitchOptions& options, const std::string& target) {
-    const NodeFacts nobody = absent_node();
-    const NodeFacts *master = facts.find(facts.master), *replica = facts.find(target);
-    const Pair pair{facts,
+Result<std::vector<Check>> pre_checks(const InstanceState& state, const SwitchOptions& options,
+                                      const std::string& target) {
+    const NodeState nobody = absent_node();
+    const NodeState *master = state.node(state.masters.current), *replica = state.node(target);
+    const Pair pair{state,
                     options,
                     target,
                     master != nullptr ? *master : nobody,
                     replica != nullptr ? *replica : nobody,
-                    choose_engine(facts, options, target).engine};
+                    choose_engine(state, options, target).engine};
     std::vector<Check> checks;
     check_master(pair, checks);
     check_target(pair, checks);
     check_pair(pair, checks);
     check_differences(pair, checks);
     check_surroundings(pair, checks);
-    if (facts.kubernetes) check_kubernetes(pair, checks);
+    if (state.kubernetes) check_kubernetes(pair, checks);
     merge_unread_settings(pair, checks);
     merge_unread_clients(checks);
     if (options.skips_check != nullptr) std::erase_if(checks, options.skips_check);

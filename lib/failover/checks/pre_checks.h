@@ -4,8 +4,9 @@
 
 #include "base/result.h"
 #include "changes/plan/check.h"
+#include "failover/checks/check_table.h"
 #include "failover/switch_options.h"
-#include "health/facts.h"
+#include "model/instance_state.h"
 
 #include <string>
 #include <string_view>
@@ -16,10 +17,8 @@ namespace redisctl::failover {
 // All of them, also those that are good: first the master's, then the target's, the pair's, the surroundings'.
 // wish.overrides turns what is overridable into a warning. Errors: usage when it names no check, or one that cannot be
 // overridden.
-Result<std::vector<Check>> pre_checks(const Facts& facts, const SwitchOptions& options, const std::string& target);
-
-// The names that --override takes, in the order of the checks.
-const std::vector<std::string_view>& overridable_checks();
+Result<std::vector<Check>> pre_checks(const InstanceState& state, const SwitchOptions& options,
+                                      const std::string& target);
 
 // Applies overrides to checks; same errors. names: those that may be overridden.
 Result<void> apply_overrides(std::vector<Check>& checks, const std::vector<std::string>& overrides,

@@ -1,8 +1,8 @@
 // Whether clients would find on the target what they have on the master.
 #include "failover/checks/check_names.h"
 #include "failover/checks/pre_checks_parts.h"
-#include "health/comparison.h"
-#include "health/links.h"
+#include "rules/comparison.h"
+#include "rules/links/links.h"
 
 #include <algorithm>
 
@@ -10,7 +10,7 @@ namespace redisctl::failover {
 
 namespace {
 
-using health::Difference;
+using rules::Difference;
 
 // `unreadable`: why the two could not be compared, or nullptr. That does not block, because a user with the
 // documented permissions for a switch may not list users.
@@ -26,17 +26,17 @@ void check_kind(const Pair& pair, const std::vector<Difference>& all, Difference
     }
     const Verdicts same(out, name, pair.target_name, "same as on the master",
                         fmt::format("{}", fmt::join(fixes, "\n")));
-    if (texts.empty() && unreadable != nullptr) return same.warn("unknown: " + shown(*unreadable));
+    if (texts.empty() && unreadable != nullptr) return same.warn_unknown(shown(*unreadable));
     if (texts.empty() || blocks) return same.block_if_any(texts, "no difference");
     same.warn(fmt::format("{}", fmt::join(texts, "; ")));
 }
 
 // Why a part of the inspection of the master or the target is missing; nullptr if both have it.
 template <typename Part>
-const Error* missing_part(const Pair& pair, Result<Part> health::Inspection::*part) {
+const Error* missing_part(const Pair& pair, model::Fact<Part> ProcessState::*part) {
     static const Error silent{ErrorCode::timeout, "the master or the target did not respond", {}, {}, {}};
     for (const std::string& name : {pair.master_name(), pair.target_name}) {
-        const health::Inspection* inspection = pair.facts.inspection_of(name);
+        const ProcessState* inspection = pair.state.inspected(name);
         if (inspection == nullptr) return &silent;
         if (!(inspection->*part)) return &(inspection->*part).error();
     }
@@ -45,12 +45,12 @@ const Error* missing_part(const Pair& pair, Result<Part> health::Inspection::*pa
 
 // The checks of logins and of the Sentinels' rights decide whether the switch itself can work.
 void check_links(const Pair& pair, Checks& out) {
-    for (const health::Link& link : health::links_of(pair.facts)) {
-        const auto is_target = [&](const health::LinkEnd& end) {
+    for (const rules::Link& link : rules::links_of(pair.state)) {
+        const auto is_target = [&](const rules::LinkEnd& end) {
             return end.node != nullptr && end.name() == pair.target_name;
         };
         if (!is_target(link.from) && !is_target(link.to)) continue;
-        const std::optional<health::LinkFault> fault = health::diagnose(pair.facts, link);
+        const std::optional<rules::LinkFault> fault = rules::diagnose(pair.state, link);
         if (!fault) continue;
         return Verdicts(out, check_names::links, fault->node, "all of the target's links work", fault->fix)
             .warn(fault->why);
@@ -61,11 +61,11 @@ void check_links(const Pair& pair, Checks& out) {
 
 void check_differences(const Pair& pair, Checks& out) {
     using enum Difference::Kind;
-    const std::vector<Difference> all = health::compare_with_master(pair.facts, pair.master_name(), pair.target_name);
+    const std::vector<Difference> all = rules::compare_with_master(pair.state, pair.master_name(), pair.target_name);
     check_kind(pair, all, data, check_names::data, nullptr, out);
     check_kind(pair, all, replication_errors, check_names::replication_errors, nullptr, out);
-    check_kind(pair, all, features, check_names::features, missing_part(pair, &health::Inspection::modules), out);
-    check_kind(pair, all, users, check_names::users, missing_part(pair, &health::Inspection::users), out);
+    check_kind(pair, all, features, check_names::features, missing_part(pair, &ProcessState::modules), out);
+    check_kind(pair, all, users, check_names::users, missing_part(pair, &ProcessState::users), out);
     check_links(pair, out);
 }
 

@@ -3,7 +3,7 @@
 #include "failover/checks/check_names.h"
 #include "failover/checks/pre_checks_parts.h"
 #include "kube/api_error.h"
-#include "topology/home.h"
+#include "model/home.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -14,9 +14,9 @@ namespace redisctl::failover {
 
 namespace {
 
-void check_pod(const Facts& facts, const std::string& node, Checks& out) {
-    const auto i = facts.index_of(node);
-    const kube::Pod* pod = i ? kube::pod_named(facts.instance.pods, facts.instance.nodes[*i].pod) : nullptr;
+void check_pod(const InstanceState& state, const std::string& node, Checks& out) {
+    const auto i = state.index_of(node);
+    const kube::Pod* pod = i ? kube::pod_named(state.pods, state.nodes[*i].pod) : nullptr;
     Verdicts verdict(out, check_names::pod, node, "Running and Ready",
                      pod != nullptr ? Hint::kubectl("describe pod", "-n", pod->meta.ns, pod->meta.name).text() : "");
     if (pod == nullptr) return verdict.unknown("it has no pod");
@@ -27,15 +27,15 @@ void check_pod(const Facts& facts, const std::string& node, Checks& out) {
 // Who may not read it has not lost anything by that: such rights are seldom given, and the pods are looked at anyway.
 void say_unread(const Verdicts& verdict, const Error& error) {
     if (error.code == ErrorCode::forbidden)
-        verdict.hint(error.hint).warn(fmt::format("unknown: {}", shown(error)));
+        verdict.hint(error.hint).warn_unknown(shown(error));
     else
         verdict.unknown(error);
 }
 
-void check_budgets(const Facts& facts, Checks& out) {
+void check_budgets(const InstanceState& state, Checks& out) {
     Verdicts budget(out, "disruption-budget", {}, "not exhausted",
-                    "a drain may be running: " + Hint::kubectl("get pdb", "-n", facts.instance.ns));
-    const auto& budgets = facts.kubernetes->budgets;
+                    "a drain may be running: " + Hint::kubectl("get pdb", "-n", state.ns));
+    const auto& budgets = state.kubernetes->budgets;
     if (!budgets) return say_unread(budget, budgets.error());
     std::vector<std::string> all;
     bool used_up = false;
@@ -47,13 +47,13 @@ void check_budgets(const Facts& facts, Checks& out) {
     budget.warn_unless(!used_up, join_or(all, "none", "; "));
 }
 
-void check_k8s_node(const Facts& facts, const std::string& target, Checks& out) {
-    const auto i = facts.index_of(target);
-    const std::string name = i ? facts.instance.nodes[*i].k8s_node : std::string();
+void check_k8s_node(const InstanceState& state, const std::string& target, Checks& out) {
+    const auto i = state.index_of(target);
+    const std::string name = i ? state.nodes[*i].k8s_node : std::string();
     Verdicts machine(out, "k8s-node", target, "Ready, schedulable, no NoExecute taint",
                      name.empty() ? Hint("events", target) : Hint::kubectl("describe node", name));
-    const auto found = facts.kubernetes->k8s_nodes.find(name);
-    if (found == facts.kubernetes->k8s_nodes.end())
+    const auto found = state.kubernetes->k8s_nodes.find(name);
+    if (found == state.kubernetes->k8s_nodes.end())
         return machine.unknown("the pod is not scheduled to a Kubernetes node");
     if (!found->second) return say_unread(machine, found->second.error());
     const kube::K8sNode& node = *found->second;
@@ -67,13 +67,13 @@ void check_k8s_node(const Facts& facts, const std::string& target, Checks& out) 
 
 void check_drift(const Pair& pair, Checks& out) {
     std::set<std::string> away;
-    for (const kube::Service& service : pair.facts.instance.services)
+    for (const kube::Service& service : pair.state.services)
         if (const auto it = service.meta.annotations.find(drift_annotation); it != service.meta.annotations.end())
             away.insert(it->second);
-    const std::string home = topology::home_pod(pair.facts.instance, pair.facts.picture.system);
+    const std::string home = model::home_pod(pair.state, pair.state.system);
     const auto is_home = [&](const std::string& node) {
-        const auto i = pair.facts.index_of(node);
-        return i && pair.facts.instance.nodes[*i].pod == home;
+        const auto i = pair.state.index_of(node);
+        return i && pair.state.nodes[*i].pod == home;
     };
     Verdicts drift(out, "drift", {}, "the chart's initial master pod is the current master or the failover target",
                    Hint("return-home"));
@@ -108,25 +108,25 @@ void check_permissions(const std::vector<kube::Review>& reviews, Checks& out) {
 }
 
 void check_services(const Pair& pair, Checks& out) {
-    const std::optional<Error>& error = pair.facts.kubernetes->services_error;
+    const std::optional<Error>& error = pair.state.kubernetes->services_error;
     if (!error || !pair.options.move_services) return;
     Verdicts(out, check_names::services, {}, "readable, so that they can be routed to the new master", error->hint)
         .unknown(*error);
 }
 
-void check_credentials(const Facts& facts, Checks& out) {
-    const auto left = facts.kubernetes->credential_seconds;
-    Verdicts(out, "credentials", {}, fmt::format("valid for {}s", shortest_credential_seconds),
+void check_credentials(const InstanceState& state, Checks& out) {
+    const auto left = state.kubernetes->credential_seconds;
+    Verdicts(out, "credentials", {}, fmt::format("valid for {}s", model::shortest_credential_seconds),
              "log in to the cluster again")
-        .good_if(!left || *left >= shortest_credential_seconds,
+        .good_if(!left || *left >= model::shortest_credential_seconds,
                  left ? fmt::format("valid for {}s", *left) : "no expiry reported");
 }
 
-void check_rollout(const Facts& facts, Checks& out) {
+void check_rollout(const InstanceState& state, Checks& out) {
     Verdicts rollout(
         out, "rollout", {}, "none running",
-        "wait until the rollout finishes: " + Hint::kubectl("rollout status", "statefulset", "-n", facts.instance.ns));
-    const auto& workloads = facts.kubernetes->workloads;
+        "wait until the rollout finishes: " + Hint::kubectl("rollout status", "statefulset", "-n", state.ns));
+    const auto& workloads = state.kubernetes->workloads;
     if (!workloads) return rollout.unknown(workloads.error());
     std::vector<std::string> moving;
     for (const kube::StatefulSet& set : *workloads) {
@@ -139,34 +139,34 @@ void check_rollout(const Facts& facts, Checks& out) {
     rollout.block_if_any(moving, "none");
 }
 
-void check_terminating(const Facts& facts, Checks& out) {
-    const auto& pods = facts.kubernetes->terminating;
+void check_terminating(const InstanceState& state, Checks& out) {
+    const auto& pods = state.kubernetes->terminating;
     Verdicts(out, "terminating", {}, "no pod is being deleted",
-             "wait until the pods are gone: " + Hint::kubectl("get pods", "-n", facts.instance.ns))
+             "wait until the pods are gone: " + Hint::kubectl("get pods", "-n", state.ns))
         .block_if_any(pods, "none", ", ");
 }
 
-void check_lock(const Facts& facts, Checks& out) {
+void check_lock(const InstanceState& state, Checks& out) {
     Verdicts lock(out, "lock", {}, "free",
                   "another operation is running, or its process was killed less than 30 s ago: " + Hint("history"));
-    const auto& holder = facts.kubernetes->lock_holder;
+    const auto& holder = state.kubernetes->lock_holder;
     if (!holder) return lock.unknown(holder.error());
     lock.good_if(holder->empty(), holder->empty() ? "free" : fmt::format("held by {}", printable(*holder)));
 }
 
 void check_kubernetes(const Pair& pair, Checks& out) {
-    if (pair.facts.index_of(pair.master_name())) check_pod(pair.facts, pair.master_name(), out);
-    check_pod(pair.facts, pair.target_name, out);
-    check_terminating(pair.facts, out);
-    check_rollout(pair.facts, out);
-    check_k8s_node(pair.facts, pair.target_name, out);
-    check_budgets(pair.facts, out);
+    if (pair.state.index_of(pair.master_name())) check_pod(pair.state, pair.master_name(), out);
+    check_pod(pair.state, pair.target_name, out);
+    check_terminating(pair.state, out);
+    check_rollout(pair.state, out);
+    check_k8s_node(pair.state, pair.target_name, out);
+    check_budgets(pair.state, out);
     check_services(pair, out);
     check_probes(pair, out);
     check_drift(pair, out);
-    check_lock(pair.facts, out);
-    check_permissions(pair.facts.kubernetes->reviews, out);
-    check_credentials(pair.facts, out);
+    check_lock(pair.state, out);
+    check_permissions(pair.state.kubernetes->reviews, out);
+    check_credentials(pair.state, out);
 }
 
 }  // namespace redisctl::failover

@@ -1,7 +1,8 @@
 #include "changes/plan/engines.h"
+#include "failover/checks/pre_checks_parts.h"
 #include "failover/engine_choice.h"
 #include "failover/node_selection.h"
-#include "failover/checks/pre_checks_parts.h"
+#include "model/replication.h"
 
 #include <fmt/format.h>
 
@@ -21,7 +22,8 @@ constexpr Micros slowest_answer{50'000};
 
 void check_roles(const Pair& pair, Checks& out) {
     Verdicts one(out, "one-master", {}, "exactly one", Hint("heal"));
-    one.good_if(!pair.facts.master.empty(), pair.facts.master.empty() ? pair.facts.why_no_master : pair.facts.master);
+    one.good_if(!pair.state.masters.current.empty(),
+                pair.state.masters.current.empty() ? pair.state.masters.why_unknown : pair.state.masters.current);
 
     Verdicts role(out, "master-role", pair.master_name(), "master",
                   "if the master is down, start with: " + Hint("failover", "--dry-run"));
@@ -31,17 +33,17 @@ void check_roles(const Pair& pair, Checks& out) {
     if (pair.options.from.empty()) return;
     Verdicts(out, "from", pair.master_name(), pair.options.from,
              "the roles have changed; see: " + Hint("replication-info"))
-        .good_if(selects_master(pair.facts, pair.options.from), pair.master_name());
+        .good_if(selects_master(pair.state, pair.options.from), pair.master_name());
 }
 
 // A process that was restarted between the first look and now has lost its settings, and maybe its data.
 void check_process(const std::string& name, const std::string& node, const Pair& pair, Checks& out) {
     Verdicts same(out, name, node, "not restarted since redisctl started",
                   "it has just restarted: run the command again");
-    const auto i = pair.facts.index_of(node);
-    const NodeView* now = pair.facts.view_of(node);
+    const auto i = pair.state.index_of(node);
+    const NodeView* now = pair.state.view_of(node);
     if (!i || now == nullptr) return same.unknown("it does not respond");
-    const auto& before = pair.facts.picture.nodes[*i].view;
+    const auto& before = pair.state.nodes[*i].first_view;
     if (!before || before->run_id.empty() || now->run_id.empty())
         return same.unknown("the server does not report its run id");
     same.good_if(before->run_id == now->run_id, fmt::format("run id {}", now->run_id.substr(0, 8)));
@@ -73,7 +75,7 @@ void check_state(const Pair& pair, Checks& out) {
     const NodeView& view = *pair.master.view;
     Verdicts failover(out, "failover-state", pair.master_name(), "no-failover",
                       "a failover is running on the master: wait, or use " + Hint("resume"));
-    if (view.failover_state.empty() && at_least(view.version, "6.2") == false)
+    if (view.failover_state.empty() && model::at_least(view.version, "6.2") == false)
         failover.good_if(true, "none (FAILOVER was added in 6.2)");
     else if (view.failover_state.empty())
         failover.unknown("not reported by INFO replication");
@@ -91,7 +93,7 @@ void check_read_only(const Pair& pair, Checks& out) {
     Verdicts read_only(out, "master-read-only", pair.master_name(), "read-only when it becomes a replica",
                        "run CONFIG SET replica-read-only yes on the master: otherwise it accepts writes as a replica, "
                        "and those writes are lost");
-    const std::string* value = setting(pair.master, "replica-read-only");
+    const std::string* value = pair.master.find_setting("replica-read-only");
     if (value == nullptr) return read_only.unknown(why_no_setting(pair.master, "replica-read-only"));
     read_only.good_if(*value == "yes", *value == "yes" ? "read-only" : "writable");
 }
@@ -104,7 +106,7 @@ void check_latency(const Pair& pair, Checks& out) {
                      fmt::format("a command is slow or the server is busy; see: {}, SLOWLOG GET", Hint("doctor")));
     if (!pair.master.latency) return latency.warn_unknown("no reply to PING");
     Micros way = pair.master.latency->fastest;
-    for (const NodeFacts& node : pair.facts.nodes)
+    for (const NodeState& node : pair.state.nodes)
         if (node.latency) way = std::min(way, node.latency->fastest);
     const Micros more = pair.master.latency->p95 - way;
     latency.warn_unless(more <= slowest_answer, fmt::format("{} above the network latency of {} (p95 of {} PINGs)",
@@ -117,24 +119,24 @@ void check_engine(const Pair& pair, Checks& out) {
     const bool by_command = ahead || coordinated || pair.engine == engines::failover_command;
     Verdicts modules(out, "modules", pair.master_name(), "no modules that may write in the background",
                      "this module can crash the server during CLIENT PAUSE; --engine fenced avoids the pause");
-    if (!pair.master.modules && !by_command && !pair.options.hold)
-        modules.warn_unknown(shown(pair.master.modules.error()));
-    else if (!pair.master.modules)
-        modules.unknown(pair.master.modules.error());
+    if (!pair.master.writing_modules && !by_command && !pair.options.hold)
+        modules.warn_unknown(shown(pair.master.writing_modules.error()));
+    else if (!pair.master.writing_modules)
+        modules.unknown(pair.master.writing_modules.error());
     else if (by_command || pair.options.hold)
-        modules.block_if_any(*pair.master.modules, "none", ", ");
+        modules.block_if_any(*pair.master.writing_modules, "none", ", ");
     else
-        modules.warn_unless(pair.master.modules->empty(), join_or(*pair.master.modules, "none"));
+        modules.warn_unless(pair.master.writing_modules->empty(), join_or(*pair.master.writing_modules, "none"));
 
     Verdicts engine(out, "engine", {}, pair.options.engine.empty() ? "any" : pair.options.engine,
                     ahead || coordinated ? "omit --engine to let a Sentinel perform the failover"
                                          : "omit --engine: the fenced engine also prevents write loss");
     const std::string why_not = coordinated
-                                    ? why_no_coordination(pair.facts, pair.target_name, pair.options.overrides)
-                                    : why_no_failover_command(pair.facts, pair.target_name, pair.options.overrides);
+                                    ? why_no_coordination(pair.state, pair.target_name, pair.options.overrides)
+                                    : why_no_failover_command(pair.state, pair.target_name, pair.options.overrides);
     if (coordinated && !why_not.empty()) {
-        const auto& company = pair.master.company;
-        if (const std::string rules = missing_sentinel_rights(pair.facts);
+        const auto& company = pair.master.connections;
+        if (const std::string rules = missing_sentinel_rights(pair.state);
             company && !company->sentinel_users.empty() && !rules.empty())
             engine.hint(fmt::format(
                 "run this on every node, and add the rules to each ACL file: ACL SETUSER {} {}; or omit --engine",
@@ -149,11 +151,11 @@ void check_engine(const Pair& pair, Checks& out) {
 
 }  // namespace
 
-void check_loading(const std::string& check, const std::string& node, const NodeFacts& facts, Checks& out) {
-    Verdicts loading(out, check, node, "not loading",
+void check_loading(const std::string& check, const std::string& name, const NodeState& node, Checks& out) {
+    Verdicts loading(out, check, name, "not loading",
                      "wait until it has loaded its data: " + Hint("info", "persistence"));
-    if (!facts.view) return loading.unknown(facts.view.error());
-    const auto is = facts.view->loading;
+    if (!node.view) return loading.unknown(node.view.error());
+    const auto is = node.view->loading;
     loading.good_if(is ? std::optional(!*is) : std::nullopt, shown(is, "loading", "not loading"));
 }
 

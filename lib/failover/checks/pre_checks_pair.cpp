@@ -1,7 +1,9 @@
 #include "failover/checks/check_names.h"
 #include "failover/checks/pre_checks_parts.h"
 #include "failover/switch_steps.h"
-#include "health/comparison.h"
+#include "model/replication.h"
+#include "rules/comparison.h"
+#include "rules/fixes.h"
 
 #include <fmt/format.h>
 
@@ -18,7 +20,7 @@ constexpr int64_t backlog_seconds = 10;
 constexpr int64_t spare_clients = 32;  // exporters, replicas and we ourselves
 
 // Valkey's own versions say nothing beside Redis's; it tells the Redis version that it speaks like.
-std::string comparable(const NodeFacts& node, bool same_server) {
+std::string comparable(const NodeState& node, bool same_server) {
     return same_server ? node.view->version : redis::text_of(node.info, "redis_version");
 }
 
@@ -31,7 +33,7 @@ void check_version(const Pair& pair, Checks& out) {
     const std::string master = comparable(pair.master, same_server), target = comparable(pair.target, same_server);
     const std::string both = fmt::format("{} {} after {} {}", pair.target.view->server, pair.target.view->version,
                                          pair.master.view->server, pair.master.view->version);
-    const auto up = at_least(target, master), down = at_least(master, target);
+    const auto up = model::at_least(target, master), down = model::at_least(master, target);
     if (!up || !down) return version.unknown("a server does not report its version");
     if (drops_expiring_keys(pair.master.view->version, pair.target.view->version))
         version.hint("upgrade the old master immediately: as a replica it will drop every SET with an expiry")
@@ -56,16 +58,16 @@ void check_logins(const Pair& pair, Checks& out) {
             login.unknown(tried->error());
     };
     tell(check_names::reverse_login, pair.target_name, pair.master_name(), pair.target.admits_master,
-         command_that_mends_login(pair.master, pair.master_name()));
+         rules::login_repair(pair.master, pair.master_name()));
     tell("rollback-login", pair.master_name(), pair.target_name, pair.target.admitted_by_master,
-         command_that_mends_login(pair.target, pair.target_name));
+         rules::login_repair(pair.target, pair.target_name));
 }
 
 // "save 3600 1 → (empty)" of each that differs; nullopt when one side did not tell.
 std::optional<std::vector<std::string>> differences(const Pair& pair, const std::vector<const char*>& names) {
     std::vector<std::string> result;
     for (const char* name : names) {
-        const std::string *master = setting(pair.master, name), *target = setting(pair.target, name);
+        const std::string *master = pair.master.find_setting(name), *target = pair.target.find_setting(name);
         if (master == nullptr || target == nullptr) return std::nullopt;
         const auto text = [](const std::string& value) { return value.empty() ? std::string("(empty)") : value; };
         if (*master != *target) result.push_back(fmt::format("{} {} → {}", name, text(*master), text(*target)));
@@ -80,14 +82,14 @@ std::string why_not_compared(const Pair& pair) {
 }
 
 // As the server counts it against maxmemory.
-std::optional<int64_t> evictable_memory(const NodeFacts& node) {
+std::optional<int64_t> evictable_memory(const NodeState& node) {
     const auto used = count_of(node.info, "used_memory");
     if (!used) return std::nullopt;
     return *used - count_of(node.info, "mem_not_counted_for_evict").value_or(0);
 }
 
 void check_memory(const Pair& pair, Checks& out) {
-    const auto limit = setting_count(pair.target, "maxmemory"), own = setting_count(pair.master, "maxmemory");
+    const auto limit = pair.target.number("maxmemory"), own = pair.master.number("maxmemory");
     Verdicts memory(out, check_names::maxmemory, pair.target_name, "large enough for the master's data",
                     Hint("config set", "maxmemory", own.value_or(0), "--node", pair.target_name));
     const auto used = evictable_memory(pair.master);
@@ -103,15 +105,15 @@ void check_memory(const Pair& pair, Checks& out) {
 }
 
 void check_eviction(const Pair& pair, Checks& out) {
-    const std::string* wanted = setting(pair.master, "maxmemory-policy");
-    const std::string* actual = setting(pair.target, "maxmemory-policy");
+    const std::string* wanted = pair.master.find_setting("maxmemory-policy");
+    const std::string* actual = pair.target.find_setting("maxmemory-policy");
     Verdicts policy(out, check_names::maxmemory_policy, pair.target_name, "same as on the master");
     if (wanted == nullptr || actual == nullptr) return policy.unknown(why_not_compared(pair));
     if (*wanted == *actual) return policy.good_if(true, "no difference");
     policy.hint(Hint("config set", "maxmemory-policy", *wanted, "--node", pair.target_name));
     // The part before the hyphen says which keys may go. Near the limit, another set loses keys or refuses writes.
     const auto evicted_keys = [](const std::string& name) { return name.substr(0, name.find('-')); };
-    const int64_t limit = setting_count(pair.target, "maxmemory").value_or(0);
+    const int64_t limit = pair.target.number("maxmemory").value_or(0);
     const bool is_nearly_full = limit > 0 && evictable_memory(pair.master).value_or(limit) >= limit / 10 * 9;
     const std::string value = fmt::format("maxmemory-policy {} → {}", *wanted, *actual);
     if (is_nearly_full && evicted_keys(*wanted) != evicted_keys(*actual)) return policy.block(value);
@@ -152,22 +154,21 @@ void check_capacity(const Pair& pair, Checks& out) {
 
     Verdicts clients(out, check_names::maxclients, pair.target_name, "enough for the master's clients",
                      "run CONFIG SET maxclients on the target, with the master's value");
-    const auto most = setting_count(pair.target, "maxclients"), now = count_of(pair.master.info, "connected_clients");
+    const auto most = pair.target.number("maxclients"), now = count_of(pair.master.info, "connected_clients");
     if (!most)
         clients.unknown(why_no_setting(pair.target, "maxclients"));
     else if (!now)
         clients.unknown("the master does not report connected_clients");
     else
-        clients.good_if(
-            *most >= std::min(*now + spare_clients, setting_count(pair.master, "maxclients").value_or(INT64_MAX)),
-            fmt::format("{}; the master has {} clients", *most, *now));
+        clients.good_if(*most >= std::min(*now + spare_clients, pair.master.number("maxclients").value_or(INT64_MAX)),
+                        fmt::format("{}; the master has {} clients", *most, *now));
 
     // The old master takes the target's place in the list.
     Verdicts replicas(out, "min-replicas", pair.target_name, "at most the number of remaining replicas",
                       "run CONFIG SET min-replicas-to-write on the target: otherwise it refuses every write. If this "
                       "value was left by an interrupted run: " +
                           Hint("heal"));
-    const auto wanted = setting_count(pair.target, "min-replicas-to-write");
+    const auto wanted = pair.target.number("min-replicas-to-write");
     if (!wanted) return replicas.unknown(why_no_setting(pair.target, "min-replicas-to-write"));
     if (!pair.master.view) return replicas.unknown(pair.master.view.error());
     const auto attached = std::ranges::count(pair.master.view->replicas, "online", &redis::AttachedReplica::state);
@@ -178,11 +179,12 @@ void check_settings(const Pair& pair, Checks& out) {
     Verdicts same(out, check_names::settings, pair.target_name, "same as on the master",
                   "after the failover, the target's settings will apply to clients; to change them, run CONFIG SET on "
                   "the target");
-    std::vector<const char*> names = health::noticed_settings();
-    std::erase_if(names, [&](const char* name) { return !setting(pair.master, name) || !setting(pair.target, name); });
+    std::vector<const char*> names = rules::noticed_settings();
+    std::erase_if(names,
+                  [&](const char* name) { return !pair.master.find_setting(name) || !pair.target.find_setting(name); });
     const auto found = names.empty() ? std::nullopt : differences(pair, names);
     // Shown so that nobody is surprised; not to know it is no reason to stay.
-    if (!found) return same.warn(fmt::format("unknown: {}", why_not_compared(pair)));
+    if (!found) return same.warn_unknown(why_not_compared(pair));
     same.warn_unless(found->empty(), join_or(*found, "no difference", "; "));
 }
 

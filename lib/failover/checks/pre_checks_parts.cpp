@@ -18,12 +18,14 @@ Verdicts::Verdicts(Checks& out, std::string name, std::string node, std::string 
                     .value = "unknown: not reported",
                     .limit = std::move(limit),
                     .hint = std::move(hint),
-                    .overridable = overridable});
+                    .overridable = overridable,
+                    .is_unread = true});
 }
 
 void Verdicts::say(Verdict verdict, std::string value) const {
     Check& check = out_[index_];
     check.verdict = verdict;
+    check.is_unread = verdict == Verdict::unknown;
     check.value = std::move(value);
     if (verdict == Verdict::ok) check.hint.clear();
 }
@@ -42,6 +44,11 @@ void Verdicts::unknown(std::string_view reason) const {
     say(Verdict::unknown, fmt::format("unknown: {}", reason));
 }
 
+void Verdicts::warn_unknown(std::string_view reason) const {
+    unknown(reason);
+    out_[index_].verdict = Verdict::warn;
+}
+
 void Verdicts::unknown(const Error& error) const {
     unknown(shown(error));
     if (!error.hint.empty()) hint(error.hint);
@@ -52,8 +59,8 @@ const Verdicts& Verdicts::hint(std::string text) const {
     return *this;
 }
 
-NodeFacts absent_node() {
-    NodeFacts node;
+NodeState absent_node() {
+    NodeState node;
     node.view = fail(ErrorCode::not_found, "there is no such node");
     return node;
 }

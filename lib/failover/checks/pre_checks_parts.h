@@ -4,7 +4,7 @@
 #include "changes/plan/check.h"
 #include "changes/plan/plan.h"
 #include "failover/switch_options.h"
-#include "health/facts.h"
+#include "model/instance_state.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -18,17 +18,17 @@ namespace redisctl::failover {
 
 // Master and target of a switch. Who is not there, or did not answer, has an empty view that says why.
 struct Pair {
-    const Facts& facts;
+    const InstanceState& state;
     const SwitchOptions& options;
     const std::string& target_name;
-    const NodeFacts& master;
-    const NodeFacts& target;
+    const NodeState& master;
+    const NodeState& target;
     std::string engine = {};  // of a planned switch, from choose_engine(); options.engine is the user's request
 
-    const std::string& master_name() const { return facts.master; }
+    const std::string& master_name() const { return state.masters.current; }
 };
 
-NodeFacts absent_node();
+NodeState absent_node();
 
 using Checks = std::vector<Check>;
 
@@ -50,7 +50,7 @@ class Verdicts {
         good_if(problems.empty(), join_or(problems, otherwise, separator));
     }
     // For a fact that is worth knowing, but no reason to refuse.
-    void warn_unknown(std::string_view reason) const { warn(fmt::format("unknown: {}", reason)); }
+    void warn_unknown(std::string_view reason) const;
     void warn(std::string value) const { say(Verdict::warn, std::move(value)); }
     void block(std::string value) const { say(Verdict::block, std::move(value)); }
     void unknown(std::string_view reason) const;
@@ -68,6 +68,7 @@ class Verdicts {
 std::string shown(std::optional<bool> value, std::string_view yes, std::string_view no);
 // A number that may be missing.
 std::string shown(std::optional<int64_t> value);
+using model::shown;
 std::string bytes(int64_t count);
 std::string millis(Micros time);
 
@@ -81,31 +82,30 @@ void check_kubernetes(const Pair& pair, Checks& out);
 // Single ones that an emergency needs too.
 void check_commands(const Pair& pair, Checks& out, Mode mode);
 // Adds a check only if the other servers cannot be given an address of this node (node_address.h).
-void check_address(const Facts& facts, const std::string& node, Checks& out);
+void check_address(const InstanceState& state, const std::string& node, Checks& out);
 // A restarted master may be the only one for a moment, while the Sentinels replace it.
-void check_sentinels_agree(const topology::Picture& picture, const std::string& master, Checks& out);
-void check_replicas_agree(const topology::Picture& picture, const std::string& master, Checks& out);
-bool needs_client_list(const Check& check);
-void check_other_operations(const Facts& facts, Checks& out);
+void check_sentinels_agree(const InstanceState& state, const std::string& master, Checks& out);
+void check_replicas_agree(const InstanceState& state, const std::string& master, Checks& out);
+void check_other_operations(const InstanceState& state, Checks& out);
 // Adds a check only if the label selector hides the master, which would then look dead.
-void check_selection(const topology::Picture& picture, Checks& out);
-void check_cluster_mode(const Facts& facts, Checks& out);
+void check_selection(const InstanceState& state, Checks& out);
+void check_cluster_mode(const InstanceState& state, Checks& out);
 void check_sentinels(const Pair& pair, Checks& out);
-void check_no_sentinels(const Facts& facts, Checks& out, std::string hint);
+void check_no_sentinels(const InstanceState& state, Checks& out, std::string hint);
 // The master is dead: what the Sentinels do about it, and per replica why they do not promote it.
-void check_sentinels_in_emergency(const Facts& facts, const SwitchOptions& options, const std::string& target,
+void check_sentinels_in_emergency(const InstanceState& state, const SwitchOptions& options, const std::string& target,
                                   Checks& out);
 void check_permissions(const std::vector<kube::Review>& reviews, Checks& out);
 // Adds a check only if the Services could not be listed: the plan would leave them on the old master.
 void check_services(const Pair& pair, Checks& out);
 // Adds a check only if a probe of the target depends on another pod (script_steps.h).
 void check_probes(const Pair& pair, Checks& out);
-void check_credentials(const Facts& facts, Checks& out);
-void check_loading(const std::string& check, const std::string& node, const NodeFacts& facts, Checks& out);
-void check_sync(const std::string& node, const NodeFacts& facts, Checks& out);
-void check_priority(const std::string& node, const NodeFacts& facts, Checks& out);
-void check_lock(const Facts& facts, Checks& out);
-void check_rollout(const Facts& facts, Checks& out);
-void check_terminating(const Facts& facts, Checks& out);
+void check_credentials(const InstanceState& state, Checks& out);
+void check_loading(const std::string& check, const std::string& name, const NodeState& node, Checks& out);
+void check_sync(const std::string& name, const NodeState& node, Checks& out);
+void check_priority(const std::string& name, const NodeState& node, Checks& out);
+void check_lock(const InstanceState& state, Checks& out);
+void check_rollout(const InstanceState& state, Checks& out);
+void check_terminating(const InstanceState& state, Checks& out);
 
 }  // namespace redisctl::failover

@@ -1,8 +1,9 @@
 #include "changes/plan/engines.h"
 #include "failover/checks/check_names.h"
-#include "failover/engine_choice.h"
 #include "failover/checks/pre_checks_parts.h"
-#include "topology/addresses.h"
+#include "failover/engine_choice.h"
+#include "model/addresses.h"
+#include "model/replication.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -27,98 +28,96 @@ struct Watchers {
     std::string unread;  // which node does not tell who is connected to it
 };
 
-Watchers watchers_of(const Facts& facts) {
+Watchers watchers_of(const InstanceState& state) {
     Watchers watchers;
-    for (const topology::SentinelPicture& sentinel : facts.picture.sentinels) watchers.found.insert(sentinel.name);
-    for (size_t i = 0; i < facts.nodes.size(); i++) {
-        const NodeFacts& node = facts.nodes[i];
-        const std::string& name = facts.instance.nodes[i].name;
+    for (const SentinelState& sentinel : state.sentinels) watchers.found.insert(sentinel.name);
+    for (const NodeState& node : state.nodes) {
+        const std::string& name = node.name;
         if (!node.view) continue;
-        if (!node.company) {
-            watchers.unread = fmt::format("{}: {}", name, shown(node.company.error()));
+        if (!node.connections) {
+            watchers.unread = fmt::format("{}: {}", name, shown(node.connections.error()));
             continue;
         }
-        watchers.found.insert(node.company->sentinels.begin(), node.company->sentinels.end());
-        if (node.company->listeners.value_or(0) > 0)
-            watchers.found.insert(fmt::format("{} hello subscribers on {}", *node.company->listeners, name));
+        watchers.found.insert(node.connections->sentinels.begin(), node.connections->sentinels.end());
+        if (node.connections->listeners.value_or(0) > 0)
+            watchers.found.insert(fmt::format("{} hello subscribers on {}", *node.connections->listeners, name));
     }
-    if (facts.picture.traits().has_sentinels()) watchers.found.insert(facts.picture.system);
+    if (state.traits().has_sentinels()) watchers.found.insert(state.system);
     return watchers;
 }
 
-std::string named(const SentinelWord& word) {
+std::string named(const model::SentinelDetails& word) {
     return fmt::format("{}:{}", word.master.host, word.master.port.value_or(0));
 }
 
 // One of them is told to promote, and the others have to believe it.
-void check_agreement(const Facts& facts, Checks& out) {
+void check_agreement(const InstanceState& state, Checks& out) {
     Verdicts agreement(out, "sentinel-agreement", {}, "all respond, and report the same master and epoch",
                        "see what each Sentinel reports: " + Hint("status"));
     std::set<std::string> names, words, epochs;
     std::vector<std::string> troubles;
-    const topology::AddressBook book(facts.instance, answers_of(facts));
-    const std::optional<size_t> master = facts.index_of(facts.master);
-    for (size_t i = 0; i < facts.sentinels.size(); i++) {
-        const SentinelFacts& sentinel = facts.sentinels[i];
-        if (!sentinel.word) {
-            troubles.push_back(fmt::format("{}: {}", sentinel.name, shown(sentinel.word.error())));
+    const model::AddressBook book(state);
+    const std::optional<size_t> master = state.index_of(state.masters.current);
+    for (const SentinelState& sentinel : state.sentinels) {
+        if (!sentinel.details) {
+            troubles.push_back(fmt::format("{}: {}", sentinel.name, shown(sentinel.details.error())));
             continue;
         }
-        const redis::SentinelMaster& said = sentinel.word->master;
+        const redis::SentinelMaster& said = sentinel.details->master;
         names.insert(said.name);
-        words.insert(named(*sentinel.word));
+        words.insert(named(*sentinel.details));
         epochs.insert(shown(said.config_epoch));
-        if (book.find(said.host, said.port.value_or(0), facts.instance.sentinels[i]) != master)
-            troubles.push_back(fmt::format("{} reports {} as the master", sentinel.name, named(*sentinel.word)));
+        if (book.find(said.host, said.port.value_or(0), sentinel) != master)
+            troubles.push_back(fmt::format("{} reports {} as the master", sentinel.name, named(*sentinel.details)));
     }
     if (names.size() > 1)
         troubles.push_back(fmt::format("the Sentinels use different master names: {}", fmt::join(names, " and ")));
     if (epochs.size() > 1)
         troubles.push_back(fmt::format("the Sentinels have different epochs: {}", fmt::join(epochs, ", ")));
-    agreement.block_if_any(troubles, fmt::format("{} report {}", facts.sentinels.size(), fmt::join(words, ", ")));
+    agreement.block_if_any(troubles, fmt::format("{} report {}", state.sentinels.size(), fmt::join(words, ", ")));
 }
 
-void check_quorum(const Facts& facts, Checks& out) {
+void check_quorum(const InstanceState& state, Checks& out) {
     Verdicts quorum(out, check_names::sentinel_quorum, {}, "SENTINEL CKQUORUM succeeds on every Sentinel",
                     "start the missing Sentinels first: without them there is no automatic failover");
     std::vector<std::string> troubles;
-    for (const SentinelFacts& sentinel : facts.sentinels)
-        if (sentinel.word && !sentinel.word->quorum)
-            troubles.push_back(fmt::format("{}: {}", sentinel.name, shown(sentinel.word->quorum.error())));
+    for (const SentinelState& sentinel : state.sentinels)
+        if (sentinel.details && !sentinel.details->quorum)
+            troubles.push_back(fmt::format("{}: {}", sentinel.name, shown(sentinel.details->quorum.error())));
     quorum.block_if_any(troubles, "OK");
 }
 
-void check_calm(const Facts& facts, Checks& out) {
+void check_calm(const InstanceState& state, Checks& out) {
     Verdicts calm(out, check_names::sentinel_calm, {},
                   "no failover in progress, no master marked as down, no TILT mode",
                   "wait until the Sentinels return to normal: " + Hint("status"));
     std::vector<std::string> troubles;
-    for (const SentinelFacts& sentinel : facts.sentinels) {
-        if (!sentinel.word) continue;
+    for (const SentinelState& sentinel : state.sentinels) {
+        if (!sentinel.details) continue;
         for (const char* flag : {"s_down", "o_down", "failover_in_progress"})
-            if (redis::has_flag(sentinel.word->master.flags, flag))
+            if (redis::has_flag(sentinel.details->master.flags, flag))
                 troubles.push_back(fmt::format("{} reports {}", sentinel.name, flag));
-        if (sentinel.word->tilt == true) troubles.push_back(fmt::format("{} is in TILT mode", sentinel.name));
+        if (sentinel.details->tilt == true) troubles.push_back(fmt::format("{} is in TILT mode", sentinel.name));
     }
     calm.block_if_any(troubles, "stable");
 }
 
 // Those that are known and do not answer us can hold another opinion for ever, and count against a majority.
-void check_ghosts(const Facts& facts, Checks& out) {
+void check_ghosts(const InstanceState& state, Checks& out) {
     Verdicts ghosts(out, "sentinel-ghosts", {}, "all known Sentinels respond",
                     "remove Sentinels that are permanently gone: " + Hint("sentinel reset"));
     int64_t most = 0, there = 0;
-    for (const SentinelFacts& sentinel : facts.sentinels) {
-        if (!sentinel.word) continue;
+    for (const SentinelState& sentinel : state.sentinels) {
+        if (!sentinel.details) continue;
         there++;
-        most = std::max(most, sentinel.word->master.known_sentinels.value_or(0) + 1);
+        most = std::max(most, sentinel.details->master.known_sentinels.value_or(0) + 1);
     }
     ghosts.warn_unless(most <= there, fmt::format("{} known, {} respond", most, there));
 }
 
 // A Sentinel that redisctl cannot notify learns of the switch from the new master's hello channel.
-void check_reachable(const Facts& facts, Checks& out) {
-    const std::string refusal = why_no_hello(facts);
+void check_reachable(const InstanceState& state, Checks& out) {
+    const std::string refusal = why_no_hello(state);
     Verdicts reachable(
         out, check_names::sentinel_peers, {},
         "every Sentinel accepts a hello message and has discovered all other Sentinels",
@@ -126,19 +125,19 @@ void check_reachable(const Facts& facts, Checks& out) {
     if (!refusal.empty()) return reachable.block(refusal);
     std::map<std::string, std::string> names;  // by id
     std::vector<std::string> troubles;
-    for (const SentinelFacts& sentinel : facts.sentinels) {
-        if (!sentinel.word) continue;
-        if (!sentinel.word->memory)
-            troubles.push_back(fmt::format("{}: {}", sentinel.name, shown(sentinel.word->memory.error())));
-        else if (sentinel.word->memory->my_id.empty())
+    for (const SentinelState& sentinel : state.sentinels) {
+        if (!sentinel.details) continue;
+        if (!sentinel.details->memory)
+            troubles.push_back(fmt::format("{}: {}", sentinel.name, shown(sentinel.details->memory.error())));
+        else if (sentinel.details->memory->my_id.empty())
             troubles.push_back(fmt::format("{} does not report its id", sentinel.name));
         else
-            names[sentinel.word->memory->my_id] = sentinel.name;
+            names[sentinel.details->memory->my_id] = sentinel.name;
     }
-    for (const SentinelFacts& sentinel : facts.sentinels) {
-        if (!sentinel.word || !sentinel.word->memory) continue;
-        std::set<std::string> known{sentinel.word->memory->my_id};
-        for (const redis::Remembered& other : sentinel.word->memory->sentinels) {
+    for (const SentinelState& sentinel : state.sentinels) {
+        if (!sentinel.details || !sentinel.details->memory) continue;
+        std::set<std::string> known{sentinel.details->memory->my_id};
+        for (const redis::Remembered& other : sentinel.details->memory->sentinels) {
             known.insert(other.id);
             if (!names.contains(other.id))
                 troubles.push_back(fmt::format("{} lists {}:{}, which was not queried", sentinel.name, other.host,
@@ -154,16 +153,15 @@ void check_promotable(const Pair& pair, Checks& out) {
     Verdicts promotable(
         out, check_names::sentinel_candidate, pair.target_name, "eligible for promotion by the Sentinels",
         fmt::format("see {}; redisctl sets replica-priority itself during the failover", Hint("status")));
-    const Facts& facts = pair.facts;
-    const std::optional<size_t> target = facts.index_of(pair.target_name);
-    const topology::AddressBook book(facts.instance, answers_of(facts));
+    const InstanceState& state = pair.state;
+    const std::optional<size_t> target = state.index_of(pair.target_name);
+    const model::AddressBook book(state);
     std::vector<std::string> troubles;
-    for (size_t i = 0; i < facts.sentinels.size(); i++) {
-        const SentinelFacts& sentinel = facts.sentinels[i];
-        if (!sentinel.word || sentinel.word->tilt == true) continue;
-        const auto& replicas = sentinel.word->replicas;
+    for (const SentinelState& sentinel : state.sentinels) {
+        if (!sentinel.details || sentinel.details->tilt == true) continue;
+        const auto& replicas = sentinel.details->replicas;
         const auto known = std::ranges::find_if(replicas, [&](const redis::Remembered& one) {
-            return target && book.find(one.host, one.port.value_or(0), facts.instance.sentinels[i]) == target;
+            return target && book.find(one.host, one.port.value_or(0), sentinel) == target;
         });
         if (known == replicas.end()) {
             troubles.push_back(fmt::format("{} has not discovered this replica", sentinel.name));
@@ -181,23 +179,23 @@ void check_promotable(const Pair& pair, Checks& out) {
 
 // What the Sentinels tell a node in a failover, tried before anybody is fenced. The others are told by redisctl too.
 void check_orders(const Pair& pair, Checks& out) {
-    const auto say = [&](const std::string& name, const NodeFacts& node) {
+    const auto say = [&](const std::string& name, const NodeState& node) {
         Verdicts orders(
             out, "sentinel-rights", name, "the node accepts the Sentinels' commands",
             "on every node, grant the permission or undo the rename-command; then run " + Hint("sentinel check"));
         if (!node.view) return orders.unknown(node.view.error());
-        const std::string why = why_no_orders(node);
+        const std::string why = why_refuses_sentinels(node);
         orders.good_if(why.empty(), why.empty() ? "no known problem" : why);
     };
     say(pair.master_name(), pair.master);
     say(pair.target_name, pair.target);
 }
 
-std::optional<int64_t> shortest_down_after(const Facts& facts) {
+std::optional<int64_t> shortest_down_after(const InstanceState& state) {
     std::optional<int64_t> down_after;
-    for (const SentinelFacts& sentinel : facts.sentinels)
-        if (sentinel.word)
-            if (const auto& one = sentinel.word->master.down_after_ms; one && *one < down_after.value_or(*one + 1))
+    for (const SentinelState& sentinel : state.sentinels)
+        if (sentinel.details)
+            if (const auto& one = sentinel.details->master.down_after_ms; one && *one < down_after.value_or(*one + 1))
                 down_after = one;
     return down_after;
 }
@@ -205,7 +203,7 @@ std::optional<int64_t> shortest_down_after(const Facts& facts) {
 // A master that is paused does not take the Sentinels' PUBLISH, and behind it on the same connection their PING is not
 // answered either: after down-after-milliseconds they hold it for dead.
 void check_hold(const Pair& pair, bool watched, Checks& out) {
-    const std::optional<int64_t> down_after = shortest_down_after(pair.facts);
+    const std::optional<int64_t> down_after = shortest_down_after(pair.state);
     const int64_t pause = pair.options.timeout.count();
     Verdicts hold(out, "hold", pair.master_name(), "shorter than the Sentinels' down-after-milliseconds",
                   "omit --hold");
@@ -221,7 +219,7 @@ void check_hold(const Pair& pair, bool watched, Checks& out) {
             .hint(engine == engines::fenced ? "omit --engine and --hold" : "omit --hold: writes are already paused")
             .block(fmt::format("--hold works only with --engine sentinel, not {}", engine));
     if (!pair.master.view) return hold.unknown(pair.master.view.error());
-    if (at_least(pair.master.view->version, "6.2") != true)
+    if (model::at_least(pair.master.view->version, "6.2") != true)
         return hold.block(fmt::format("{} has version {}, but CLIENT PAUSE … WRITE needs 6.2", pair.master_name(),
                                       pair.master.view->version));
     if (!down_after) return hold.unknown("no Sentinel reports down-after-milliseconds");
@@ -237,34 +235,34 @@ void check_hold(const Pair& pair, bool watched, Checks& out) {
 
 // Whatever is changed behind a Sentinel's back it changes again: half a minute later it had made a third node the
 // master (redis src/sentinel.c sentinelCheckSubjectivelyDown).
-void check_no_sentinels(const Facts& facts, Checks& out, std::string hint) {
-    for (const topology::SentinelPicture& sentinel : facts.picture.sentinels)
-        if (sentinel.error && sentinel.error->code == ErrorCode::unauthenticated) hint = sentinel.error->hint;
+void check_no_sentinels(const InstanceState& state, Checks& out, std::string hint) {
+    for (const SentinelState& sentinel : state.sentinels)
+        if (sentinel.error() && sentinel.error()->code == ErrorCode::unauthenticated) hint = sentinel.error()->hint;
     Verdicts watching(out, check_names::sentinels, {}, "no Sentinel monitors the master", std::move(hint));
-    const Watchers watchers = watchers_of(facts);
+    const Watchers watchers = watchers_of(state);
     const auto& found = watchers.found;
     if (found.empty() && !watchers.unread.empty()) return watching.unknown(watchers.unread);
     watching.block_if_any(found, "none", ", ");
 }
 
 void check_sentinels(const Pair& pair, Checks& out) {
-    const bool watched = watched_by_sentinels(pair.facts);
+    const bool watched = watched_by_sentinels(pair.state);
     const std::string& engine = pair.options.engine;
     if (pair.options.hold) check_hold(pair, watched, out);
     if (!watched && engine.starts_with("sentinel"))
         return Verdicts(out, check_names::sentinels, {}, "the Sentinels perform the failover",
                         "omit --engine, or specify a Sentinel: --sentinel HOST:PORT")
             .block("no reachable Sentinel monitors the master");
-    if (!watched) return check_no_sentinels(pair.facts, out, "specify a reachable Sentinel: --sentinel HOST:PORT");
+    if (!watched) return check_no_sentinels(pair.state, out, "specify a reachable Sentinel: --sentinel HOST:PORT");
     Verdicts(out, check_names::sentinels, {}, "the Sentinels perform the failover",
              "omit --engine: the Sentinels would revert a failover that they did not perform, and may promote another "
              "replica")
         .good_if(engine.empty() || engine.starts_with("sentinel"), engine.empty() ? pair.engine : engine);
-    check_agreement(pair.facts, out);
-    check_quorum(pair.facts, out);
-    check_calm(pair.facts, out);
-    check_ghosts(pair.facts, out);
-    if (pair.engine == engines::sentinel_ahead) check_reachable(pair.facts, out);
+    check_agreement(pair.state, out);
+    check_quorum(pair.state, out);
+    check_calm(pair.state, out);
+    check_ghosts(pair.state, out);
+    if (pair.engine == engines::sentinel_ahead) check_reachable(pair.state, out);
     check_promotable(pair, out);
     if (pair.engine != engines::sentinel_ahead) check_orders(pair, out);
 }

@@ -14,11 +14,11 @@ namespace redisctl::failover {
 namespace {
 
 // What the chart does with a switch that it did not make.
-void check_system(const Facts& facts, Checks& out) {
+void check_system(const InstanceState& state, Checks& out) {
     Verdicts(out, "system", {}, "a setup that keeps the new master after a restart",
              "unless it is installed with Sentinel, this chart makes its initial master pod the master again at every "
              "restart and upgrade")
-        .warn_unless(facts.picture.traits().home != topology::Home::master_component, facts.picture.system);
+        .warn_unless(state.traits().home != model::Home::master_component, state.system);
 }
 
 void check_other_nodes(const Pair& pair, Checks& out) {
@@ -26,10 +26,9 @@ void check_other_nodes(const Pair& pair, Checks& out) {
                     "an unresponsive node could be a second master: fix or remove it first");
     std::vector<std::string> silent;
     bool remembered = true;  // all of the silent ones: they may have been taken away long ago
-    for (size_t i = 0; i < pair.facts.nodes.size(); i++) {
-        const fleet::Node& node = pair.facts.instance.nodes[i];
-        if (node.name == pair.master_name() || node.name == pair.target_name || pair.facts.nodes[i].view) continue;
-        silent.push_back(fmt::format("{}: {}", node.name, pair.facts.nodes[i].view.error().message));
+    for (const NodeState& node : pair.state.nodes) {
+        if (node.name == pair.master_name() || node.name == pair.target_name || node.view) continue;
+        silent.push_back(fmt::format("{}: {}", node.name, node.view.error().message));
         remembered = remembered && node.remembered;
     }
     const std::string value = join_or(silent, "all respond", "; ");
@@ -56,33 +55,34 @@ std::vector<std::string_view> commands_for(const Pair& pair, bool master, Mode m
     return names;
 }
 
-std::string hint_for_missing_commands(const std::string& name, const NodeFacts& node,
+std::string hint_for_missing_commands(const std::string& name, const NodeState& node,
                                       const std::vector<std::string_view>& missing) {
-    const bool has_old_name = std::ranges::count(missing, "replicaof") > 0 && ability(node, "slaveof") == Ability::yes;
+    const bool has_old_name =
+        std::ranges::count(missing, "replicaof") > 0 && ability(node, "slaveof") == model::Ability::yes;
     if (!has_old_name || node.view->link_up != false) return "check its configuration for rename-command";
     return fmt::format("promote the replica with the most data by hand, and point the others at it: {}",
                        Hint("exec", "--node", name, "--", "SLAVEOF", "NO", "ONE"));
 }
 
-void check_commands_of(const std::string& name, const NodeFacts& node, const std::vector<std::string_view>& needed,
+void check_commands_of(const std::string& name, const NodeState& node, const std::vector<std::string_view>& needed,
                        Checks& out) {
     Verdicts commands(out, "commands", name, "all available");
     if (!node.view) return commands.unknown(node.view.error());
     std::vector<std::string_view> missing, denied, unknown;
     for (const std::string_view command : needed) {
-        const Ability can = ability(node, command);
-        if (can == Ability::missing) missing.push_back(command);
-        if (can == Ability::denied) denied.push_back(command);
-        if (can == Ability::unknown) unknown.push_back(command);
+        const model::Ability can = ability(node, command);
+        if (can == model::Ability::missing) missing.push_back(command);
+        if (can == model::Ability::denied) denied.push_back(command);
+        if (can == model::Ability::unknown) unknown.push_back(command);
     }
     if (!missing.empty())
         commands.hint(hint_for_missing_commands(name, node, missing))
             .block(fmt::format("renamed or disabled: {}", fmt::join(missing, ", ")));
     else if (!denied.empty())
         commands
-            .hint(fmt::format("ask an administrator to run: ACL SETUSER {} +{}{}", node.user, fmt::join(denied, " +"),
-                              std::ranges::count(denied, "set") > 0 ? " ~redisctl:*" : ""))
-            .block(fmt::format("not allowed for {}: {}", node.user, fmt::join(denied, ", ")));
+            .hint(fmt::format("ask an administrator to run: ACL SETUSER {} +{}{}", node.own_user,
+                              fmt::join(denied, " +"), std::ranges::count(denied, "set") > 0 ? " ~redisctl:*" : ""))
+            .block(fmt::format("not allowed for {}: {}", node.own_user, fmt::join(denied, ", ")));
     else if (!unknown.empty())
         commands
             .hint("grant redisctl's user the ACL rules +command|info +acl|whoami +acl|dryrun (before 7.0 +acl|getuser)")
@@ -94,9 +94,8 @@ void check_commands_of(const std::string& name, const NodeFacts& node, const std
 }  // namespace
 
 void check_commands(const Pair& pair, Checks& out, Mode mode) {
-    for (size_t i = 0; i < pair.facts.nodes.size(); i++) {
-        const std::string& name = pair.facts.instance.nodes[i].name;
-        const NodeFacts& node = pair.facts.nodes[i];
+    for (const NodeState& node : pair.state.nodes) {
+        const std::string& name = node.name;
         if (name == pair.target_name)
             check_commands_of(name, node, commands_for(pair, false, mode), out);
         else if (name == pair.master_name() && mode == Mode::planned)
@@ -106,10 +105,10 @@ void check_commands(const Pair& pair, Checks& out, Mode mode) {
     }
 }
 
-void check_sentinels_agree(const topology::Picture& picture, const std::string& master, Checks& out) {
-    if (picture.sentinels.empty()) return;
+void check_sentinels_agree(const InstanceState& state, const std::string& master, Checks& out) {
+    if (state.sentinels.empty()) return;
     std::vector<std::string> others;
-    for (const topology::SentinelPicture& sentinel : picture.sentinels)
+    for (const SentinelState& sentinel : state.sentinels)
         if (sentinel.master_node != master)
             others.push_back(!sentinel.view
                                  ? fmt::format("{} does not respond", sentinel.name)
@@ -117,13 +116,13 @@ void check_sentinels_agree(const topology::Picture& picture, const std::string& 
                                                sentinel.master_node.empty() ? "another node" : sentinel.master_node));
     Verdicts(out, "sentinels-agree", {}, "most Sentinels agree on this master",
              "wait until the failover ends: " + Hint("sentinel"))
-        .good_if(others.size() * 2 < picture.sentinels.size(), join_or(others, "all"));
+        .good_if(others.size() * 2 < state.sentinels.size(), join_or(others, "all"));
 }
 
-void check_replicas_agree(const topology::Picture& picture, const std::string& master, Checks& out) {
+void check_replicas_agree(const InstanceState& state, const std::string& master, Checks& out) {
     size_t replicas = 0;
     std::vector<std::string> others;
-    for (const topology::Witness& witness : picture.witnesses) {
+    for (const model::Witness& witness : state.witnesses) {
         if (witness.source != "role" || witness.by == master) continue;
         replicas++;
         if (witness.says != master) others.push_back(fmt::format("{} replicates from {}", witness.by, witness.says));
@@ -132,42 +131,36 @@ void check_replicas_agree(const topology::Picture& picture, const std::string& m
         .good_if(others.size() * 2 <= replicas, join_or(others, "all"));
 }
 
-bool needs_client_list(const Check& check) {
-    return check.name == "other-redisctl" || check.name == check_names::sentinels;
-}
-
-void check_other_operations(const Facts& facts, Checks& out) {
+void check_other_operations(const InstanceState& state, Checks& out) {
     Verdicts others(out, "other-redisctl", {}, "none running",
                     "wait until the other operation ends; if its process was killed: " + Hint("resume"));
     std::set<std::string> names;
     std::string unread, repair = "CLIENT LIST must be available: check the configuration for rename-command";
-    for (size_t i = 0; i < facts.nodes.size(); i++) {
-        const NodeFacts& node = facts.nodes[i];
+    for (const NodeState& node : state.nodes) {
         if (!node.view) continue;
-        if (!node.company) {
-            unread = fmt::format("{}: {}", facts.instance.nodes[i].name, shown(node.company.error()));
-            if (node.company.error().reason == reasons::noperm)
-                repair = fmt::format("ask an administrator to run: ACL SETUSER {} +client|list", node.user);
+        if (!node.connections) {
+            unread = fmt::format("{}: {}", node.name, shown(node.connections.error()));
+            if (node.connections.error().reason == reasons::noperm)
+                repair = fmt::format("ask an administrator to run: ACL SETUSER {} +client|list", node.own_user);
             continue;
         }
-        names.insert(node.company->operations.begin(), node.company->operations.end());
+        names.insert(node.connections->operations.begin(), node.connections->operations.end());
     }
     if (names.empty() && !unread.empty()) return others.hint(repair).unknown(unread);
     others.block_if_any(names, "none", ", ");
 }
 
-void check_selection(const topology::Picture& picture, Checks& out) {
-    if (picture.unselected_master.empty()) return;
-    Verdicts(out, "selection", {}, "includes the master", fmt::format("replace -l with --instance {}", picture.name))
-        .block(fmt::format("the label selector excludes {}", picture.unselected_master));
+void check_selection(const InstanceState& state, Checks& out) {
+    if (state.masters.unselected.empty()) return;
+    Verdicts(out, "selection", {}, "includes the master", fmt::format("replace -l with --instance {}", state.name))
+        .block(fmt::format("the label selector excludes {}", state.masters.unselected));
 }
 
-void check_cluster_mode(const Facts& facts, Checks& out) {
+void check_cluster_mode(const InstanceState& state, Checks& out) {
     std::vector<std::string> members;
-    for (size_t i = 0; i < facts.nodes.size(); i++) {
-        const NodeFacts& node = facts.nodes[i];
+    for (const NodeState& node : state.nodes) {
         if (node.view && (node.view->mode == "cluster" || redis::flag_of(node.info, "cluster_enabled") == true))
-            members.push_back(facts.instance.nodes[i].name);
+            members.push_back(node.name);
     }
     Verdicts(out, "cluster-mode", {}, "off", "use redis-cli --cluster, and CLUSTER FAILOVER on the replica")
         .block_if_any(members, "off", ", ");
@@ -176,11 +169,11 @@ void check_cluster_mode(const Facts& facts, Checks& out) {
 void check_surroundings(const Pair& pair, Checks& out) {
     check_commands(pair, out, Mode::planned);
     check_other_nodes(pair, out);
-    check_address(pair.facts, pair.target_name, out);
-    check_other_operations(pair.facts, out);
+    check_address(pair.state, pair.target_name, out);
+    check_other_operations(pair.state, out);
     check_sentinels(pair, out);
-    check_cluster_mode(pair.facts, out);
-    check_system(pair.facts, out);
+    check_cluster_mode(pair.state, out);
+    check_system(pair.state, out);
 }
 
 }  // namespace redisctl::failover

@@ -1,5 +1,6 @@
 #include "failover/checks/check_names.h"
 #include "failover/checks/pre_checks_parts.h"
+#include "model/replication.h"
 
 #include <fmt/format.h>
 
@@ -35,11 +36,11 @@ void check_follows(const Pair& pair, Checks& out) {
     if (view.replid != pair.master.view->replid)
         return follows.block(fmt::format("its replication ID is {}, but the master's is {}", view.replid.substr(0, 8),
                                          pair.master.view->replid.substr(0, 8)));
-    const auto i = pair.facts.index_of(pair.target_name);
-    const std::string& followed = pair.facts.picture.nodes[*i].master_node;
+    const auto i = pair.state.index_of(pair.target_name);
+    const std::string& followed = pair.state.nodes[*i].master_node;
     if (!followed.empty() && followed != pair.master_name())
         return follows.block(fmt::format("it replicates from {}, which is a replica itself", followed));
-    if (followed.empty() && line_of(pair.facts, pair.target_name) == nullptr)
+    if (followed.empty() && line_of(pair.state, pair.target_name) == nullptr)
         return follows.block(fmt::format("it replicates from {}:{}", view.master_host, view.master_port.value_or(0)));
     follows.good_if(true, fmt::format("a replica of {}", pair.master_name()));
 }
@@ -58,7 +59,7 @@ void check_line(const Pair& pair, Checks& out) {
                        Hint("replication-info"));
     Verdicts online(out, "target-online", pair.target_name,
                     fmt::format("online, last ACK at most {} s ago", longest_silence), Hint("replication-info"));
-    const AttachedReplica* line = line_of(pair.facts, pair.target_name);
+    const AttachedReplica* line = line_of(pair.state, pair.target_name);
     if (!pair.master.view) {
         announced.unknown(pair.master.view.error());
         online.unknown(pair.master.view.error());
@@ -76,7 +77,7 @@ void check_line(const Pair& pair, Checks& out) {
 void check_gap(const Pair& pair, Checks& out) {
     Verdicts offset(out, "offset-gap", pair.target_name, fmt::format("under {}, not growing", bytes(largest_gap)),
                     "wait until it has caught up: " + Hint("replica-lag"));
-    const auto gap = gap_of(pair.facts, pair.target_name);
+    const auto gap = gap_of(pair.state, pair.target_name);
     if (!gap) return offset.unknown("the offsets cannot be compared");
     const bool growing = gap->later > gap->earlier && gap->later >= small_gap;
     const std::string value =
@@ -87,20 +88,20 @@ void check_gap(const Pair& pair, Checks& out) {
 
 }  // namespace
 
-void check_sync(const std::string& node, const NodeFacts& facts, Checks& out) {
-    Verdicts sync(out, "target-sync", node, "no full resync running",
+void check_sync(const std::string& name, const NodeState& node, Checks& out) {
+    Verdicts sync(out, "target-sync", name, "no full resync running",
                   "wait for the full resync to end: until then the node has only part of the data");
-    if (!facts.view) return sync.unknown(facts.view.error());
-    const auto is = facts.view->sync_in_progress;
+    if (!node.view) return sync.unknown(node.view.error());
+    const auto is = node.view->sync_in_progress;
     sync.good_if(is ? std::optional(!*is) : std::nullopt, shown(is, "running", "none"));
 }
 
-void check_priority(const std::string& node, const NodeFacts& facts, Checks& out) {
-    Verdicts priority(out, check_names::target_priority, node, "not 0",
+void check_priority(const std::string& name, const NodeState& node, Checks& out) {
+    Verdicts priority(out, check_names::target_priority, name, "not 0",
                       "priority 0 prevents this replica from becoming the master; to allow promotion: CONFIG SET "
                       "replica-priority 100");
-    if (!facts.view) return priority.unknown(facts.view.error());
-    const auto value = facts.view->priority;
+    if (!node.view) return priority.unknown(node.view.error());
+    const auto value = node.view->priority;
     priority.good_if(value ? std::optional(*value != 0) : std::nullopt, shown(value));
 }
 

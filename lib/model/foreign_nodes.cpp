@@ -1,0 +1,106 @@
+#include "model/foreign_nodes.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+namespace redisctl::model {
+
+namespace {
+
+using redis::NodeView;
+using redis::Role;
+
+// Were they ever one history? Also true where one of them does not tell its own.
+bool ever_one(const NodeView& a, const NodeView& b) {
+    const auto has = [](const NodeView& view, const std::string& id) {
+        return !id.empty() && (view.replid == id || view.replid2 == id);
+    };
+    return a.replid.empty() || b.replid.empty() || has(b, a.replid) || has(b, a.replid2);
+}
+
+class Border {
+  public:
+    Border(const Answers& answers, const std::vector<Ties>& ties, std::set<std::string> sentinels)
+        : answers_(answers), ties_(ties), sentinels_(std::move(sentinels)), strange_(ties.size()) {
+        for (size_t i = 0; i < ties_.size() && sentinels_.empty(); i++)
+            if (ties_[i].named && is_master(i)) sentinels_ = ties_[i].watchers;
+    }
+
+    std::vector<std::optional<Strange>> draw() {
+        for (size_t i = 0; i < ties_.size(); i++)
+            if (!ties_[i].other_name.empty())
+                strange_[i] =
+                    Strange{fmt::format("its Sentinels monitor it under the name {}", ties_[i].other_name), true};
+            else if (only_others_monitor(i))
+                strange_[i] = Strange{"it is monitored only by Sentinels outside this instance", true};
+        const std::vector<size_t> ours = core();
+        if (ours.empty()) return std::vector<std::optional<Strange>>(ties_.size());
+        for (size_t i = 0; i < ties_.size(); i++) {
+            if (strange_[i] || !answers_.nodes[i] || ties_[i].named || ties_[i].watched) continue;
+            if (shares_history(i, ours)) continue;
+            strange_[i] = Strange{"it shares no replication history with the nodes of this instance", false};
+        }
+        return std::move(strange_);
+    }
+
+  private:
+    bool is_master(size_t i) const { return answers_.nodes[i] && answers_.nodes[i]->role == Role::master; }
+
+    // A replica that two systems pull at is ours, as ours know it; of a master that would be its end.
+    bool only_others_monitor(size_t i) const {
+        const std::set<std::string>& watchers = ties_[i].watchers;
+        return !watchers.empty() && !sentinels_.empty() &&
+               std::ranges::find_first_of(watchers, sentinels_) == watchers.end();
+    }
+
+    // Those by whom the others are judged: the masters that are ours for certain, else whoever is.
+    std::vector<size_t> core() const {
+        std::vector<size_t> masters, all;
+        for (size_t i = 0; i < ties_.size(); i++) {
+            if (strange_[i] || !answers_.nodes[i] || (!ties_[i].named && !ties_[i].watched)) continue;
+            all.push_back(i);
+            if (is_master(i)) masters.push_back(i);
+        }
+        return masters.empty() ? all : masters;
+    }
+
+    bool shares_history(size_t i, const std::vector<size_t>& ours) const {
+        // A replica that has never replicated has no history to judge its master by.
+        const auto is_new_replica = [&](size_t one) {
+            const NodeView& view = *answers_.nodes[one];
+            return view.role == Role::replica && view.link_up == false && !view.link_down_seconds &&
+                   view.applied_offset <= 1;
+        };
+        return std::ranges::all_of(ours, is_new_replica) || std::ranges::any_of(ours, [&](size_t one) {
+                   return ever_one(*answers_.nodes[i], *answers_.nodes[one]);
+               });
+    }
+
+    const Answers& answers_;
+    const std::vector<Ties>& ties_;
+    std::set<std::string> sentinels_;
+    std::vector<std::optional<Strange>> strange_;
+};
+
+}  // namespace
+
+std::vector<std::optional<Strange>> find_strangers(const Answers& answers, const std::vector<Ties>& ties,
+                                                   std::set<std::string> sentinels) {
+    return Border(answers, ties, std::move(sentinels)).draw();
+}
+
+bool one_system(const Answers& answers) {
+    const NodeView *first = nullptr, *master = nullptr;
+    for (const Result<NodeView>& view : answers.nodes) {
+        if (!view) continue;
+        if (first == nullptr) first = &*view;
+        if (!ever_one(*first, *view)) return false;
+        if (view->role != Role::master) continue;
+        if (master != nullptr && master->run_id != view->run_id) return false;
+        master = &*view;
+    }
+    return true;
+}
+
+}  // namespace redisctl::model

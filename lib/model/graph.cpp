@@ -1,0 +1,125 @@
+#include "model/graph.h"
+
+#include <algorithm>
+#include <string>
+#include <unordered_map>
+
+namespace redisctl::model {
+
+namespace {
+
+using redis::Role;
+
+bool is(const Result<redis::NodeView>& view, Role role) {
+    return view && view->role == role;
+}
+
+// Nodes with a replica line that none of our nodes' addresses explains, by replication id.
+std::unordered_map<std::string, std::vector<size_t>> nodes_with_strangers(const InstanceState& state,
+                                                                          const AddressBook& book) {
+    std::unordered_map<std::string, std::vector<size_t>> out;
+    for (size_t i = 0; i < state.nodes.size(); i++) {
+        if (!state.nodes[i].view || book.first_of(i) != i || state.nodes[i].view->replid.empty()) continue;
+        if (std::ranges::any_of(state.nodes[i].view->replicas,
+                                [&](const auto& line) { return !book.find(line.host, line.port, state.nodes[i]); }))
+            out[state.nodes[i].view->replid].push_back(i);
+    }
+    return out;
+}
+
+class Resolver {
+  public:
+    Resolver(const InstanceState& state, const AddressBook& book) : state_(state), book_(book) {}
+
+    std::optional<size_t> master_of(size_t i) {
+        const auto& view = state_.nodes[i].view;
+        if (!is(view, Role::replica) || view->master_host.empty() || !view->master_port) return std::nullopt;
+        if (auto found = book_.find(view->master_host, *view->master_port, state_.nodes[i])) return found;
+        return view->link_up == true ? by_history(i) : std::nullopt;
+    }
+
+    std::optional<size_t> leaving_master_of(size_t i) const {
+        const auto& view = state_.nodes[i].view;
+        if (!is(view, Role::replica) || !view->master_port) return std::nullopt;
+        return book_.find_leaving(view->master_host, *view->master_port, state_.nodes[i]);
+    }
+
+  private:
+    std::optional<size_t> by_history(size_t i) {
+        if (!strangers_) strangers_ = nodes_with_strangers(state_, book_);
+        const auto& view = *state_.nodes[i].view;
+        auto it = strangers_->find(view.replid);
+        if (it == strangers_->end()) return std::nullopt;
+        std::vector<size_t> all, same_port;
+        for (auto candidate : it->second) {
+            if (candidate == book_.first_of(i)) continue;
+            all.push_back(candidate);
+            if (state_.nodes[candidate].view->tcp_port == view.master_port ||
+                state_.nodes[candidate].address.port == *view.master_port)
+                same_port.push_back(candidate);
+        }
+        if (all.size() == 1) return all.front();
+        return same_port.size() == 1 ? std::optional(same_port.front()) : std::nullopt;
+    }
+
+    const InstanceState& state_;
+    const AddressBook& book_;
+    std::optional<std::unordered_map<std::string, std::vector<size_t>>> strangers_;
+};
+
+}  // namespace
+
+std::optional<size_t> Graph::top(size_t i, const InstanceState& state) const {
+    if (end[i].kind != ChainEnd::node || !is(state.nodes[end[i].last].view, Role::master)) return std::nullopt;
+    return end[i].last;
+}
+
+Graph make_graph(const InstanceState& state, const AddressBook& book) {
+    Graph graph;
+    size_t count = state.nodes.size();
+    Resolver resolver(state, book);
+    for (size_t i = 0; i < count; i++) {
+        graph.master.push_back(resolver.master_of(i));
+        graph.leaving.push_back(resolver.leaving_master_of(i));
+        graph.first.push_back(book.first_of(i));
+    }
+
+    enum class Mark { fresh, on_path, done };
+    std::vector<Mark> mark(count, Mark::fresh);
+    graph.end.resize(count);
+    for (size_t start = 0; start < count; start++) {
+        std::vector<size_t> path;
+        size_t at = start;
+        while (mark[at] == Mark::fresh && graph.master[at]) {
+            mark[at] = Mark::on_path;
+            path.push_back(at);
+            at = *graph.master[at];
+        }
+        ChainEnd end;
+        if (mark[at] == Mark::on_path) {
+            end = {ChainEnd::loop, at};
+            graph.loops.emplace_back(std::ranges::find(path, at), path.end());
+        } else if (mark[at] == Mark::done) {
+            end = graph.end[at];
+        } else {
+            bool replica = is(state.nodes[at].view, Role::replica);
+            bool says = replica && !state.nodes[at].view->master_host.empty();
+            end = {!replica ? ChainEnd::node : says ? ChainEnd::outside : ChainEnd::unknown, at};
+            path.push_back(at);
+        }
+        for (auto i : path) {
+            graph.end[i] = end;
+            mark[i] = Mark::done;
+        }
+    }
+    return graph;
+}
+
+std::vector<size_t> claimed_masters(const InstanceState& state, const Graph& graph) {
+    std::vector<size_t> out;
+    for (size_t i = 0; i < state.nodes.size(); i++)
+        if (graph.first[i] == i && state.nodes[i].is_master()) out.push_back(i);
+    return out;
+}
+
+}  // namespace redisctl::model

@@ -1,0 +1,36 @@
+#include "model/home.h"
+
+#include "fleet/grouping.h"
+#include "model/routes.h"
+#include "model/system_traits.h"
+
+#include <algorithm>
+
+namespace redisctl::model {
+
+bool has_master_component(const kube::Labels& labels) {
+    const auto component = labels.find("app.kubernetes.io/component");
+    return component != labels.end() && (component->second == "master" || component->second == "primary");
+}
+
+std::string home_pod(const InstanceState& state, std::string_view system) {
+    const Home home = state.sentinels.empty() ? traits_of(system).home : Home::none;
+    // A Service that redisctl has pinned shows which pod it was written for.
+    for (const kube::Service& service : state.services) {
+        const kube::Labels original = original_selector(service);
+        if (home != Home::first_pod || original.empty()) continue;
+        const auto node = std::ranges::find_if(
+            state.nodes, [&](const fleet::Node& one) { return fleet::selects(original, one.labels); });
+        return node == state.nodes.end() ? std::string() : node->pod;
+    }
+    if (home == Home::first_pod && !state.nodes.empty()) {
+        const std::string& pod = state.nodes.front().pod;
+        return pod.substr(0, pod.rfind('-')) + "-0";
+    }
+    if (home != Home::master_component) return {};
+    const auto master =
+        std::ranges::find_if(state.nodes, [](const fleet::Node& node) { return has_master_component(node.labels); });
+    return master == state.nodes.end() ? std::string() : master->pod;
+}
+
+}  // namespace redisctl::model

@@ -1,0 +1,19 @@
+// The pod that a chart makes the master at every start, whoever is the master now.
+#pragma once
+
+#include "fleet/node.h"
+#include "model/instance_state.h"
+
+#include <string>
+#include <string_view>
+
+namespace redisctl::model {
+
+// The pod with ordinal 0, or the one that is labelled as the master's component. Empty where the system has no home,
+// where Sentinels run, and while no pod has that label.
+std::string home_pod(const InstanceState& state, std::string_view system);
+
+// app.kubernetes.io/component says master (or primary, as newer charts do). It is a name that never moves.
+bool has_master_component(const kube::Labels& labels);
+
+}  // namespace redisctl::model

@@ -1,0 +1,123 @@
+#include "model/replication.h"
+
+#include "base/text.h"
+#include "model/addresses.h"
+#include "model/lag.h"
+
+#include <algorithm>
+
+namespace redisctl::model {
+
+namespace {
+
+using redis::AttachedReplica;
+using redis::NodeView;
+using redis::Role;
+
+// replica-announce-ip is what the master lists, whatever it connects from.
+bool announces(const NodeState& node, const AttachedReplica& line) {
+    if (!node.settings || !node.view) return false;
+    const AttachedReplica announced = redis::as_announced(*node.settings, *node.view);
+    return !announced.host.empty() && lower(announced.host) == lower(line.host) && announced.port == line.port;
+}
+
+// A service mesh connects to Redis from inside the pod: Istio from 127.0.0.6, others from 127.0.0.1.
+bool is_sidecar_line(const fleet::Node& master, const AttachedReplica& line) {
+    return !master.pod.empty() && !is_loopback(master.address.host) && is_loopback(line.host);
+}
+
+std::optional<std::vector<int64_t>> numbers_of(std::string_view version) {
+    std::vector<int64_t> numbers;
+    for (const std::string_view part : split(version, '.')) {
+        const auto digits = part.substr(0, part.find_first_not_of("0123456789"));
+        const auto number = parse_int(digits);
+        if (!number) return std::nullopt;
+        numbers.push_back(*number);
+        if (digits.size() != part.size()) break;  // 8.0.0-rc1
+    }
+    while (!numbers.empty() && numbers.back() == 0) numbers.pop_back();
+    return numbers;
+}
+
+}  // namespace
+
+const AttachedReplica* line_of(const InstanceState& state, std::string_view replica) {
+    const auto master = state.index_of(state.masters.current), wanted = state.index_of(replica);
+    const NodeView* view = state.view_of(state.masters.current);
+    if (!master || !wanted || view == nullptr) return nullptr;
+    const AddressBook book(state);
+    std::vector<const AttachedReplica*> strange, own;
+    std::vector<bool> has_line(state.nodes.size());
+    for (const AttachedReplica& line : view->replicas) {
+        auto i = book.find(line.host, line.port, state.nodes[*master]);
+        if (is_sidecar_line(state.nodes[*master], line)) i.reset();
+        for (size_t n = 0; !i && n < state.nodes.size(); n++)
+            if (announces(state.nodes[n], line)) i = n;
+        if (!i)
+            strange.push_back(&line);
+        else if (book.first_of(*i) == book.first_of(*wanted))
+            own.push_back(&line);
+        if (i) has_line[book.first_of(*i)] = true;
+    }
+    // A replica that came back may stand there twice for a while: with the address that is still alive.
+    const auto online = std::ranges::find_if(own, [](const auto* line) { return line->state == "online"; });
+    if (!own.empty()) return online == own.end() ? own.front() : *online;
+    size_t without = 0;
+    for (size_t n = 0; n < state.nodes.size(); n++) {
+        const Result<NodeView>& other = state.nodes[n].view;
+        const std::string& followed = state.nodes[n].master_node;
+        without += book.first_of(n) == n && !has_line[n] && other && other->role == Role::replica &&
+                   (followed.empty() || followed == state.masters.current);
+    }
+    if (strange.size() == 1 && without == 1) return strange.front();
+    // Behind sidecars the lines cannot be told apart, so the worst one stands for each replica.
+    const auto via_sidecar = [&](const auto* line) { return is_sidecar_line(state.nodes[*master], *line); };
+    if (strange.empty() || strange.size() != without || !std::ranges::all_of(strange, via_sidecar)) return nullptr;
+    return std::ranges::max(strange, {},
+                            [](const auto* line) { return std::pair(line->state != "online", line->lag_seconds); });
+}
+
+bool is_listed_via_sidecar(const InstanceState& state, std::string_view replica) {
+    const AttachedReplica* line = line_of(state, replica);
+    return line != nullptr && is_sidecar_line(state.nodes[*state.index_of(state.masters.current)], *line);
+}
+
+std::optional<Gap> gap_of(const InstanceState& state, std::string_view replica) {
+    const NodeState *master = state.node(state.masters.current), *node = state.node(replica);
+    if (master == nullptr || node == nullptr || !master->view || !node->view) return std::nullopt;
+    if (!same_history(*node->view, *master->view) || node->view->sync_in_progress == true) return std::nullopt;
+    if (!master->earlier || !master->later || !node->earlier || !node->later) return std::nullopt;
+    return Gap{std::max<int64_t>(0, master->earlier->offset - node->earlier->offset),
+               std::max<int64_t>(0, master->later->offset - node->later->offset)};
+}
+
+std::optional<bool> at_least(std::string_view version, std::string_view other) {
+    const auto a = numbers_of(version), b = numbers_of(other);
+    if (!a || !b) return std::nullopt;
+    return *a >= *b;
+}
+
+bool is_in_full_resync(const InstanceState& state, std::string_view replica) {
+    const NodeView* view = state.view_of(replica);
+    if (view == nullptr || view->role != Role::replica) return false;
+    const redis::AttachedReplica* line = line_of(state, replica);
+    return view->sync_in_progress == true || (line != nullptr && line->state != "online");
+}
+
+bool spans_machines(const InstanceState& state) {
+    const auto is_remote = [](const std::string& host) { return !host.empty() && !is_loopback(host); };
+    for (const NodeState& node : state.nodes) {
+        const Result<NodeView>& view = node.view;
+        if (view && (is_remote(node.address.host) || is_remote(view->master_host) ||
+                     std::ranges::any_of(view->replicas, is_remote, &AttachedReplica::host)))
+            return true;
+    }
+    return false;
+}
+
+bool writes_pass_fence(std::string_view version) {
+    return at_least(version, "6.0.17") == false ||
+           (at_least(version, "6.2") == true && at_least(version, "6.2.7") == false);
+}
+
+}  // namespace redisctl::model

@@ -1,0 +1,196 @@
+#include "model/surviving_data.h"
+
+#include "base/text.h"
+#include "redis/history.h"
+#include "redis/keyspace.h"
+#include "redis/statistics.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <tuple>
+
+namespace redisctl::model {
+
+namespace {
+
+using redis::key_count;
+using redis::NodeView;
+
+// The default repl-ping-replica-period, and a second for each of the two clocks.
+constexpr int64_t missed_ping_seconds = 12;
+// The default repl-timeout, which is also enough for machines that boot together.
+constexpr int64_t same_outage_seconds = 60;
+
+// nullopt if the replica has had no link since it started.
+std::optional<int64_t> seconds_since_contact(const NodeView& replica) {
+    return replica.link_up == true ? replica.last_io_seconds : replica.link_down_seconds;
+}
+
+// Clients begin to fill an empty master at once, so it need not have zero keys.
+bool lacks_most_keys_of(const NodeView& node, const NodeView& other) {
+    return 2 * key_count(node) < key_count(other);
+}
+
+// Whether the master has just started without an RDB, or from an older one. Its present key count cannot show that.
+bool has_just_loaded_less(const NodeView& master, const NodeView& replica) {
+    const bool has_just_restarted = master.uptime_seconds <= same_outage_seconds &&
+                                    master.uptime_seconds < replica.uptime_seconds && replica.link_down_seconds;
+    if (!has_just_restarted || !has_never_replicated(master)) return false;
+    const redis::InfoFields& info = master.statistics->info;
+    const std::optional<int64_t> loaded = redis::count_of(info, "rdb_last_load_keys_loaded");
+    return redis::flag_of(info, "aof_enabled") == false && loaded && *loaded < key_count(replica);
+}
+
+// Whether `ranked` has at least the data of `reloaded`, which has no history.
+bool is_ahead_of_reloaded(const NodeView& ranked, const NodeView& reloaded) {
+    const std::optional<int64_t> silence = seconds_since_contact(ranked);
+    // Its last master may have come back empty.
+    if (!silence || lacks_most_keys_of(ranked, reloaded)) return false;
+    const bool was_linked_after_restart = reloaded.sync_in_progress != true && *silence + 1 < reloaded.uptime_seconds;
+    return was_linked_after_restart || key_count(ranked) >= key_count(reloaded);
+}
+
+// With equal key counts, an AOF is newer than the RDB that a restarted replica took its offset from.
+std::string likeliest_replica(const std::vector<NamedReplica>& replicas) {
+    const auto rank = [](const NamedReplica& replica) {
+        const NodeView& view = *replica.view;
+        return std::tuple(key_count(view), seconds_since_contact(view).has_value(), !has_replication_history(view),
+                          view.priority != 0, -view.priority.value_or(0));
+    };
+    return std::ranges::max_element(replicas, {}, rank)->name;
+}
+
+// A replica that was cut off during an earlier failover has the ID that the others list as their previous one.
+std::set<std::string> newest_histories(const std::vector<NamedReplica>& replicas) {
+    std::set<std::string> replids;
+    for (const NamedReplica& replica : replicas) replids.insert(replica.view->replid);
+    for (const NamedReplica& replica : replicas) replids.erase(replica.view->replid2);
+    return replids;
+}
+
+bool is_silent_node(const NodeState& node) {
+    return node.error() && is_gone(*node.error());
+}
+
+// The upstream of the replica if it did not answer, else empty.
+std::string silent_upstream(const InstanceState& state, const NodeState& replica) {
+    const NodeState* upstream = state.node(replica.master_node);
+    if (upstream != nullptr) return upstream->view ? std::string() : upstream->name;
+    if (replica.view->master_host.empty()) return {};
+    return reported_address(replica.view->master_host, replica.view->master_port);
+}
+
+}  // namespace
+
+// Every history begins at offset 1, so a replica of an idle master is recognized by its link.
+bool has_replication_history(const NodeView& replica) {
+    if (replica.sync_in_progress == true || replica.replid.empty()) return false;
+    const bool lost_a_link = replica.link_down_seconds && key_count(replica) > 0;
+    return replica.applied_offset.value_or(0) > 1 || replica.link_up == true || lost_a_link;
+}
+
+std::string describe_data(const NodeView& replica) {
+    const std::string keys = counted(key_count(replica), "key");
+    if (!has_replication_history(replica)) return keys + ", no replication offset";
+    return fmt::format("{}, offset {}", keys, replica.applied_offset.value_or(0));
+}
+
+SurvivingHistory surviving_history(const std::vector<NamedReplica>& replicas) {
+    std::vector<NamedReplica> holders, ranked, reloaded;
+    for (const NamedReplica& replica : replicas) {
+        const bool is_ranked = has_replication_history(*replica.view);
+        if (!is_ranked && key_count(*replica.view) == 0) continue;
+        holders.push_back(replica);
+        (is_ranked ? ranked : reloaded).push_back(replica);
+    }
+    if (holders.empty()) return {{}, "no replica has any data"};
+    if (holders.size() == 1) return {holders.front().view->replid};
+
+    const std::set<std::string> newest = newest_histories(ranked);
+    if (newest.size() > 1) {
+        std::vector<std::string> shown;
+        shown.reserve(newest.size());
+        for (const std::string& replid : newest) shown.push_back(replid.substr(0, 8));
+        return {{},
+                fmt::format("the replicas have different histories: {}", fmt::join(shown, ", ")),
+                likeliest_replica(holders)};
+    }
+    const auto is_outranked = [&](const NamedReplica& one) {
+        return std::ranges::any_of(
+            ranked, [&](const NamedReplica& other) { return is_ahead_of_reloaded(*other.view, *one.view); });
+    };
+    if (!newest.empty() && std::ranges::all_of(reloaded, is_outranked)) return {*newest.begin()};
+    return {{}, "restarted replicas have no replication history to compare", likeliest_replica(holders)};
+}
+
+bool restarted_since_link_loss(const NodeView& master, const NodeView& replica) {
+    constexpr int64_t noticed_within_seconds = 3;
+    if (!master.uptime_seconds) return false;
+    if (replica.link_down_seconds) return *master.uptime_seconds <= *replica.link_down_seconds + noticed_within_seconds;
+    return *master.uptime_seconds - same_outage_seconds <= replica.uptime_seconds;
+}
+
+bool has_never_replicated(const NodeView& view) {
+    return view.statistics && redis::count_of(view.statistics->info, "total_net_repl_input_bytes") == 0;
+}
+
+bool has_data_that_master_lost(const NodeView& replica, const NodeView& master) {
+    if (master.role != redis::Role::master || master.loading == true || !master.data) return false;
+    if (replica.role != redis::Role::replica || replica.link_up == true || redis::is_parked(replica)) return false;
+    const redis::Divergence divergence = redis::compare(replica, master);
+    if (divergence.only_first == 0) return false;
+    if (restarted_since_link_loss(master, replica) && has_just_loaded_less(master, replica)) return true;
+    if (!lacks_most_keys_of(master, replica)) return false;
+    const bool is_empty_and_unrelated = key_count(master) == 0 && divergence.replid.empty();
+    // A restarted master has no previous history, or that of its RDB. Any other one was promoted on purpose.
+    const bool is_restarted = restarted_since_link_loss(master, replica) &&
+                              (divergence.replid.empty() ? master.replid2.empty() : master.replid2 == replica.replid);
+    return is_empty_and_unrelated || is_restarted;
+}
+
+EmptiedMaster find_emptied_master(const InstanceState& state) {
+    if (state.only_master() == nullptr) return {};
+    const NodeState& master = *state.only_master();
+    std::vector<NamedReplica> holders;
+    for (const NodeState& node : state.nodes) {
+        if (!node.is_replica()) continue;
+        // A replaced pod has a new address. Sentinels take the old one for a failed master, and elect another.
+        const bool follows_elsewhere = !silent_upstream(state, node).empty();
+        if (follows_elsewhere && (has_live_link(*node.view) || !state.sentinels.empty())) return {};
+        if (has_data_that_master_lost(*node.view, *master.view)) holders.push_back({node.name, &*node.view});
+    }
+    if (holders.empty()) return {};
+    return {&master, std::move(holders)};
+}
+
+bool has_live_link(const NodeView& replica) {
+    return replica.link_up == true && replica.last_io_seconds.value_or(0) < missed_ping_seconds;
+}
+
+std::string find_silent_master(const InstanceState& state) {
+    // In a broken chain, several nodes have lost replicas. The Sentinels, or else the highest offset, show the master.
+    std::set<std::tuple<bool, int64_t, std::string>> upstreams;
+    bool has_parked_node = false;
+    for (const NodeState& node : state.nodes) {
+        if (!node.is_replica()) continue;
+        const bool is_parked = redis::is_parked(*node.view);
+        has_parked_node = has_parked_node || is_parked;
+        const std::string name = is_parked ? std::string() : silent_upstream(state, node);
+        if (name.empty()) continue;
+        const NodeState* upstream = state.node(name);
+        const bool has_replied = upstream != nullptr && !is_silent_node(*upstream);
+        if (has_replied || has_live_link(*node.view)) return {};
+        const bool is_monitored = std::ranges::count(state.sentinels, name, &SentinelState::master_node) > 0;
+        upstreams.emplace(is_monitored, node.view->applied_offset.value_or(0), name);
+    }
+    if (!upstreams.empty()) return std::get<std::string>(*upstreams.rbegin());
+    // A node that redisctl has detached no longer names its master, which can only be one that does not respond.
+    const auto silent = std::ranges::find_if(state.nodes, is_silent_node);
+    return has_parked_node && silent != state.nodes.end() ? silent->name : std::string();
+}
+
+}  // namespace redisctl::model

@@ -1,0 +1,75 @@
+#include "model/system_traits.h"
+
+#include <algorithm>
+
+namespace redisctl::model {
+
+namespace {
+
+constexpr std::string_view bitnami_password = "--set auth.enabled=true";
+constexpr std::string_view sb_password = "--set-file redis.password=FILE";
+
+}  // namespace
+
+// A new one has a row in docs/systems.md too.
+const std::vector<SystemTraits>& known_systems() {
+    static const std::vector<SystemTraits> all = {
+        {.name = "standalone", .is_unknown_chart = true},
+        {.name = "generic", .is_unknown_chart = true},
+        {.name = "sentinel", .roles_by = RolesBy::sentinels, .is_unknown_chart = true},
+        {.name = "fixed-master", .home = Home::first_pod, .config_stays = false, .follows_names = true},
+        {.name = "bitnami-standalone", .password_values = bitnami_password, .password_value = "auth.password"},
+        // Its start scripts give out the roles by the pod's component, whatever the file says.
+        {.name = "bitnami-replication",
+         .home = Home::master_component,
+         .config_stays = false,
+         .follows_names = true,
+         .password_values = bitnami_password,
+         .password_value = "auth.password",
+         .replicas_value = "replica.replicaCount"},
+        {.name = "bitnami-sentinel",
+         .roles_by = RolesBy::sentinels,
+         .password_values = bitnami_password,
+         .password_value = "auth.password",
+         .replicas_value = "replica.replicaCount",
+         .sentinel_values = "sentinel"},
+        {.name = "bitnami-ismaster",
+         .roles_by = RolesBy::sentinels,
+         .password_values = bitnami_password,
+         .password_value = "auth.password",
+         .replicas_value = "replica.replicaCount",
+         .sentinel_values = "sentinel",
+         .labels_by = "kubectl logs -c kubectl-shared"},
+        // The file is a ConfigMap, which nobody can rewrite: a restarted process waits to be told.
+        {.name = "spotahome",
+         .roles_by = RolesBy::an_operator,
+         .config_stays = false,
+         .labels_by = "the operator's log (kubectl logs)"},
+        {.name = "spotahome-bootstrap",
+         .roles_by = RolesBy::an_operator,
+         .config_stays = false,
+         .master_outside = true},
+        {.name = "sb-standalone", .password_values = sb_password, .password_value = "redis.password"},
+        // An init container writes the file anew.
+        {.name = "sb-replica",
+         .home = Home::first_pod,
+         .config_stays = false,
+         .follows_names = true,
+         .password_values = sb_password,
+         .password_value = "redis.password",
+         .replicas_value = "replication.replicas (excluding the master)"},
+        // The Valkey project's chart, with its init container.
+        {.name = "valkey-replica", .home = Home::first_pod, .config_stays = false, .follows_names = true},
+        {.name = "unrelated-masters", .roles_by = RolesBy::chance},
+        {.name = "cluster-mode", .roles_by = RolesBy::a_cluster},
+    };
+    return all;
+}
+
+const SystemTraits& traits_of(std::string_view name) {
+    static const SystemTraits none{.name = "generic"};
+    const auto found = std::ranges::find(known_systems(), name, &SystemTraits::name);
+    return found == known_systems().end() ? none : *found;
+}
+
+}  // namespace redisctl::model

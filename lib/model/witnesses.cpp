@@ -1,0 +1,62 @@
+#include "model/witnesses.h"
+
+#include "model/role_labels.h"
+
+#include <algorithm>
+
+namespace redisctl::model {
+
+namespace {
+
+using redis::Role;
+
+// Empty when the node says nothing of a master.
+std::string word_of(size_t i, const InstanceState& state, const Graph& graph) {
+    const auto& view = state.nodes[i].view;
+    if (!view) return {};
+    if (view->role == Role::master) return state.nodes[graph.first[i]].name;
+    if (view->role != Role::replica || view->master_host.empty()) return {};
+    auto end = graph.end[i];
+    if (end.kind == ChainEnd::node) return state.nodes[graph.first[end.last]].name;
+    if (end.kind == ChainEnd::loop && graph.master[i]) return state.nodes[*graph.master[i]].name;
+    if (end.kind != ChainEnd::outside) return {};
+    const auto& last = *state.nodes[end.last].view;
+    return reported_address(last.master_host, last.master_port);
+}
+
+// Of the masters that a Sentinel watches, the one that is ours: the only one, or the first whose address is a node's or
+// whose name is the instance's.
+void find_master_of(SentinelState& sentinel, const InstanceState& state, const AddressBook& book) {
+    if (!sentinel.view) return;
+    for (const auto& master : sentinel.view->masters) {
+        auto node = book.find(master.host, master.port.value_or(0), sentinel);
+        if (!node && sentinel.view->masters.size() > 1 && master.name != state.name) continue;
+        sentinel.master = master;
+        if (node) sentinel.master_node = state.nodes[*node].name;
+        return;
+    }
+}
+
+}  // namespace
+
+std::vector<Witness> hear_witnesses(InstanceState& state, const AddressBook& book, const Graph& graph) {
+    std::vector<Witness> out;
+    for (size_t i = 0; i < state.nodes.size(); i++)
+        if (auto says = word_of(i, state, graph); !says.empty())
+            out.push_back({"role", state.nodes[i].name, std::move(says)});
+
+    for (SentinelState& sentinel : state.sentinels) {
+        find_master_of(sentinel, state, book);
+        if (sentinel.master) out.push_back({"sentinel", sentinel.name, sentinel.named_master()});
+    }
+
+    for (const auto& node : state.nodes)
+        if (says_master(node.role_label) == true) out.push_back({"label", node.name, node.name});
+
+    for (const auto& service : state.routes)
+        if (service.type == "master")
+            for (const auto& name : service.ready) out.push_back({"service", service.name, name});
+    return out;
+}
+
+}  // namespace redisctl::model

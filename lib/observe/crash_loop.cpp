@@ -1,0 +1,66 @@
+#include "observe/crash_loop.h"
+
+#include "base/text.h"
+#include "kube/pod_log.h"
+#include "rules/findings.h"
+#include "session/node_container.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace redisctl::observe {
+
+namespace {
+
+const kube::ContainerStatus* container_status_of(const InstanceState& state, const fleet::Node& node) {
+    const kube::Pod* pod = pod_of(state, node);
+    if (pod == nullptr) return nullptr;
+    const auto status = std::ranges::find(pod->statuses, container_of(*pod, node), &kube::ContainerStatus::name);
+    return status == pod->statuses.end() ? nullptr : &*status;
+}
+
+}  // namespace
+
+bool is_crashing(const InstanceState& state, const fleet::Node& node) {
+    const kube::ContainerStatus* status = container_status_of(state, node);
+    if (status == nullptr || status->ready || pod_of(state, node)->phase != "Running") return false;
+    const bool has_exited = !status->running && status->waiting_reason.empty();
+    return status->restarts > 0 || has_exited || status->waiting_reason == "CrashLoopBackOff";
+}
+
+Result<redis::FatalLine> read_fatal_line(Context& context, const InstanceState& state, const fleet::Node& node) {
+    const kube::ContainerStatus& status = *container_status_of(state, node);
+    kube::LogQuestion question{node.ns, node.pod, status.name};
+    // While no process runs, the current log is that of the last one.
+    question.previous = status.running;
+    question.tail = 100;
+    kube::PodLog log(*context.fleet().client_of(node), std::move(question));
+    TRY(context.loop().run([&] { return log.ended(); }, Deadline::after(Millis(3'000))));
+    if (log.error()) return fail(*log.error());
+    std::vector<std::string> lines;
+    for (kube::LogLine& line : log.take()) lines.push_back(std::move(line.text));
+    return redis::find_fatal_line(lines);
+}
+
+void explain_crash_loops(Context& context, InstanceState& state) {
+    const rules::Findings hints(state);
+    for (Finding& finding : state.findings) {
+        if (finding.code != "NODE_NOT_RUNNING" && finding.code != "NODE_UNREACHABLE") continue;
+        const fleet::Node* node = state.process(finding.node);
+        if (node == nullptr || !is_crashing(state, *node)) continue;
+        const Result<redis::FatalLine> fatal = read_fatal_line(context, state, *node);
+        // The other logs would fail in the same way, each after its timeout.
+        if (!fatal && fatal.error().code != ErrorCode::not_found) return;
+        if (!fatal || fatal->text.empty()) continue;
+        finding.message += fmt::format("; its log says: \"{}\"", printable(fatal->text));
+        if (fatal->damage == redis::DamagedFile::none) continue;
+        finding.hint = hints.command("rebuild", node->name);
+        finding.hint_command = "rebuild";
+    }
+}
+
+}  // namespace redisctl::observe

@@ -1,0 +1,63 @@
+#include "observe/members/heard_sentinels.h"
+
+#include "fleet/subscription.h"
+#include "observe/members/reported_nodes.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace redisctl::observe {
+
+namespace {
+
+constexpr Millis next_hello{2'500}, hear_again{20};  // each says hello every 2 s (redis src/sentinel.c)
+
+}  // namespace
+
+Result<void> hear_hellos(Context& context, const std::vector<const fleet::Node*>& nodes,
+                         const std::function<bool(size_t, const redis::SentinelHello&)>& take) {
+    std::vector<std::unique_ptr<fleet::Subscription>> lines;
+    lines.reserve(nodes.size());
+    for (const fleet::Node* node : nodes) lines.push_back(context.fleet().subscribe(*node));
+    const auto listens = [](const auto& line) { return line && !line->ended(); };
+    for (const Deadline end = Deadline::after(next_hello); !end.passed() && std::ranges::any_of(lines, listens);) {
+        TRY(context.loop().pause(Deadline::after(hear_again)));
+        for (size_t i = 0; i < lines.size(); i++) {
+            if (!lines[i]) continue;
+            bool more = true;
+            for (const fleet::Told& told : lines[i]->take())
+                if (const auto hello = redis::read_hello(told.channel, told.message); hello && more)
+                    more = take(i, *hello);
+            if (!more) lines[i].reset();
+        }
+    }
+    return {};
+}
+
+Result<bool> hear_sentinels(Context& context, const std::vector<const fleet::Node*>& nodes,
+                            const std::vector<fleet::Node>& known) {
+    std::vector<net::HostPort> heard;
+    std::string master_name;
+    TRY(hear_hellos(context, nodes, [&](size_t i, const redis::SentinelHello& hello) {
+        const net::HostPort at = as_we_see(hello.sentinel.host, hello.sentinel.port, *nodes[i]);
+        const auto is_it = [&](const fleet::Node& one) {
+            return known_as(one, at) || (!one.pod.empty() && at.host.starts_with(one.pod + "."));
+        };
+        if (std::ranges::any_of(known, is_it)) return true;
+        if (std::ranges::find(heard, at) == heard.end()) heard.push_back(at);
+        master_name = hello.master_name;
+        return true;
+    }));
+    if (heard.empty()) return false;
+    context.messages().note(fmt::format(
+        "found Sentinels that monitor this master under the name {}: {}", master_name,
+        net::to_string(heard.front()) + (heard.size() > 1 ? fmt::format(" and {} more", heard.size() - 1) : "")));
+    context.add_sentinels(std::move(heard), master_name);
+    return true;
+}
+
+}  // namespace redisctl::observe

@@ -1,0 +1,202 @@
+#include "observe/members/reported_nodes.h"
+
+#include "model/addresses.h"
+#include "observe/members/foreign_nodes.h"
+#include "observe/members/remembered_nodes.h"
+#include "redis/info_fields.h"
+#include "redis/node_view.h"
+#include "redis/sentinel_view.h"
+
+#include <fmt/core.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+namespace redisctl::observe {
+
+namespace {
+
+using redis::Role;
+
+std::vector<net::HostPort> reported_by(const redis::NodeView& view, const fleet::Node& node) {
+    std::vector<net::HostPort> addresses;
+    if (!view.master_host.empty() && view.master_port && !redis::is_parked(view))
+        addresses.push_back(as_we_see(view.master_host, view.master_port, node));
+    // Without a port it is no server: somebody takes a backup (fleet/snapshot).
+    for (const redis::AttachedReplica& replica : view.replicas)
+        if (replica.port != 0) addresses.push_back(as_we_see(replica.host, replica.port, node));
+    return addresses;
+}
+
+// The masters that the Sentinels watch under the wanted name; more than one name needs --master-name.
+Result<std::vector<net::HostPort>> named_by_sentinels(const fleet::Instance& instance, const Views& views,
+                                                      const std::string& wanted) {
+    std::vector<net::HostPort> addresses;
+    std::set<std::string> names;
+    bool one_each = true;
+    for (size_t i = 0; i < views.sentinels.size(); i++) {
+        if (!views.sentinels[i]) continue;
+        one_each = one_each && views.sentinels[i]->masters.size() <= 1;
+        for (const redis::SentinelMaster& master : views.sentinels[i]->masters) {
+            names.insert(master.name);
+            if (master.port && (wanted.empty() || master.name == wanted))
+                addresses.push_back(as_we_see(master.host, master.port, instance.sentinels[i]));
+        }
+    }
+    // Sentinels that give one master different names are one system with a fault.
+    const bool is_one_master =
+        names.size() == 1 ||
+        (one_each && !addresses.empty() && std::ranges::count(addresses, addresses.front()) == std::ssize(addresses));
+    if (names.empty() || (wanted.empty() && is_one_master)) return addresses;
+    const std::string list = fmt::format("{}", fmt::join(names, ", "));
+    if (wanted.empty())
+        return fail(ErrorCode::not_found, "the Sentinels monitor more than one master", "monitored masters: " + list,
+                    Hint::again("--master-name", *names.begin()));
+    if (!names.contains(wanted))
+        return fail(ErrorCode::not_found, fmt::format("no Sentinel monitors a master named {}", wanted),
+                    "monitored masters: " + list, Hint::again("--master-name", *names.begin()));
+    return addresses;
+}
+
+void drop(fleet::Instance& instance, Views& views, size_t node, size_t is_really) {
+    instance.nodes[is_really].aliases.push_back(instance.nodes[node].address);
+    instance.nodes.erase(instance.nodes.begin() + static_cast<std::ptrdiff_t>(node));
+    views.nodes.erase(views.nodes.begin() + static_cast<std::ptrdiff_t>(node));
+}
+
+// The one node that `silent` must be, by what replicas with a working link call their master.
+std::optional<size_t> by_history(const fleet::Instance& instance, const Views& views, size_t silent) {
+    std::set<size_t> masters;
+    for (size_t i = 0; i < instance.nodes.size(); i++) {
+        const Result<redis::NodeView>& replica = views.nodes[i];
+        if (!replica || replica->role != Role::replica || !replica->link_up.value_or(false) || !replica->master_port)
+            continue;
+        if (as_we_see(replica->master_host, replica->master_port, instance.nodes[i]) != instance.nodes[silent].address)
+            continue;
+        for (size_t m = 0; m < instance.nodes.size(); m++)
+            if (views.nodes[m] && m != i && views.nodes[m]->replid == replica->replid &&
+                views.nodes[m]->connected_replicas.value_or(0) > 0)
+                masters.insert(m);
+    }
+    return masters.size() == 1 ? std::optional(*masters.begin()) : std::nullopt;
+}
+
+// Nodes from `first` on were reported; those that turn out to be one that we had are dropped.
+void drop_known(fleet::Instance& instance, Views& views, size_t first) {
+    std::map<std::string, size_t> by_run_id;
+    for (size_t i = 0; i < instance.nodes.size();) {
+        const Result<redis::NodeView>& view = views.nodes[i];
+        const bool telling = view && !view->run_id.empty();
+        const size_t node = telling ? by_run_id.try_emplace(view->run_id, i).first->second : i;
+        if (node == i || i < first)
+            i++;
+        else
+            drop(instance, views, i, node);
+    }
+    for (size_t i = instance.nodes.size(); i-- > first;) {
+        if (views.nodes[i]) continue;
+        if (const std::optional<size_t> node = by_history(instance, views, i)) drop(instance, views, i, *node);
+    }
+}
+
+bool listed_by_master(const fleet::Instance& instance, const Views& views, size_t replica) {
+    for (size_t m = 0; m < instance.nodes.size(); m++) {
+        if (!views.nodes[m]) continue;
+        for (const redis::AttachedReplica& line : views.nodes[m]->replicas)
+            if (known_as(instance.nodes[replica], as_we_see(line.host, line.port, instance.nodes[m]))) return true;
+    }
+    return false;
+}
+
+// A replica in a container or behind NAT announces an address that leads to it only from elsewhere, and its master
+// lists that: the silent node there is the replica itself.
+void drop_announced(Context& context, fleet::Instance& instance, Views& views, size_t first) {
+    std::vector<size_t> unlisted;
+    std::vector<fleet::Call> calls;
+    const bool silent = std::any_of(views.nodes.begin() + static_cast<std::ptrdiff_t>(first), views.nodes.end(),
+                                    [](const Result<redis::NodeView>& view) { return !view; });
+    for (size_t i = 0; silent && i < instance.nodes.size(); i++) {
+        if (!views.nodes[i] || views.nodes[i]->role != Role::replica || views.nodes[i]->link_up != true) continue;
+        if (listed_by_master(instance, views, i)) continue;
+        unlisted.push_back(i);
+        calls.push_back({&instance.nodes[i], {{"CONFIG", "GET", "replica-announce-*"}}});
+    }
+    if (calls.empty()) return;
+    const std::vector<fleet::Outcome> outcomes = context.ask(calls);
+    for (size_t k = 0; k < unlisted.size(); k++) {
+        redis::InfoFields settings;
+        if (outcomes[k].replies)
+            settings = redis::read_pairs(outcomes[k].replies->front(), "CONFIG GET").value_or(redis::InfoFields());
+        const redis::AttachedReplica announced = redis::as_announced(settings, *views.nodes[unlisted[k]]);
+        const bool by_port = announced.host.empty() && unlisted.size() == 1;
+        std::vector<size_t> silent_there;
+        for (size_t i = first; i < instance.nodes.size(); i++) {
+            const net::HostPort& address = instance.nodes[i].address;
+            if (!views.nodes[i] && address.port == announced.port && (by_port || address.host == announced.host))
+                silent_there.push_back(i);
+        }
+        if (silent_there.size() != 1) continue;
+        drop(instance, views, silent_there.front(), unlisted[k]);
+        for (size_t& other : unlisted) other -= other > silent_there.front();
+    }
+}
+
+}  // namespace
+
+net::HostPort as_we_see(const std::string& host, std::optional<int64_t> port, const fleet::Node& reporter) {
+    // Debian resolves a machine's own name to 127.0.1.1.
+    const bool is_own = host == "127.0.0.1" || host == "::1" || host == "localhost" ||
+                        (model::is_loopback(host) && !model::is_loopback(reporter.address.host));
+    return {is_own ? reporter.address.host : host, static_cast<uint16_t>(port.value_or(0))};
+}
+
+const redis::SentinelMaster* watched_master(const redis::SentinelView& view, const std::string& name) {
+    const auto master = std::ranges::find_if(
+        view.masters, [&](const redis::SentinelMaster& one) { return name.empty() || one.name == name; });
+    return master == view.masters.end() ? nullptr : &*master;
+}
+
+bool known_as(const fleet::Node& node, const net::HostPort& address) {
+    return node.address == address ||
+           std::find(node.aliases.begin(), node.aliases.end(), address) != node.aliases.end();
+}
+
+bool any_known_as(const std::vector<fleet::Node>& nodes, const net::HostPort& address) {
+    return std::ranges::any_of(nodes, [&](const fleet::Node& node) { return known_as(node, address); });
+}
+
+Result<void> ask_reported_nodes(Context& context, std::vector<fleet::Instance>& instances, std::vector<Views>& views) {
+    constexpr int max_rounds = 4;  // a replica chain is rarely deeper
+    fleet::Instance& instance = instances.front();
+    const size_t named = instance.nodes.size();
+    RememberedNodes remembered(context, context.globals().master_name);
+    for (int round = 0; round < max_rounds; round++) {
+        std::vector<net::HostPort> addresses;
+        // A migration names both masters, whatever Sentinels call them.
+        if (!context.has_two_systems()) {
+            TRY_ASSIGN(addresses, named_by_sentinels(instance, views.front(), context.globals().master_name));
+        }
+        for (size_t i = 0; i < instance.nodes.size(); i++) {
+            if (!views.front().nodes[i]) continue;
+            for (net::HostPort& address : reported_by(*views.front().nodes[i], instance.nodes[i]))
+                addresses.push_back(std::move(address));
+        }
+        const size_t before = instance.nodes.size();
+        for (const net::HostPort& address : addresses)
+            if (!any_known_as(instance.nodes, address))
+                instance.nodes.push_back(fleet::host_node(address, fleet::NodeKind::redis));
+        remembered.add_to(instance, views.front());
+        if (instance.nodes.size() == before) break;
+        ask_views(context, instances, views);
+        drop_known(instance, views.front(), before);
+        drop_announced(context, instance, views.front(), before);
+    }
+    set_strangers_apart(context, instance, views.front(), named);
+    return {};
+}
+
+}  // namespace redisctl::observe

@@ -1,0 +1,161 @@
+#include "observe/roles.h"
+
+#include "kube/reads.h"
+#include "model/join.h"
+#include "observe/members/reported_nodes.h"
+#include "observe/mounted_files.h"
+#include "observe/operators.h"
+#include "observe/refused_writes.h"
+#include "redis/sentinel_view.h"
+#include "rules/evaluate.h"
+#include "rules/missing_pods.h"
+#include "rules/pod_scripts.h"
+#include "session/choice.h"
+#include "session/views.h"
+
+#include <fmt/core.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+
+namespace redisctl::observe {
+
+namespace {
+
+using StatefulSetListing = std::unique_ptr<kube::Listing<kube::StatefulSet>>;
+
+// Runs while the nodes are asked. nullptr if no instance has a StatefulSet.
+StatefulSetListing start_listing_stateful_sets(Context& context, const std::vector<fleet::Instance>& instances) {
+    const auto has_one = [](const fleet::Instance& instance) { return !rules::stateful_sets_of(instance).empty(); };
+    if (std::ranges::none_of(instances, has_one)) return nullptr;
+    const std::string ns = context.globals().all_namespaces ? "" : instances.front().ns;
+    return kube::list_objects(*context.client(), kube::resource::stateful_sets, ns, kube::parse_stateful_sets);
+}
+
+using StatefulSets = Result<std::vector<kube::StatefulSet>>;
+
+// Sets Instance::owner_selectors, which decide what a role label is.
+StatefulSets await_stateful_sets(Context& context, kube::Listing<kube::StatefulSet>& listing,
+                                 std::vector<fleet::Instance>& instances) {
+    constexpr Millis timeout{3'000};
+    TRY_ASSIGN(std::vector<kube::StatefulSet> sets, kube::await(*context.client(), listing, Deadline::after(timeout)));
+    std::map<std::string, const kube::StatefulSet*> by_key;
+    for (const kube::StatefulSet& set : sets) by_key.emplace(set.meta.ns + "/" + set.meta.name, &set);
+    for (fleet::Instance& instance : instances)
+        for (const std::string& key : rules::stateful_sets_of(instance))
+            if (const auto set = by_key.find(key); set != by_key.end())
+                instance.owner_selectors[set->second->meta.name] = set->second->selector;
+    return sets;
+}
+
+void count_pods(const StatefulSets& sets, Observation& seen) {
+    const rules::PodCounts counts(sets, seen.found.inventory.pods->servers);
+    for (InstanceState& state : seen.instances) counts.add_to(state);
+}
+
+// Scripts are read only during and after a failover, so that a healthy instance costs no request.
+void report_patched_scripts(Context& context, InstanceState& state) {
+    const auto is_patched = [](const kube::Pod* pod) {
+        return pod->meta.annotations.contains(rules::probes_annotation) ||
+               pod->meta.annotations.contains(rules::start_annotation);
+    };
+    const bool is_away = std::ranges::count(state.findings, "HOME_DRIFT", &Finding::code) > 0;
+    if (!is_away && std::ranges::none_of(state.pods, is_patched)) return;
+    read_pod_scripts(context, state);
+    if (!is_away && rules::patched_scripts(state).empty()) return;
+    rules::Findings out(state);
+    rules::find_about_scripts(out, state);
+    rules::add_findings(state, out);
+}
+
+void recognize_by_mounted_files(Context& context, const std::vector<Views>& views, Observation& seen) {
+    std::vector<fleet::Instance>& instances = seen.found.inventory.instances;
+    std::vector<fleet::InstanceResources*> unrecognized;
+    for (size_t i = 0; i < instances.size(); i++)
+        if (seen.instances[i].system == "generic" && !instances[i].pods.empty() && context.in_kubernetes())
+            unrecognized.push_back(&instances[i]);
+    read_mounted_files(context, unrecognized);
+    for (size_t i = 0; i < instances.size(); i++)
+        if (!instances[i].mounted_files.empty()) seen.instances[i] = state_of(context, instances[i], views[i]);
+}
+
+}  // namespace
+
+InstanceState state_of(const Context& context, const fleet::Instance& instance, const Views& views) {
+    InstanceState state = model::with_views(instance, views);
+    state.ignored = context.globals().ignored;
+    return rules::evaluate(std::move(state), views.proxies, context.globals().system);
+}
+
+Result<Observation> roles(Context& context, Extras extras) {
+    Observation result;
+    TRY_ASSIGN(result.found, context.find(Context::Services::listed));
+    std::vector<fleet::Instance>& instances = result.found.inventory.instances;
+    std::vector<Views> views(instances.size());
+    FailoverSpecs specs(context, instances);
+    const StatefulSetListing stateful_sets = start_listing_stateful_sets(context, instances);
+    ask_views(context, instances, views);
+    if (context.other_system().given()) TRY(context.join_systems(context, instances, views));
+    if (!context.in_kubernetes()) TRY(ask_reported_nodes(context, instances, views));
+    if (std::ranges::any_of(views, has_timeout)) {
+        for (size_t i = 0; i < instances.size(); i++)
+            result.outdated.push_back(state_of(context, instances[i], views[i]));
+        refresh_views(context, instances, views);
+    }
+    ask_for_refused_writes(context, instances, views, extras == Extras::everything);
+    if (extras != Extras::none) ask_proxies(context, instances, views);
+    StatefulSets sets;
+    if (stateful_sets) sets = await_stateful_sets(context, *stateful_sets, instances);
+    if (!sets && sets.error().code == ErrorCode::interrupted) return fail(sets.error());
+    for (size_t i = 0; i < instances.size(); i++) result.instances.push_back(state_of(context, instances[i], views[i]));
+    if (context.globals().system.empty()) {
+        recognize_by_mounted_files(context, views, result);
+        TRY(specs.add_to(result.instances));
+    }
+    if (stateful_sets) count_pods(sets, result);
+    for (InstanceState& state : result.instances) report_patched_scripts(context, state);
+    return result;
+}
+
+Result<void> add_members(Context& context, fleet::Found& found) {
+    if (context.in_kubernetes()) return {};
+    std::vector<Views> views(1);
+    ask_views(context, found.inventory.instances, views);
+    TRY(ask_reported_nodes(context, found.inventory.instances, views));
+    if (!found.inventory.instances.front().nodes.empty()) return {};
+    for (const Result<redis::SentinelView>& sentinel : views.front().sentinels) TRY(sentinel);
+    return fail(ErrorCode::not_found, "the Sentinels monitor no master", {},
+                "give the address of a Redis server: --host HOST:PORT");
+}
+
+Result<Observation> roles_of_one(Context& context) {
+    TRY_ASSIGN(Observation seen, roles(context));
+    const std::vector<fleet::Instance>& instances = seen.found.inventory.instances;
+    if (instances.size() == 1) return seen;
+    if (instances.empty())
+        return fail(ErrorCode::not_found, "no Redis instance was found", "its pods are being replaced, or were deleted",
+                    Hint("events"));
+    std::vector<std::string> names;
+    names.reserve(instances.size());
+    for (const fleet::Instance& instance : instances) names.push_back(instance.full_name());
+    TRY_ASSIGN(const std::optional<size_t> chosen, choose_at_terminal(context.messages(), names));
+    if (chosen) {
+        context.choose(instances[*chosen].ns, instances[*chosen].name);
+        return roles_of_one(context);
+    }
+    return fail(ErrorCode::not_found,
+                fmt::format("found {} instances, but this command works on one at a time", instances.size()),
+                fmt::format("available instances: {}", fmt::join(names, ", ")),
+                Hint::again("--instance", instances.front().name));
+}
+
+Error unknown_master(const InstanceState& state, const Hint& with_node) {
+    const auto failed = [](const NodeState& node) { return !node.view; };
+    if (!state.nodes.empty() && std::ranges::all_of(state.nodes, failed)) return *state.nodes.front().error();
+    return {ErrorCode::refused, fmt::format("cannot determine which node of {} is the master", state.full_name()),
+            "no node was specified, so the command defaults to the master", Hint("master-info") + ", or " + with_node,
+            "NO_MASTER"};
+}
+
+}  // namespace redisctl::observe

@@ -1,0 +1,57 @@
+#include "observe/unfinished_upgrades.h"
+
+#include "base/text.h"
+#include "kube/rollout.h"
+#include "kube/rollout_note.h"
+#include "rules/findings.h"
+
+#include <fmt/core.h>
+
+#include <map>
+
+namespace redisctl::observe {
+
+namespace {
+
+constexpr Millis left_read_in{15'000};
+
+void about_rollout(rules::Findings& out, const kube::Rollout& rollout) {
+    const std::string& set = rollout.set.meta.name;
+    const Result<kube::PreviousSet> before = kube::read_note(set, rollout.note);
+    const kube::Container* container = before ? rollout.find(before->container) : nullptr;
+    const std::string from = before ? printable(before->image) : std::string("an unknown image");
+    const std::string to = container != nullptr ? printable(container->image) : std::string("another image");
+    const Hint go_on = container != nullptr ? out.command("upgrade run", "--image", to) : out.command("upgrade check");
+    out.add(Severity::warning, "UPGRADE_UNFINISHED", "",
+            fmt::format("the upgrade of StatefulSet {} from {} to {} is running or was interrupted: until it finishes, "
+                        "Kubernetes does not roll out new revisions automatically",
+                        set, from, to),
+            fmt::format("{}, or to roll back: {}", go_on, out.command("upgrade rollback")));
+}
+
+}  // namespace
+
+std::vector<Finding> find_unfinished_upgrades(Context& context, const InstanceState& state) {
+    if (context.client() == nullptr) return {};
+    const Deadline deadline = Deadline::after(left_read_in);
+    std::map<std::string, kube::Reading<kube::Rollout>> readings;
+    for (const kube::Pod* pod : state.pods)
+        for (const kube::OwnerReference& owner : pod->meta.owners)
+            if (owner.controller && owner.kind == "StatefulSet" && !readings.contains(owner.name))
+                readings.emplace(owner.name, kube::read_rollout(*context.client(), pod->meta.ns, owner.name, deadline));
+    rules::Findings out(state);
+    for (auto& [name, reading] : readings) {
+        const Result<kube::Rollout> rollout = kube::await(*context.client(), reading, deadline);
+        if (rollout && !rollout->note.empty())
+            about_rollout(out, *rollout);
+        else if (!rollout && rollout.error().code != ErrorCode::not_found)
+            out.add(Severity::info, "CONDITION_UNKNOWN", "",
+                    fmt::format(
+                        "StatefulSet {} could not be read ({}), so it is unknown whether an upgrade was interrupted",
+                        name, rollout.error().message),
+                    rollout.error().hint);
+    }
+    return out.take();
+}
+
+}  // namespace redisctl::observe

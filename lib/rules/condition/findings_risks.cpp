@@ -1,0 +1,65 @@
+// What a healthy system risks: writes that a failover loses, data that anybody can delete.
+#include "model/instance_state.h"
+#include "rules/condition/findings.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace redisctl::rules {
+
+namespace {
+
+// Of the Sentinels' settings the longest: what one of them waits for before it calls the master down.
+std::optional<int64_t> seconds_until_noticed(const InstanceState& state) {
+    int64_t longest = 0;
+    for (const SentinelState& sentinel : state.sentinels)
+        if (sentinel.master) longest = std::max(longest, sentinel.master->down_after_ms.value_or(0));
+    return longest > 0 ? std::optional((longest + 999) / 1000) : std::nullopt;
+}
+
+// With one replica the setting would stop all writes as soon as that one is away.
+void about_lost_writes(Findings& out, const InstanceState& state) {
+    const bool others_promote = !state.sentinels.empty() || state.traits().has_sentinels();
+    const std::optional<size_t> master = state.index_of(state.masters.current);
+    if (!others_promote || !master || !state.nodes[*master].view) return;
+    if (state.nodes[*master].number("min-replicas-to-write") != 0) return;
+    const auto linked = std::ranges::count_if(
+        state.nodes, [](const NodeState& node) { return node.is_replica() && node.view->link_up == true; });
+    if (linked < 2) return;
+    const std::optional<int64_t> seconds = seconds_until_noticed(state);
+    out.add(Severity::info, "FAILOVER_CAN_LOSE_WRITES", state.masters.current,
+            fmt::format("min-replicas-to-write is 0: if {} is cut off from its replicas, it keeps accepting writes, "
+                        "which a failover {}then discards",
+                        state.masters.current, seconds ? fmt::format("(after {} s) ", *seconds) : ""),
+            out.command("config set", "min-replicas-to-write", "1"));
+}
+
+// Where pods are made from a chart or by an operator, a password that is only set on the servers is gone with the pods.
+std::string line_that_sets_a_password(const Findings& out, const InstanceState& state) {
+    const std::string_view values = state.traits().password_values;
+    if (!state.ns.empty() && !values.empty())
+        return fmt::format("{} {}", Hint::helm("upgrade", state.name, "CHART", "-n", state.ns, "--reuse-values"),
+                           values);
+    if (!state.ns.empty() && state.traits().has_operator())
+        return out.kubectl("patch redisfailover", state.name, "--type", "merge", "-p",
+                           R"({"spec":{"auth":{"secretPath":"SECRET"}}})");
+    return out.command("password rotate", "--new-password-file", "FILE");
+}
+
+void about_password(Findings& out, const InstanceState& state, const std::vector<std::string>& open) {
+    if (open.empty()) return;
+    out.add(Severity::info, "NO_PASSWORD", open.size() == 1 ? open.front() : "",
+            fmt::format("{} need{} no password: any client that reaches the port can read and delete all keys",
+                        some_of(open), open.size() == 1 ? "s" : ""),
+            line_that_sets_a_password(out, state));
+}
+
+}  // namespace
+
+void find_about_risks(Findings& out, const InstanceState& state, const Surroundings& surroundings) {
+    about_lost_writes(out, state);
+    about_password(out, state, surroundings.open_nodes);
+}
+
+}  // namespace redisctl::rules

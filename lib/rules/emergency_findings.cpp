@@ -1,0 +1,112 @@
+#include "rules/emergency_findings.h"
+
+#include "base/text.h"
+#include "kube/objects.h"
+#include "model/lag.h"
+#include "model/surviving_data.h"
+#include "redis/keyspace.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+namespace redisctl::rules {
+
+namespace {
+
+// Attaching a volume and pulling an image usually take less. A pod that needs twice as long is not waited for.
+constexpr int64_t usual_pod_start_seconds = 60;
+
+// Kubernetes is starting the pod's containers, and reports no failure.
+bool is_pod_starting(const kube::Pod& pod) {
+    const auto is_on_its_way = [](const kube::ContainerStatus& status) {
+        const std::string& reason = status.waiting_reason;
+        return reason.empty() || reason == "ContainerCreating" || reason == "PodInitializing";
+    };
+    return pod.phase == "Pending" && pod.start.unscheduled.empty() &&
+           std::ranges::none_of(pod.start.init, &kube::PodStart::Init::failed) &&
+           std::ranges::all_of(pod.statuses, is_on_its_way);
+}
+
+// nullopt unless the master's pod is only starting. The outage bounds the age of a pod that reports none.
+std::optional<int64_t> seconds_until_started(const kube::Pod& pod, const InstanceState& state) {
+    constexpr int64_t shortest_wait_seconds = 10;
+    if (!is_pod_starting(pod)) return std::nullopt;
+    const std::optional<int64_t> created = parse_rfc3339(pod.created);
+    const std::optional<int64_t> now = parse_rfc3339(rfc3339_now());
+    int64_t age = seconds_without_master(state).value_or(INT64_MAX);
+    if (created && now) age = std::min(age, *now - *created);
+    if (age > 2 * usual_pod_start_seconds) return std::nullopt;
+    return std::clamp(usual_pod_start_seconds - age, shortest_wait_seconds, usual_pod_start_seconds);
+}
+
+std::string advice_to_wait(const Findings& out, const kube::Pod& pod, int64_t seconds, const Hint& failover) {
+    const bool keeps_data = std::ranges::any_of(
+        pod.volumes, [](const kube::Volume& volume) { return !volume.pvc.empty() || volume.type == "hostPath"; });
+    const char* otherwise = keeps_data ? "if it does not start"
+                                       : "it has no persistent volume, so it will start empty and its replicas will "
+                                         "copy that; to keep their data, do not wait";
+    return fmt::format("pod {} is starting; wait about {} s: {}\n{}: {}", pod.meta.name, seconds,
+                       out.command("wait", "--for", "healthy"), otherwise, failover);
+}
+
+std::string describe_replicas(const std::vector<model::NamedReplica>& replicas) {
+    std::vector<std::string> texts;
+    texts.reserve(replicas.size());
+    for (const model::NamedReplica& replica : replicas)
+        texts.push_back(fmt::format("{} ({})", replica.name, model::describe_data(*replica.view)));
+    return some_of(texts);
+}
+
+// If the replicas cannot be ranked, the user decides, and the hint suggests one.
+Hint failover_among(const Findings& out, const std::string& master, const model::SurvivingHistory& history) {
+    Hint::Words arguments = replace_master_arguments(master);
+    if (!history.likeliest.empty()) arguments.insert(arguments.end(), {"--promote", history.likeliest});
+    return out.command("failover", arguments);
+}
+
+}  // namespace
+
+Hint::Words replace_master_arguments(const std::string& failed_master) {
+    return {"--accept-data-loss", "--failed", failed_master};
+}
+
+void add_silent_master_finding(Findings& out, const InstanceState& state, const std::string& master) {
+    std::vector<model::NamedReplica> replicas;
+    for (const NodeState& node : state.nodes)
+        if (node.is_replica() && state.stranger_over(node.name) == nullptr)
+            replicas.push_back({node.name, &*node.view});
+    const model::SurvivingHistory history = model::surviving_history(replicas);
+
+    std::string message = fmt::format("the master {} does not respond", master);
+    if (const std::optional<int64_t> seconds = seconds_without_master(state))
+        message += fmt::format(" (its replicas lost their link {} s ago)", *seconds);
+    message += ", and no other node is a master: every write fails";
+    if (!history.likeliest.empty())
+        message += fmt::format("; {}, so choose one: {}", history.why_not, describe_replicas(replicas));
+
+    const Hint failover = failover_among(out, master, history);
+    const NodeState* node = state.node(master);
+    const kube::Pod* pod = node == nullptr ? nullptr : kube::pod_named(state.pods, node->pod);
+    if (const auto seconds = pod == nullptr ? std::nullopt : seconds_until_started(*pod, state))
+        out.add(Severity::critical, "NO_MASTER", "", message, advice_to_wait(out, *pod, *seconds, failover));
+    else
+        out.add(Severity::critical, "NO_MASTER", "", message, failover);
+}
+
+void add_emptied_master_finding(Findings& out, const InstanceState& state) {
+    const model::EmptiedMaster emptied = find_emptied_master(state);
+    if (emptied.master == nullptr) return;
+    const std::string& master = emptied.master->name;
+    const std::string keys = counted(redis::key_count(*emptied.master->view), "key");
+    out.add(Severity::critical, "MASTER_EMPTIED", "",
+            fmt::format("the master {} came back empty or with older data (it has {} now); the next resync erases the "
+                        "data that is still on {}",
+                        master, keys, describe_replicas(emptied.holders)),
+            failover_among(out, master, model::surviving_history(emptied.holders)));
+}
+
+}  // namespace redisctl::rules

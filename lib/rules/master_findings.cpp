@@ -1,0 +1,164 @@
+#include "base/text.h"
+#include "model/addresses.h"
+#include "model/home.h"
+#include "model/lag.h"
+#include "model/surviving_data.h"
+#include "model/system.h"
+#include "rules/emergency_findings.h"
+#include "rules/findings.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+namespace redisctl::rules {
+
+namespace {
+
+std::string witnesses_text(const InstanceState& state) {
+    std::vector<std::string> order;
+    std::map<std::string, std::vector<std::string>> by_word;
+    for (const auto& witness : state.witnesses) {
+        auto& list = by_word[witness.says];
+        if (list.empty()) order.push_back(witness.says);
+        list.push_back(fmt::format("{} {}", witness.source, witness.by));
+    }
+    std::string out;
+    for (const auto& word : order)
+        out += fmt::format("{}{} report{} {}", out.empty() ? "" : "; ", some_of(by_word[word]),
+                           by_word[word].size() == 1 ? "s" : "", word);
+    return out;
+}
+
+// Whether they still take writes is not known: they are no nodes any more, and not asked.
+std::vector<std::string> followed_and_leaving(const InstanceState& state, const model::Graph& graph) {
+    std::set<std::string> names;
+    for (const auto& leaving : graph.leaving)
+        if (leaving) names.insert(state.leaving[*leaving].name);
+    return {names.begin(), names.end()};
+}
+
+// Has any of the masters ever been one with another?
+bool one_system(const InstanceState& state, const std::vector<size_t>& masters) {
+    for (const size_t a : masters)
+        for (const size_t b : masters)
+            if (a < b && model::related_histories(*state.nodes[a].view, *state.nodes[b].view)) return true;
+    return false;
+}
+
+void about_no_master(Findings& out, const InstanceState& state, const model::Graph& graph,
+                     const std::vector<std::string>& silent) {
+    const auto add = [&](std::string message, const Hint& hint) {
+        out.add(Severity::critical, "NO_MASTER", "", std::move(message), hint);
+    };
+    if (const auto leaving = followed_and_leaving(state, graph); !leaving.empty())
+        return add(fmt::format("no node is a master: the replicas are attached to a pod that is being deleted ({})",
+                               some_of(leaving)),
+                   out.command("failover", "--dry-run"));
+    if (const std::string dead = find_silent_master(state); !dead.empty())
+        return add_silent_master_finding(out, state, dead);
+    if (!silent.empty())
+        return add(fmt::format("no reachable node is a master; no response from {}", some_of(silent)),
+                   out.cure_or("failover"));
+    const auto parked =
+        std::ranges::find_if(state.nodes, [](const auto& node) { return node.view && redis::is_parked(*node.view); });
+    if (parked == state.nodes.end()) return add("no node is a master: every write is refused", out.cure_or("failover"));
+    add(fmt::format("no node is a master: redisctl detached {} during an unfinished operation or `migrate finish`",
+                    parked->name),
+        out.cure_or("heal"));
+}
+
+void about_count(Findings& out, const InstanceState& state, const model::Graph& graph,
+                 const std::vector<size_t>& masters) {
+    std::vector<std::string> names, silent, answered;
+    for (auto i : masters) names.push_back(state.nodes[i].name);
+    for (const auto& node : state.nodes) (node.view ? answered : silent).push_back(node.name);
+    if (state.traits().roles_by == model::RolesBy::chance) {
+        out.add(
+            Severity::critical, "UNRELATED_MASTERS", "",
+            fmt::format("{} are independent masters behind one Service: each client is routed to one of them at random",
+                        some_of(names)),
+            out.command("role"));
+    } else if (masters.size() > 1) {
+        const char* what = one_system(state, masters) ? "and do not replicate writes to each other"
+                                                      : "with no common replication history: they are separate "
+                                                        "instances, or one of them restarted without its data";
+        out.add(Severity::critical, "SPLIT_BRAIN", "",
+                fmt::format("split brain: {} are masters at the same time, {}", some_of(names), what),
+                out.cure_or("heal"));
+    } else if (masters.empty() && state.masters.agreed.empty() && !answered.empty()) {
+        about_no_master(out, state, graph, silent);
+    }
+    if (masters.size() == 1 && state.nodes.size() == 1 && state.nodes.front().view->connected_replicas.value_or(0) == 0)
+        out.add(Severity::info, "NO_REPLICAS", names.front(),
+                fmt::format("{} has no replica: no failover is possible, and there is no second copy of its data",
+                            names.front()));
+}
+
+void about_home(Findings& out, const InstanceState& state, const std::vector<size_t>& masters) {
+    if (masters.size() != 1) return;
+    const auto& node = state.nodes[masters.front()];
+    if (state.traits().home == model::Home::none || !state.sentinels.empty() || node.pod.empty() ||
+        node.pod == home_pod(state, state.system))
+        return;
+    const std::string home = home_pod(state, state.system);
+    const bool is_home_down =
+        std::ranges::any_of(state.nodes, [&](const NodeState& other) { return other.pod == home && !other.view; });
+    const std::string condition = is_home_down ? fmt::format("once {} is running again: ", home) : "";
+    out.add(Severity::critical, "HOME_DRIFT", node.name,
+            fmt::format("{} is the master, but not the chart's initial master pod: restarting any pod can undo the "
+                        "failover and lose all writes made since then",
+                        node.name),
+            condition + out.command("return-home"));
+}
+
+}  // namespace
+
+void find_about_master(Findings& out, const InstanceState& state, const model::Graph& graph) {
+    if (state.traits().is_cluster()) {
+        out.add(Severity::warning, "CLUSTER_MODE", "",
+                "this is a Redis Cluster: it has one master per shard, and redisctl does not check or change it",
+                out.command("info", "cluster"));
+        return;
+    }
+    if (!state.masters.unselected.empty())
+        out.add(Severity::warning, "MASTER_NOT_SELECTED", "",
+                fmt::format("the master {} was not checked, because the label selector excludes it",
+                            state.masters.unselected),
+                fmt::format("replace -l with --instance {}", state.name));
+    add_emptied_master_finding(out, state);
+    auto masters = claimed_masters(state, graph);
+    about_count(out, state, graph, masters);
+    std::set<std::string> reported;
+    for (const model::Witness& witness : state.witnesses) reported.insert(witness.says);
+    if (are_different_servers(reported, state) && state.traits().roles_by != model::RolesBy::chance) {
+        const bool a_sentinel_errs =
+            masters.size() == 1 && std::ranges::any_of(state.witnesses, [&](const model::Witness& witness) {
+                return witness.source == "sentinel" && witness.says != state.nodes[masters.front()].name;
+            });
+        out.add(Severity::critical, "MASTER_DISAGREEMENT", "",
+                "nodes, Sentinels and Services disagree on the master: " + witnesses_text(state),
+                a_sentinel_errs ? out.command("sentinel sync") : out.cure_or("master-info"));
+    }
+    for (const auto& circle : graph.loops) {
+        std::vector<std::string> names;
+        names.reserve(circle.size());
+        for (auto i : circle) names.push_back(state.nodes[i].name);
+        if (circle.size() == 1)
+            out.add(Severity::critical, "SELF_FOLLOWING", names.front(),
+                    fmt::format("{} is configured as a replica of itself: it has no master and refuses writes",
+                                names.front()),
+                    out.cure_or("role"));
+        else
+            out.add(
+                Severity::critical, "REPLICATION_LOOP", "",
+                fmt::format("{} replicate from each other in a loop: none of them is a master, and all refuse writes",
+                            some_of(names)),
+                out.cure_or("role"));
+    }
+    about_home(out, state, masters);
+}
+
+}  // namespace redisctl::rules

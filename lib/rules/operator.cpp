@@ -1,0 +1,133 @@
+#include "rules/operator.h"
+
+#include "base/shell_words.h"
+#include "kube/resource.h"
+#include "rules/findings.h"
+
+#include <fmt/core.h>
+
+#include <set>
+#include <string_view>
+
+namespace redisctl::rules {
+
+namespace {
+
+void about_unread(Findings& out, const Error& error) {
+    if (error.code == ErrorCode::not_found)
+        out.add(Severity::warning, "OPERATOR_RESOURCE_MISSING", "",
+                "the RedisFailover that these pods reference does not exist, or its CRD is missing: no operator "
+                "manages these pods",
+                out.kubectl("get redisfailovers"));
+    else
+        out.add(Severity::info, "OPERATOR_RESOURCE_UNKNOWN", "",
+                fmt::format(
+                    "it is unknown whether the RedisFailover is in bootstrap mode, because it could not be read: {}",
+                    error.message),
+                error.hint);
+}
+
+void about_counts(Findings& out, const InstanceState& state, const kube::FailoverSpec& spec) {
+    const auto compare = [&](int64_t wanted, size_t there, std::string_view what) {
+        if (wanted == static_cast<int64_t>(there)) return;
+        out.add(Severity::warning, "OPERATOR_COUNT", "",
+                fmt::format("the RedisFailover specifies {} {}, but the actual count is {}: the operator makes no "
+                            "repairs until the counts match",
+                            wanted, what, there),
+                out.kubectl("get pods", "-o", "wide"));
+    };
+    compare(spec.redis, state.nodes.size(), "Redis pods");
+    if (!spec.bootstrapping() || spec.bootstrap_sentinels) compare(spec.sentinels, state.sentinels.size(), "Sentinels");
+}
+
+// It heals when every pod is Running and exactly one Redis is the master, and not otherwise.
+void about_standing_still(Findings& out, const InstanceState& state) {
+    for (const ProcessState* node : state.processes())
+        if (node->not_running)
+            return out.add(
+                Severity::info, "OPERATOR_WAITS", node->name,
+                fmt::format("the operator repairs nothing and sets no labels until {} is running", node->name));
+    std::set<std::string> masters;
+    for (const NodeState& node : state.nodes)
+        if (node.is_master()) masters.insert(node.view->run_id);
+    if (masters.size() > 1)
+        out.add(Severity::warning, "OPERATOR_STANDS_STILL", "",
+                "while there is more than one master, the operator does not repair, label or update any pod",
+                out.command("heal"));
+}
+
+}  // namespace
+
+void add_failover_spec(InstanceState& state, const Result<kube::FailoverSpec>& spec) {
+    if (!state.traits().has_operator()) return;
+    Findings out(state);
+    if (!spec) {
+        about_unread(out, spec.error());
+    } else {
+        about_counts(out, state, *spec);
+        if (spec->bootstrapping()) {
+            state.system = "spotahome-bootstrap";
+            // They follow the one outside, and are to.
+            std::erase_if(state.findings, [](const Finding& finding) {
+                return finding.code == "ORPHAN" && finding.severity == Severity::warning;
+            });
+            state.evidence.push_back(fmt::format("RedisFailover {} has bootstrapNode {}:{}", spec->name,
+                                                 spec->bootstrap_host, spec->bootstrap_port));
+        }
+    }
+    if (!state.traits().master_outside) about_standing_still(out, state);
+    add_findings(state, out);
+}
+
+void add_operator(InstanceState& state, const Result<std::vector<kube::Deployment>>& deployments) {
+    if (!state.traits().has_operator()) return;
+    Findings out(state);
+    if (!deployments) {
+        out.add(Severity::info, "OPERATOR_UNKNOWN", "",
+                fmt::format(
+                    "it is unknown whether the operator is running, because its Deployment could not be looked up: {}",
+                    deployments.error().message),
+                deployments.error().hint);
+    } else if (deployments->empty()) {
+        out.add(Severity::info, "OPERATOR_UNKNOWN", "",
+                "it is unknown whether the operator is running: there is no Deployment named redis-operator, but the "
+                "operator may run elsewhere",
+                Hint::kubectl("get deployments", "-A"));
+    } else if (const kube::Deployment& found = deployments->front(); found.ready_replicas == 0) {
+        out.add(Severity::warning, "OPERATOR_NOT_READY", "",
+                fmt::format("the operator is down (0 of {} pods of Deployment {}/{} are ready), so it makes no repairs "
+                            "and sets no labels",
+                            found.replicas, found.meta.ns, found.meta.name),
+                Hint::kubectl("describe deployment", found.meta.name, "-n", found.meta.ns));
+    }
+    add_findings(state, out);
+}
+
+std::vector<kube::Access> operator_access(const std::string& ns) {
+    namespace on = kube::resource;
+    std::vector<kube::Access> wanted;
+    for (const std::string_view verb : {"list", "watch"})
+        wanted.push_back(kube::access_to(verb, on::redis_failovers, ns, ""));
+    for (const kube::Resource& resource :
+         {on::pods, on::services, on::config_maps, on::stateful_sets, on::deployments, on::disruption_budgets})
+        for (const std::string_view verb : {"get", "update"}) wanted.push_back(kube::access_to(verb, resource, ns, ""));
+    wanted.push_back(kube::access_to("get", on::secrets, ns, ""));
+    return wanted;
+}
+
+void add_operator_rights(InstanceState& state, const kube::Deployment& deployment,
+                         const std::vector<kube::Review>& reviews) {
+    std::vector<std::string> denied;
+    for (const kube::Review& review : reviews)
+        if (review.permission == kube::Permission::denied)
+            denied.push_back(fmt::format("{} {}", review.access.verb, review.access.resource));
+    if (denied.empty()) return;
+    Findings out(state);
+    out.add(Severity::warning, "OPERATOR_FORBIDDEN", "",
+            fmt::format("the operator lacks permissions ({}): it cannot repair this instance", some_of(denied)),
+            Hint::kubectl("get clusterrolebindings", "-o", "wide") +
+                (" | grep " + shell_word(deployment.meta.ns + "/" + deployment.service_account)));
+    add_findings(state, out);
+}
+
+}  // namespace redisctl::rules

@@ -1,0 +1,29 @@
+// What the Spotahome operator's own objects add to the state that its pods give. Pure.
+#pragma once
+
+#include "base/result.h"
+#include "fleet/node.h"
+#include "kube/access_review.h"
+#include "kube/spotahome.h"
+#include "model/instance_state.h"
+
+#include <string>
+#include <vector>
+
+namespace redisctl::rules {
+
+// `spec`: of the RedisFailover that the pods name; Errors: why it could not be read (not_found: there is none, or no
+// such kind of object). Makes the system spotahome-bootstrap where it says so, and adds what is wrong: the counts, and
+// when the operator stands still (redis-operator v1.2.4 operator/redisfailover/checker.go CheckAndHeal).
+void add_failover_spec(InstanceState& state, const Result<kube::FailoverSpec>& spec);
+
+// `deployments`: of the operator itself. None found: it may run elsewhere, so whether it runs is unknown.
+void add_operator(InstanceState& state, const Result<std::vector<kube::Deployment>>& deployments);
+
+// What the operator does in the namespace of a RedisFailover (the ClusterRole in its own manifests, v1.2.4).
+std::vector<kube::Access> operator_access(const std::string& ns);
+// `reviews`: whether its pods may. One that is unknown says nothing.
+void add_operator_rights(InstanceState& state, const kube::Deployment& deployment,
+                         const std::vector<kube::Review>& reviews);
+
+}  // namespace redisctl::rules

@@ -1,0 +1,77 @@
+#include "rules/service_verdict.h"
+
+#include <fmt/core.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <array>
+#include <functional>
+
+namespace redisctl::rules {
+
+namespace {
+
+// Which master a Service leads to says little while these stand.
+constexpr std::array<std::string_view, 3> master_in_doubt = {"UNRELATED_MASTERS", "SPLIT_BRAIN", "MASTER_DISAGREEMENT"};
+
+// By the word of the nodes and Sentinels: labels and other Services that say otherwise are wrong themselves.
+bool leads_to_the_master(const ServiceState& service, const InstanceState& state) {
+    return service.ready.size() == 1 && std::ranges::all_of(state.witnesses, [&](const model::Witness& witness) {
+               return (witness.source != "role" && witness.source != "sentinel") ||
+                      witness.says == service.ready.front();
+           });
+}
+
+std::optional<ServiceFault> proxy_fault(const ServiceState& service, const InstanceState& state) {
+    if (service.ready.empty())
+        return ServiceFault{
+            Severity::critical, "PROXY_DOWN",
+            fmt::format("no proxy behind Service {} is ready, so every connection through it fails", service.name)};
+    // Without a master a proxy has nowhere to route to, which other findings explain.
+    if (service.closing.empty() || state.masters.agreed.empty()) return std::nullopt;
+    return ServiceFault{
+        service.routes_to == "nothing" ? Severity::critical : Severity::warning, "PROXY_DOWN",
+        fmt::format("the proxy in {} behind Service {} closes every connection, although {} is the master",
+                    fmt::join(service.closing, ", "), service.name, state.masters.agreed)};
+}
+
+}  // namespace
+
+std::optional<ServiceFault> fault_of(const ServiceState& service, const InstanceState& state) {
+    if (state.traits().is_cluster()) return std::nullopt;
+    if (service.type == "proxy") return proxy_fault(service, state);
+    const bool master = service.type == "master";
+    const Severity severity = master ? Severity::critical : Severity::warning;
+    if (service.routes_to == "nothing" && service.type != "other" && service.type != "headless") {
+        return ServiceFault{
+            severity, "SERVICE_WITHOUT_ENDPOINTS",
+            fmt::format(
+                "Service {} has no ready endpoint{}{}", service.name,
+                service.not_ready.empty() ? "" : fmt::format(" ({} not Ready)", fmt::join(service.not_ready, ", ")),
+                master ? ", so every write through it fails" : "")};
+    }
+    // The name decides nothing, but it makes people write there.
+    const bool only_called_so = (service.type == "other" || service.type == "all") && service.reaches_redis &&
+                                service.name.ends_with("-master");
+    if (!master && !only_called_so) return std::nullopt;
+    if (service.routes_to != "replica" && service.routes_to != "all") return std::nullopt;
+    std::vector<std::string> replicas;
+    for (const NodeState& node : state.nodes)
+        if (node.is_replica() && std::ranges::count(service.ready, node.name) > 0) replicas.push_back(node.name);
+    return ServiceFault{
+        severity, "SERVICE_ROUTES_TO_REPLICA",
+        fmt::format("Service {} routes to {}, which refuses writes", service.name, fmt::join(replicas, ", "))};
+}
+
+ServiceVerdict verdict_of(const ServiceState& service, const InstanceState& state) {
+    if (const auto fault = fault_of(service, state)) return {severity_name(fault->severity), fault->code};
+    if (state.traits().is_cluster() || service.type == "other" || service.type == "headless") return {};
+    if (service.routes_to == "unknown" || service.routes_to == "nothing") return {"unknown", {}};
+    if (service.type == "proxy" || service.routes_to != "master" || leads_to_the_master(service, state))
+        return {"ok", {}};
+    const auto doubt = std::ranges::find_first_of(state.findings, master_in_doubt, std::equal_to(), &Finding::code);
+    if (doubt == state.findings.end()) return {"unknown", {}};
+    return {severity_name(doubt->severity), doubt->code};
+}
+
+}  // namespace redisctl::rules

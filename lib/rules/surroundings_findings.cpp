@@ -1,0 +1,136 @@
+#include "model/addresses.h"
+#include "model/candidacy.h"
+#include "model/role_labels.h"
+#include "model/services.h"
+#include "rules/findings.h"
+#include "rules/sentinel_links.h"
+#include "rules/service_verdict.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+namespace redisctl::rules {
+
+namespace {
+
+void about_sentinels(Findings& out, const InstanceState& state) {
+    const auto hint = out.command("sentinel check");
+    std::set<std::string> named;
+    int64_t answered = 0, known = 0;
+    std::optional<int64_t> quorum;
+    bool master_down = false;
+    for (const auto& sentinel : state.sentinels) {
+        if (!sentinel.view) continue;
+        answered++;
+        if (!sentinel.master) {
+            out.add(Severity::warning, "SENTINEL_WATCHES_NOTHING", sentinel.name,
+                    fmt::format("Sentinel {} is not monitoring this instance's master", sentinel.name),
+                    out.command("sentinel sync"));
+            continue;
+        }
+        const auto& master = *sentinel.master;
+        named.insert(sentinel.named_master());
+        known = std::max(known, master.known_sentinels.value_or(0) + 1);
+        // The Sentinel with the lowest quorum can lead the failover.
+        quorum = std::min(quorum.value_or(INT64_MAX), master.quorum.value_or(0));
+        master_down = master_down || redis::has_flag(master.flags, "o_down");
+    }
+    if (are_different_servers(named, state))
+        out.add(Severity::critical, "SENTINEL_DISAGREEMENT", "",
+                fmt::format("the Sentinels report different masters: {}", fmt::join(named, ", ")),
+                out.command("sentinel sync"));
+    if (master_down)
+        out.add(Severity::critical, "SENTINEL_MASTER_DOWN", "", "the Sentinels agree that the master is down", hint);
+    if (state.sentinels.empty()) return;
+
+    // A failover needs the quorum to see the master down, and a majority of all Sentinels ever known to choose who
+    // leads it.
+    auto needed = std::max(quorum.value_or(0), known / 2 + 1);
+    if (known > 0 && known < answered && known < needed)
+        out.add(Severity::critical, "SENTINEL_NO_QUORUM", "",
+                fmt::format("{} Sentinels respond, but none lists more than {} (including itself): a failover needs {} "
+                            "Sentinels that have discovered each other",
+                            answered, known, needed),
+                hint);
+    else if (known > 0 && answered < needed)
+        out.add(Severity::critical, "SENTINEL_NO_QUORUM", "",
+                fmt::format("only {} of {} Sentinels respond, and a failover needs {}", answered, known, needed), hint);
+    if (const NodeState* barred = answered > 0 ? barred_by_priority(state) : nullptr)
+        out.add(Severity::critical, "SENTINEL_CANNOT_FAIL_OVER", "",
+                "no replica can take over if the master fails: all replicas have replica-priority 0",
+                out.command("config set", "replica-priority", 100, "--node", barred->name));
+    const bool silent = std::ranges::any_of(state.nodes, [](const NodeState& node) { return !node.view; });
+    if (answered > 0 && !state.masters.agreed.empty() && silent &&
+        std::ranges::none_of(state.nodes, &NodeState::is_replica))
+        out.add(Severity::critical, "SENTINEL_CANNOT_FAIL_OVER", "",
+                "no replica can take over if the master fails: all replicas are unresponsive",
+                out.command("sentinel check"));
+    // Of plain hosts only those that answer are found.
+    if (!state.ns.empty() && known > static_cast<int64_t>(state.sentinels.size() + state.leaving_sentinels))
+        out.add(Severity::warning, "SENTINEL_GHOSTS", "",
+                fmt::format("the Sentinels still list {} Sentinels, but there are only {}: the stale ones still count "
+                            "toward the majority",
+                            known, state.sentinels.size()),
+                out.command("sentinel reset"));
+}
+
+void about_helpers(Findings& out, const InstanceState& state) {
+    // Sentinels cannot move a Service that selects the master by name, so a helper has to.
+    const bool moves_service = !state.sentinels.empty() && std::ranges::any_of(state.services, [&](const auto& one) {
+        return !model::pinned_pod(one).empty() && !is_per_pod(one, state);
+    });
+    for (const kube::Pod* pod : state.helpers) {
+        if (pod->ready) continue;
+        const bool is_proxy =
+            std::ranges::any_of(state.proxies, [&](const fleet::Proxy& one) { return one.node.pod == pod->meta.name; });
+        out.add(
+            is_proxy || moves_service ? Severity::warning : Severity::info, "HELPER_NOT_READY", "",
+            fmt::format("pod {}, a {} of {}, is not ready", pod->meta.name, is_proxy ? "proxy" : "helper", state.name),
+            out.kubectl("describe pod", pod->meta.name));
+    }
+}
+
+std::string service_hint(const Findings& out, const ServiceState& service) {
+    if (!service.closing.empty()) return out.kubectl("logs", service.closing.front(), "--all-containers", "--tail=20");
+    if (service.ready.empty() && !service.not_ready.empty())
+        return out.kubectl("describe pod", service.not_ready.front());
+    if (service.type == "proxy") return out.kubectl("get deployments");
+    return out.kubectl("get endpointslices", "-l", "kubernetes.io/service-name=" + service.name, "-o", "wide");
+}
+
+// Services that find the one master again as soon as its pods are labelled right.
+std::set<std::string> led_by_wrong_labels(const InstanceState& state) {
+    std::set<std::string> names;
+    if (std::ranges::count_if(state.nodes, &NodeState::is_master) != 1) return names;
+    // A restarted pod that replicas or Sentinels do not follow is about to be demoted; clients must not be led to it.
+    const std::string& master = std::ranges::find_if(state.nodes, &NodeState::is_master)->name;
+    if (std::ranges::any_of(state.witnesses, [&](const model::Witness& witness) {
+            return (witness.source == "role" || witness.source == "sentinel") && witness.says != master;
+        }))
+        return names;
+    for (const model::WrongLabel& label : wrong_labels(state))
+        for (std::string& name : services_led_by(state, label.key)) names.insert(std::move(name));
+    return names;
+}
+
+}  // namespace
+
+void find_about_surroundings(Findings& out, const InstanceState& state) {
+    about_sentinels(out, state);
+    about_helpers(out, state);
+    find_about_sentinel_links(out, state);
+    const std::set<std::string> led_astray = led_by_wrong_labels(state);
+    for (const auto& service : state.routes) {
+        auto fault = fault_of(service, state);
+        if (!fault) continue;
+        std::string hint =
+            led_astray.contains(service.name) ? out.command("label sync").text() : service_hint(out, service);
+        out.add(fault->severity, std::move(fault->code), "", std::move(fault->message), std::move(hint));
+    }
+}
+
+}  // namespace redisctl::rules

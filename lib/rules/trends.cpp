@@ -1,0 +1,327 @@
+#include "rules/trends.h"
+
+#include "base/text.h"
+#include "rules/capacity.h"
+#include "rules/trend_rules.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <map>
+#include <set>
+
+namespace redisctl::rules {
+
+namespace {
+
+constexpr int64_t trend_mib = int64_t{1} << 20;
+
+// A field of INFO, or the count in one of its errorstat_ lines.
+int64_t sampled_value(const redis::Statistics& sample, std::string_view field) {
+    if (field.starts_with("errorstat_")) return redis::statistic_of(sample.info, field, "count");
+    return redis::count_of(sample.info, field).value_or(0);
+}
+
+// Whether the field grew by at least `step` in every interval. A burst, as in a failover, fills only one.
+bool keeps_rising(const Samples& samples, std::string_view field, int64_t step = 1) {
+    const auto pauses = [&](const redis::Statistics& earlier, const redis::Statistics& later) {
+        return sampled_value(later, field) - sampled_value(earlier, field) < step;
+    };
+    return std::ranges::adjacent_find(samples, pauses) == samples.end();
+}
+
+int64_t rate_of(const SampledNode& at, std::string_view field) {
+    const int64_t growth = sampled_value(at.samples.back(), field) - sampled_value(at.samples.front(), field);
+    return std::max<int64_t>(1, static_cast<int64_t>(static_cast<double>(growth) / at.seconds_sampled()));
+}
+
+struct Rejection {
+    std::string_view field, code, what;
+    std::string (*hint)(const SampledNode&);
+    // Probes and exporters fail to log in, or send a forbidden command, every few seconds.
+    int64_t least_step = 1;
+};
+
+std::string login_hint(const SampledNode& at) {
+    return "correct the client's user or password; to find the client: " +
+           at.hints.command("exec", "--node", at.node.name, "--", "ACL", "LOG");
+}
+
+std::string permission_hint(const SampledNode& at) {
+    return "grant the permission with ACL SETUSER; to see which one: " +
+           at.hints.command("exec", "--node", at.node.name, "--", "ACL", "LOG");
+}
+
+std::string address_hint(const SampledNode& at) {
+    return "restart the client, or give it the address from: " + at.hints.command("uri");
+}
+
+std::string memory_hint(const SampledNode& at) {
+    return more_memory_hint(at.hints, at.state, at.node);
+}
+
+std::string replicas_hint(const SampledNode& at) {
+    return "repair the replicas that fall behind: " + at.hints.command("replica-lag");
+}
+
+std::string maxclients_hint(const SampledNode& at) {
+    return at.hints.command("config set", "maxclients", std::max<int64_t>(2 * at.latest("maxclients"), 10'000));
+}
+
+std::string slow_reader_hint(const SampledNode& at) {
+    return "repair or stop the client that does not read its replies: " + at.hints.command("clients", at.node.name);
+}
+
+std::string client_memory_hint(const SampledNode& at) {
+    return "raise maxmemory-clients, or " + slow_reader_hint(at);
+}
+
+constexpr std::array rejections{
+    Rejection{"errorstat_READONLY", "WRITES_TO_REPLICA", "writes with READONLY, because a client writes to a replica",
+              address_hint},
+    Rejection{"errorstat_OOM", "WRITES_REFUSED", "writes with OOM, because its memory is full", memory_hint},
+    Rejection{"errorstat_NOREPLICAS", "WRITES_REFUSED", "writes with NOREPLICAS, because too few replicas are in sync",
+              replicas_hint},
+    Rejection{"rejected_connections", "MAXCLIENTS_NEARLY_REACHED", "connections, because it keeps reaching maxclients",
+              maxclients_hint},
+    Rejection{"errorstat_WRONGPASS", "COMMANDS_REJECTED", "logins with WRONGPASS", login_hint, 3},
+    Rejection{"errorstat_NOAUTH", "COMMANDS_REJECTED", "commands with NOAUTH", login_hint, 3},
+    Rejection{"errorstat_NOPERM", "COMMANDS_REJECTED", "commands with NOPERM", permission_hint, 3},
+    Rejection{"evicted_clients", "COMMANDS_REJECTED", "clients whose buffers exceed maxmemory-clients",
+              client_memory_hint},
+    Rejection{"client_output_buffer_limit_disconnections", "COMMANDS_REJECTED",
+              "clients whose replies exceed client-output-buffer-limit", slow_reader_hint},
+};
+
+// Replicas and Sentinels are refused too while they reconnect, and the counters do not say who was.
+bool has_reconnecting_links(const InstanceState& state) {
+    return std::ranges::any_of(state.findings, [](const Finding& finding) {
+        const std::string& code = finding.code;
+        const bool is_of_sentinels = code.starts_with("SENTINEL_") && finding.severity != Severity::info;
+        return is_of_sentinels || code == "REPLICA_LINK_DOWN" || code == "REPLICA_SYNCING";
+    });
+}
+
+std::optional<Trend> rejected_requests(const SampledNode& at) {
+    constexpr int64_t least_count = 10;
+    const bool is_first = at.samples.size() == 1;
+    const bool is_idle = redis::text_of(at.samples.back().info, "instantaneous_input_kbps") == "0.00";
+    for (const Rejection& rejection : rejections) {
+        if (!at.is_frequent(sampled_value(at.samples.back(), rejection.field), least_count)) continue;
+        const bool is_about_logins = rejection.hint == login_hint || rejection.hint == permission_hint;
+        if (is_about_logins && has_reconnecting_links(at.state)) continue;
+        if (is_first && is_idle && rejection.field.starts_with("errorstat_")) continue;
+        if (!keeps_rising(at.samples, rejection.field, rejection.least_step)) continue;
+        return Trend{std::string(rejection.code),
+                     fmt::format("{} is refusing {} ({} per second)", at.node.name, rejection.what,
+                                 rate_of(at, rejection.field)),
+                     rejection.hint(at)};
+    }
+    return std::nullopt;
+}
+
+// A replica that keeps up has, one sample later, all that its master had. The bytes in flight do not matter then.
+std::optional<Trend> lasting_lag(const SampledNode& at) {
+    if (at.node.view->link_up != true || at.node.lag_bytes.value_or(0) < trend_mib) return std::nullopt;
+    if (at.master_samples == nullptr || at.master_samples->size() != at.samples.size()) return std::nullopt;
+    const int64_t applied = at.latest("slave_repl_offset");
+    if (applied >= sampled_value(at.master_samples->front(), "master_repl_offset")) return std::nullopt;
+    const int64_t before = *at.node.lag_bytes;
+    const int64_t now = sampled_value(at.master_samples->back(), "master_repl_offset") - applied;
+    const bool catches_up = now < before / 5 * 4;
+    std::string_view course;
+    if (now > before) course = ", and falling further behind";
+    if (catches_up) course = ", but catching up";
+    return Trend{
+        "REPLICA_LAGS",
+        fmt::format("{} is {} behind {}{}: it serves stale data, and a failover to it would lose writes", at.node.name,
+                    human_bytes(now), at.node.master_node, course),
+        "give the replica more bandwidth or CPU, or reduce the writes; to see the load: " + at.hints.command("stats"),
+        catches_up ? Severity::info : Severity::warning};
+}
+
+std::optional<Trend> missing_acknowledgements(const SampledNode& at) {
+    constexpr int64_t longest_silence = 10;
+    if (at.node.view->link_up != true || at.node.lag_seconds.value_or(0) < longest_silence) return std::nullopt;
+    return Trend{
+        "REPLICA_LAGS",
+        fmt::format("the last acknowledgement from {} reached the master {} s ago", at.node.name, *at.node.lag_seconds),
+        fmt::format("repair the network between {} and {}", at.node.name, at.node.master_node)};
+}
+
+// A failover or a backup adds one resync. Only a link that breaks again and again adds many, and is always new.
+std::optional<Trend> repeated_resyncs(const SampledNode& at) {
+    constexpr int64_t least_per_replica = 5, longest_link_seconds = 120;
+    const int64_t replicas = at.latest("connected_slaves");
+    const int64_t failed = at.latest("sync_partial_err");
+    const int64_t resyncs = at.latest("sync_partial_ok") + failed;
+    if (!at.node.is_master() || replicas == 0 || !at.is_frequent(resyncs, least_per_replica * replicas))
+        return std::nullopt;
+    if (at.samples.back().newest_link_seconds.value_or(0) > longest_link_seconds) return std::nullopt;
+    // Failovers back and forth explain the count of a promoted master, so there it must still be rising.
+    const bool was_promoted = !at.node.view->replid2.empty();
+    if (was_promoted && !keeps_rising(at.samples, "sync_partial_ok")) return std::nullopt;
+    const std::string log = at.hints.kubectl("logs", at.node.pod, "--all-containers", "--tail=50");
+    std::string hint = log.empty() ? "the log of " + at.node.name + " says why the link breaks" : log;
+    if (failed >= least_per_replica)
+        hint = "to avoid the full resyncs: " +
+               at.hints.command("config set", "repl-backlog-size", larger_backlog(*at.node.view, 0)) + "\n" + hint;
+    return Trend{"REPLICA_RECONNECTS",
+                 fmt::format("the replicas of {} have reconnected {} in {} s, and {} of those needed a full resync",
+                             at.node.name, counted(resyncs, "time"), at.latest("uptime_in_seconds"), failed),
+                 hint};
+}
+
+// In each failover the Sentinels send SLAVEOF to every node. redisctl itself uses REPLICAOF.
+std::optional<Trend> repeated_elections(const SampledNode& at) {
+    constexpr int64_t least_failovers = 5;
+    const int64_t orders = redis::statistic_of(at.samples.front().info, "cmdstat_slaveof", "calls");
+    if (!at.node.is_master() || !at.is_frequent(orders, least_failovers)) return std::nullopt;
+    for (const SentinelState& sentinel : at.state.sentinels) {
+        if (!sentinel.master || sentinel.master->config_epoch.value_or(0) < least_failovers) continue;
+        const int64_t down_after = sentinel.master->down_after_ms.value_or(0);
+        return Trend{
+            "FAILOVERS_REPEAT",
+            fmt::format("the Sentinels have reconfigured {} {} in {} s: they replace a master that is silent "
+                        "for {} ms",
+                        at.node.name, counted(orders, "time"), at.latest("uptime_in_seconds"), down_after),
+            "if those failovers were not planned: " +
+                at.hints.command("sentinel set", "down-after-milliseconds", std::max<int64_t>(2 * down_after, 5'000))};
+    }
+    return std::nullopt;
+}
+
+std::optional<Trend> repeated_restarts(const SampledNode& at) {
+    constexpr int64_t least_restarts = 5, recent_seconds = 600;
+    const int64_t uptime = at.latest("uptime_in_seconds");
+    if (at.node.restarts.value_or(0) < least_restarts || uptime > recent_seconds) return std::nullopt;
+    return Trend{"POD_RESTARTS",
+                 fmt::format("the containers of {} have restarted {} times, and the server started {} s ago",
+                             at.node.name, *at.node.restarts, uptime),
+                 "to see why they stopped: " + at.hints.kubectl("describe pod", at.node.pod)};
+}
+
+std::optional<Trend> unbounded_aof(const SampledNode& at) {
+    constexpr int64_t default_rewrite_size = 64 * trend_mib;
+    const int64_t size = at.latest("aof_current_size");
+    const int64_t data = at.latest("used_memory");
+    if (size < default_rewrite_size || size / 4 < data) return std::nullopt;
+    if (at.samples.size() > 1 && at.samples.back().aof_rewrite_percentage != 0) return std::nullopt;
+    return Trend{"AOF_GROWS",
+                 fmt::format("the AOF of {} is never rewritten, and has grown to {} for {} of data: it slows down "
+                             "each restart, and will fill the disk",
+                             at.node.name, human_bytes(size), human_bytes(data)),
+                 at.hints.command("config set", "auto-aof-rewrite-percentage", 100)};
+}
+
+// Unlike a latency event, this needs no setting. The server counts each write that has waited 2 s for an fsync.
+std::optional<Trend> slow_fsync(const SampledNode& at) {
+    constexpr int64_t least_delays = 3;
+    const int64_t delays = at.latest("aof_delayed_fsync");
+    const auto is_syncing = [](const redis::Statistics& sample) {
+        return sampled_value(sample, "aof_pending_bio_fsync") > 0;
+    };
+    if (!at.is_frequent(delays, least_delays) || !std::ranges::all_of(at.samples, is_syncing)) return std::nullopt;
+    return Trend{"SERVER_STALLS",
+                 fmt::format("the disk of {} is too slow for its AOF: an fsync has blocked writes {}", at.node.name,
+                             counted(delays, "time")),
+                 "move the AOF to a faster disk; if that happens only during saves: " +
+                     at.hints.command("config set", "no-appendfsync-on-rewrite", "yes")};
+}
+
+std::optional<Trend> growing_client_buffers(const SampledNode& at) {
+    constexpr std::string_view field = "mem_clients_normal";
+    // Each idle connection has buffers too.
+    const int64_t usual = 16 * trend_mib + at.latest("connected_clients") * (trend_mib / 16);
+    if (at.latest(field) < usual || !keeps_rising(at.samples, field, trend_mib / 16)) return std::nullopt;
+    return Trend{"BUFFERS_GROW",
+                 fmt::format("the client buffers of {} hold {}, and grow by {} per second", at.node.name,
+                             human_bytes(at.latest(field)), human_bytes(rate_of(at, field))),
+                 slow_reader_hint(at)};
+}
+
+std::optional<Trend> filling_memory(const SampledNode& at) {
+    constexpr std::string_view field = "used_memory";
+    constexpr int64_t notice_seconds = 600;
+    const int64_t limit = at.latest("maxmemory");
+    const int64_t left = limit - at.latest(field);
+    const bool evicts = redis::text_of(at.samples.back().info, "maxmemory_policy") != "noeviction";
+    if (!at.node.is_master() || evicts || left <= 0 || left > limit / 5) return std::nullopt;
+    if (!keeps_rising(at.samples, field, left / notice_seconds + 1)) return std::nullopt;
+    // Connections, including ours, take memory too.
+    if (!keeps_rising(at.samples, "rdb_changes_since_last_save")) return std::nullopt;
+    return Trend{"MEMORY_NEARLY_FULL",
+                 fmt::format("{} will reach its maxmemory {} in about {} s, and then refuse writes (OOM)", at.node.name,
+                             human_bytes(limit), left / rate_of(at, field) + 1),
+                 memory_hint(at)};
+}
+
+struct TrendRule {
+    std::optional<Trend> (*test)(const SampledNode&);
+    size_t samples;
+};
+
+// Causes come before their possible effects.
+constexpr std::array trend_rules{
+    TrendRule{logged_slow_commands, 1},
+    TrendRule{saturating_command, 2},
+    TrendRule{slow_fsync, max_samples},
+    TrendRule{internal_stall, 1},
+    TrendRule{growing_client_buffers, max_samples},
+    TrendRule{repeated_restarts, 1},
+    TrendRule{rejected_requests, max_samples},
+    TrendRule{missing_acknowledgements, 1},
+    TrendRule{lasting_lag, max_samples},
+    TrendRule{repeated_elections, 1},
+    TrendRule{repeated_resyncs, max_samples},
+    TrendRule{filling_memory, max_samples},
+    TrendRule{unbounded_aof, 2},
+};
+
+// One stalled Sentinel is harmless, because the others still have a majority.
+void about_tilted_majority(Findings& out, const InstanceState& state) {
+    const auto is_tilted = [](const SentinelState& one) { return one.view && one.view->tilt == true; };
+    if (2 * std::ranges::count_if(state.sentinels, is_tilted) <= std::ssize(state.sentinels)) return;
+    for (const SentinelState& sentinel : state.sentinels)
+        if (is_tilted(sentinel)) add_tilt(out, sentinel);
+}
+
+}  // namespace
+
+bool SampledNode::is_frequent(int64_t count, int64_t least) const {
+    constexpr int64_t longest_mean_gap_seconds = 600;
+    return count >= least && count >= latest("uptime_in_seconds") / longest_mean_gap_seconds;
+}
+
+double SampledNode::seconds_sampled() const {
+    const std::chrono::duration<double> elapsed = samples.back().read_at - samples.front().read_at;
+    return std::max(elapsed.count(), 1.0);
+}
+
+Trends find_trends(const InstanceState& state, const std::vector<Samples>& samples) {
+    std::map<std::string_view, const Samples*> by_name;
+    for (size_t i = 0; i < samples.size(); i++) by_name[state.nodes[i].name] = &samples[i];
+    Findings out(state);
+    std::set<std::pair<std::string, size_t>> warned;
+    Trends trends;
+    for (const TrendRule& rule : trend_rules)
+        for (size_t i = 0; i < samples.size(); i++) {
+            if (samples[i].empty()) continue;
+            const NodeState& node = state.nodes[i];
+            std::optional<Trend> trend = rule.test({state, node, samples[i], by_name[node.master_node], out});
+            if (!trend || warned.contains({trend->code, i})) continue;
+            if (samples[i].size() < rule.samples) {
+                trends.needs_sample = true;
+                continue;
+            }
+            if (trend->severity == Severity::warning) warned.emplace(trend->code, i);
+            out.add(trend->severity, trend->code, node.name, std::move(trend->message), std::move(trend->hint));
+        }
+    about_tilted_majority(out, state);
+    trends.findings = out.take();
+    return trends;
+}
+
+}  // namespace redisctl::rules

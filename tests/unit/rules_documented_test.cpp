@@ -1,0 +1,80 @@
+#include "rules/codes/finding_codes.h"
+
+#include <doctest/doctest.h>
+
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+#include <regex>
+#include <set>
+#include <string>
+#include <string_view>
+
+using namespace redisctl::model;
+using namespace redisctl::rules;
+
+namespace {
+
+const std::filesystem::path root = REDISCTL_SOURCES;
+
+std::string text_of(const std::filesystem::path& path) {
+    std::ifstream file(path);
+    return {std::istreambuf_iterator<char>(file), {}};
+}
+
+std::set<std::string> words(const std::string& text, const char* pattern) {
+    std::set<std::string> out;
+    std::regex expression(pattern);
+    for (std::sregex_iterator it(text.begin(), text.end(), expression), end; it != end; ++it) out.insert((*it)[1]);
+    return out;
+}
+
+}  // namespace
+
+TEST_CASE("Every code that a finding can have is explained, and no other") {
+    // Files that speak of findings only, and those of single commands.
+    const std::set<std::string> of_roles{"node_findings.cpp",   "master_findings.cpp",   "surroundings_findings.cpp",
+                                         "service_verdict.cpp", "sentinel_findings.cpp", "operator.cpp",
+                                         "sentinel_links.cpp",  "missing_pods.cpp",      "emergency_findings.cpp",
+                                         "pod_scripts.cpp"};
+    const std::set<std::string> others{"findings.cpp",          "findings_pods.cpp",      "findings_dns.cpp",
+                                       "findings_operator.cpp", "findings_risks.cpp",     "answer.cpp",
+                                       "left_changes.cpp",      "replica_lag.cpp",        "version.cpp",
+                                       "progress.cpp",          "findings_failover.cpp",  "link_findings.cpp",
+                                       "explanation.cpp",       "failover_readiness.cpp", "trends.cpp",
+                                       "trend_stalls.cpp",      "lost_data.cpp",          "guard_presence.cpp"};
+    std::set<std::string> codes;
+    for (const char* folder : {"lib", "commands"})
+        for (const auto& entry : std::filesystem::recursive_directory_iterator(root / folder)) {
+            const std::string name = entry.path().filename(), above = entry.path().parent_path().filename();
+            if (entry.path().extension() != ".cpp" || name.starts_with("finding_codes")) continue;
+            const bool is_of_roles = above == "rules" && of_roles.contains(name), ours = others.contains(name);
+            codes.merge(
+                words(text_of(entry.path()),
+                      is_of_roles ? "\"([A-Z]+(?:_[A-Z]+)*)\""
+                      : ours      ? "\"([A-Z]+(?:_[A-Z]+)+)\""
+                             : "\"((?:HAPROXY|CLIENTS|BACKUP|DRILL|UPGRADE|SNAPSHOT_AS|DELETE|MANIFEST)_[A-Z_]+)\""));
+        }
+    for (const char* reason : {"NOT_RUNNING", "DIAGNOSTIC_MODE", "BACKUP_UNREADABLE"}) codes.erase(reason);
+    // Reasons of errors and of refused writes, and the words of a hint.
+    for (const char* reason :
+         {"MISCONF", "NO_KUBECONFIG", "OOM", "PAUSED", "CONNECT_TIMEOUT", "BUSY", "SCRIPT", "KILL", "TLS", "FILE", "N"})
+        codes.erase(reason);
+    std::set<std::string> explained;
+    for (const FindingCode& one : finding_codes()) CHECK(explained.emplace(one.code).second);
+    CHECK(explained == codes);
+}
+
+TEST_CASE("Codes under one heading stand together, and each says what it means") {
+    std::set<std::string_view> closed;
+    std::string_view heading;
+    for (const FindingCode& one : finding_codes()) {
+        CAPTURE(one.code);
+        if (one.about != heading) CHECK(closed.insert(one.about).second);
+        heading = one.about;
+        CHECK(!one.means.empty());
+        CHECK(one.means.find('|') == std::string_view::npos);
+        CHECK(find_code(one.code) == &one);
+    }
+    CHECK(find_code("NOTHING") == nullptr);
+}

@@ -1,0 +1,118 @@
+#include "rules/trends.h"
+#include "tests/unit/healthy_instance.h"
+
+#include <doctest/doctest.h>
+
+#include <string>
+#include <vector>
+
+using namespace redisctl;
+using namespace redisctl::testing;
+
+namespace {
+
+constexpr int64_t sampled_at = 1'700'000'000;
+
+// Three pods that have been running for an hour.
+struct SampledPods : HealthyInstance {
+    std::vector<rules::Samples> samples{3};
+
+    void sample(const redis::InfoFields& master, const redis::InfoFields& replica = {}) {
+        for (size_t i = 0; i < samples.size(); i++) {
+            redis::InfoFields info = i == 0 ? master : i == 1 ? replica : redis::InfoFields();
+            info.insert({{"uptime_in_seconds", "3600"}, {"server_time_usec", std::to_string(sampled_at * 1'000'000)}});
+            samples[i].push_back({TimePoint(std::chrono::seconds(samples[i].size())), info});
+        }
+    }
+    rules::Trends trends() const { return rules::find_trends(state, samples); }
+    std::string warnings() const {
+        std::string codes;
+        for (const Finding& finding : trends().findings)
+            if (finding.severity == Severity::warning) codes += finding.code;
+        return codes;
+    }
+};
+
+}  // namespace
+
+TEST_CASE("Rejected writes count only while they continue") {
+    SampledPods pods;
+    pods.sample({}, {{"errorstat_READONLY", "count=100"}});
+    CHECK(pods.trends().needs_sample);
+    pods.sample({}, {{"errorstat_READONLY", "count=150"}});
+    CHECK(pods.warnings().empty());
+    pods.sample({}, {{"errorstat_READONLY", "count=150"}});
+    CHECK(pods.warnings().empty());
+    pods.samples[1][2].info["errorstat_READONLY"] = "count=200";
+    CHECK(pods.warnings() == "WRITES_TO_REPLICA");
+}
+
+TEST_CASE("The errors of a failover long ago cost no second sample") {
+    SampledPods pods;
+    pods.sample({}, {{"errorstat_READONLY", "count=100"}, {"uptime_in_seconds", "864000"}});
+    CHECK(!pods.trends().needs_sample);
+}
+
+TEST_CASE("The handshakes of a replica that reconnects are no rejected clients") {
+    SampledPods pods;
+    for (const char* count : {"count=100", "count=110", "count=120"}) pods.sample({{"errorstat_NOAUTH", count}});
+    CHECK(pods.warnings() == "COMMANDS_REJECTED");
+    pods.state.findings.push_back({"REPLICA_LINK_DOWN", Severity::critical, "redis", "redis-1", "", ""});
+    CHECK(pods.warnings().empty());
+}
+
+TEST_CASE("Bytes in flight are no lag") {
+    SampledPods pods;
+    pods.state.nodes[1].lag_bytes = 5'000'000;
+    pods.sample({{"master_repl_offset", "10000000"}}, {{"slave_repl_offset", "5000000"}});
+    CHECK(pods.trends().needs_sample);
+    pods.sample({{"master_repl_offset", "90000000"}}, {{"slave_repl_offset", "80000000"}});
+    CHECK(!pods.trends().needs_sample);
+    CHECK(pods.warnings().empty());
+}
+
+TEST_CASE("A busy machine and redisctl's own commands are no slow commands") {
+    SampledPods pods;
+    pods.sample({{"cmdstat_set", "calls=1000000,usec=9000000"}, {"cmdstat_keys", "calls=10,usec=2000000"}});
+    const auto log = [&](const char* command, const char* client) {
+        pods.samples[0][0].slow_log.assign(10, {1, sampled_at - 1, 200'000, {command}, "10.0.0.9:1", client});
+        return pods.warnings();
+    };
+    CHECK(log("SET", "shop").empty());
+    CHECK(log("KEYS", "redisctl:keys").empty());
+    CHECK(log("KEYS", "shop") == "SLOW_COMMANDS");
+}
+
+TEST_CASE("A latency event counts while it is recent") {
+    SampledPods pods;
+    pods.sample({});
+    pods.samples[0][0].latency_events = {{"expire-cycle", sampled_at - 5, 900}};
+    CHECK(pods.warnings() == "SERVER_STALLS");
+    pods.samples[0][0].latency_events[0].time -= 3'600;
+    CHECK(pods.warnings().empty());
+}
+
+TEST_CASE("Delayed fsyncs count while the disk is still behind") {
+    SampledPods pods;
+    for (size_t i = 0; i < rules::max_samples; i++)
+        pods.sample({{"aof_delayed_fsync", "40"}, {"aof_pending_bio_fsync", "1"}});
+    CHECK(pods.warnings() == "SERVER_STALLS");
+    pods.samples[0][1].info["aof_pending_bio_fsync"] = "0";
+    CHECK(pods.warnings().empty());
+}
+
+TEST_CASE("Restarts count while the server is young") {
+    SampledPods pods;
+    pods.state.nodes[0].restarts = pods.state.nodes[1].restarts = 7;
+    pods.sample({}, {{"uptime_in_seconds", "20"}});
+    CHECK(pods.warnings() == "POD_RESTARTS");
+}
+
+TEST_CASE("Repeated elections need both the Sentinels' epoch and their commands") {
+    SampledPods pods;
+    pods.state.sentinels.emplace_back().master.emplace().config_epoch = 9;
+    pods.sample({});
+    CHECK(pods.warnings().empty());
+    pods.samples[0][0].info["cmdstat_slaveof"] = "calls=9,usec=90";
+    CHECK(pods.warnings() == "FAILOVERS_REPEAT");
+}
