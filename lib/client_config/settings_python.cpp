@@ -121,11 +121,20 @@ std::string celery_connection(const Access& access) {
 
 )";
     return retrying_connection(access, fmt::format("from kombu.transport.redis import {}\n", channel), constructor) +
-           fmt::format(
-               "# Without retries, a worker can lose the task that it is taking from the queue during a failover.\n"
-               "{}.connection_class{} = RetryingConnection\n"
-               "\n",
-               channel, access.tls ? "_ssl" : "");
+           fmt::format(R"(def close_channel(channel, close={0}.close):
+    try:
+        close(channel)
+    except ConnectionError:
+        # Kombu gives up if its pending BRPOP has failed. The second call returns the prefetched tasks to the queue.
+        close(channel)
+
+
+{0}.close = close_channel
+# Without retries, a worker can lose the task that it is taking from the queue during a failover.
+{0}.connection_class{1} = RetryingConnection
+
+)",
+                       channel, access.tls ? "_ssl" : "");
 }
 
 // The login part of a Celery URL. The password is percent-encoded when it is inserted.
@@ -189,6 +198,9 @@ std::string celery_text(const Access& access) {
             "broker_use_ssl = {{\"ssl_cert_reqs\": ssl.CERT_REQUIRED, {}}}\nredis_backend_use_ssl = broker_use_ssl\n",
             certificates(access, "\"{}\": \"{}\""));
     return out +
+           "# Celery reads a task's state before it stores the result. Without retries, a disconnect fails the task.\n"
+           "result_backend_always_retry = True\n"
+           "result_backend_max_retries = 10\n"
            "broker_connection_retry_on_startup = True\n"
            "# Without this, an error reply from a master that steps down ends the worker.\n"
            "broker_channel_error_retry = True\n";

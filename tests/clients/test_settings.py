@@ -103,6 +103,57 @@ class Celery(unittest.TestCase):
             self.assertEqual(scenario.applications[0].finish(scenario.master).lost, 0)
 
 
+class CeleryOutage(unittest.TestCase):
+    """A worker with prefetched tasks loses its connections, and new ones are refused for a moment, as by HAProxy without a master."""
+
+    def setUp(self):
+        self.server = self.enterContext(Server())
+        self.client = self.enterContext(self.server.client())
+        self.application = self.enterContext(Application("celery", settings("--host", self.server.address, "--for", "celery")))
+        self.application.wait_for_progress(time.time(), seconds=120)
+        self.consumer, self.producer = (process.pid for process in self.application.processes)
+        self.pool_process = int(subprocess.check_output(["pgrep", "--parent", str(self.consumer)]))
+
+    def counts(self):
+        """The tasks in the queue, and those that the worker has prefetched."""
+        return self.client.command("LLEN", "celery"), self.client.command("HLEN", "unacked")
+
+    def stop_with_prefetched_tasks(self):
+        """Stops all processes. With fewer tasks than its prefetch limit of four, the consumer has a BRPOP pending."""
+        os.kill(self.producer, signal.SIGSTOP)
+        eventually("the worker is idle", lambda: self.counts() == (0, 0))
+        os.kill(self.pool_process, signal.SIGSTOP)
+        os.kill(self.producer, signal.SIGCONT)
+        eventually("two tasks are sent", lambda: sum(self.counts()) >= 2)
+        os.kill(self.producer, signal.SIGSTOP)
+        eventually("they are prefetched", lambda: self.counts()[1] >= 2)
+        eventually("the consumer waits", lambda: self.counts()[1] >= 4 or b"blocked_clients:1" in self.client.command("INFO", "clients"))
+        os.kill(self.consumer, signal.SIGSTOP)
+
+    def check_outage_for(self, process):
+        self.stop_with_prefetched_tasks()
+        self.client.command("CONFIG", "SET", "maxclients", 1)
+        # In this order, the consumer notices the disconnect before it reads from its BRPOP connection.
+        for kind in ("pubsub", "normal"):
+            self.client.command("CLIENT", "KILL", "TYPE", kind)
+        os.kill(process, signal.SIGCONT)
+        eventually("a connection is refused", lambda: b"rejected_connections:0" not in self.client.command("INFO", "stats"))
+        time.sleep(0.3)  # longer than an immediate reconnect
+        self.client.command("CONFIG", "SET", "maxclients", 100)
+        for each in (self.consumer, self.pool_process, self.producer):
+            os.kill(each, signal.SIGCONT)
+        self.application.wait_for_progress(time.time())
+        lost = self.application.finish(self.server).lost
+        failures = [error for error in self.application.errors() if error.workload == "consume"]
+        self.assertEqual((lost, failures), (0, []), self.application.log())
+
+    def test_a_running_task_stores_its_result(self):
+        self.check_outage_for(self.pool_process)
+
+    def test_prefetched_tasks_return_to_the_queue(self):
+        self.check_outage_for(self.consumer)
+
+
 class RedisPy(unittest.TestCase):
     def test_a_blocking_read_outlasts_the_socket_timeout(self):
         with Server() as server, tempfile.TemporaryDirectory() as directory:

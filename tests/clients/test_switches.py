@@ -12,7 +12,7 @@ class Switches(unittest.TestCase):
     def check_impacts(self, impacts, most_errors):
         for library, impact in impacts.items():
             with self.subTest(library):
-                self.assertEqual(impact.totals.lost, 0, impact.totals)
+                self.assertEqual(impact.totals.lost, 0, impact)
                 # Lettuce resends the rest of an interrupted MULTI outside the transaction, and then reports an error (docs/clients.md).
                 most_torn = impact.interrupted if library == "lettuce" else 0
                 self.assertLessEqual(impact.totals.torn, most_torn, impact)
