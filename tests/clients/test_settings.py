@@ -118,10 +118,15 @@ class CeleryOutage(unittest.TestCase):
         """The tasks in the queue, and those that the worker has prefetched."""
         return self.client.command("LLEN", "celery"), self.client.command("HLEN", "unacked")
 
+    def is_idle(self):
+        self.application.read()
+        finished = set(self.application.values("push")) <= set(self.application.values("consume"))
+        return finished and self.counts() == (0, 0) and "(sleeping)" in Path(f"/proc/{self.pool_process}/status").read_text()
+
     def stop_with_prefetched_tasks(self):
         """Stops all processes. With fewer tasks than its prefetch limit of four, the consumer has a BRPOP pending."""
         os.kill(self.producer, signal.SIGSTOP)
-        eventually("the worker is idle", lambda: self.counts() == (0, 0))
+        eventually("the worker is idle", self.is_idle)
         os.kill(self.pool_process, signal.SIGSTOP)
         os.kill(self.producer, signal.SIGCONT)
         eventually("two tasks are sent", lambda: sum(self.counts()) >= 2)
