@@ -33,6 +33,7 @@ class Haproxy:
 
     def __init__(self, text: str, *ports: int, **variables: str):
         self.text, self.ports, self.variables = text, ports, variables
+        self.replaced: list[subprocess.Popen] = []
 
     def __enter__(self) -> "Haproxy":
         self.folder = Path(tempfile.mkdtemp(prefix="redisctl-test-"))
@@ -50,13 +51,14 @@ class Haproxy:
         return self
 
     def reload(self, text: str) -> None:
-        """Another process with this configuration takes over, and the old one closes its connections."""
-        old = self.process
+        """As `systemctl reload`: a process with this configuration takes the new connections, and the old one keeps those that are open."""
+        old, logged = self.process, len(self.log())
+        self.replaced.append(old)
         (self.folder / "haproxy.cfg").write_text(text)
         with open(self.folder / "log", "ab") as log:
-            self.process = subprocess.Popen([*old.args[:4], "-st", str(old.pid)], env={"PATH": os.environ["PATH"], **self.variables}, cwd=self.folder,
+            self.process = subprocess.Popen([*old.args[:4], "-sf", str(old.pid)], env={"PATH": os.environ["PATH"], **self.variables}, cwd=self.folder,
                                             stdin=subprocess.DEVNULL, stdout=log, stderr=log, preexec_fn=end_with_parent)
-        old.wait(10)
+        eventually("the old HAProxy stops listening", lambda: " stopped (cumulated conns" in self.log()[logged:])
 
     def listens(self, port: int) -> bool:
         assert self.process.poll() is None, f"HAProxy ended at once:\n{self.log()}"
@@ -78,9 +80,9 @@ class Haproxy:
         return (self.folder / "log").read_text(errors="replace")
 
     def __exit__(self, *_) -> None:
-        if self.process.poll() is None:
-            self.process.kill()
-            self.process.wait()
+        for process in (*self.replaced, self.process):
+            process.kill()
+            process.wait()
         shutil.rmtree(self.folder, ignore_errors=True)
 
 
