@@ -34,6 +34,10 @@ class Admission(unittest.TestCase):
         self.assertIsNone(next_job([job(alone=True)], [job()], True))
         self.assertIsNone(next_job([job()], [job(alone=True)], True))
 
+    def test_background_jobs_and_one_that_runs_alone_do_not_wait_for_each_other(self):
+        self.assertIsNotNone(next_job([job(alone=True)], [job(background=True)], False))
+        self.assertIsNotNone(next_job([job(background=True)], [job(alone=True)], False))
+
     def test_the_longest_job_starts_first(self):
         jobs = [job(str(seconds), expected_seconds=seconds, pool=Pool("one", 1)) for seconds in (1, 3, 2)]
         self.assertEqual([outcome.job.name for outcome in scheduler.run(jobs)], ["3", "2", "1"])

@@ -43,7 +43,7 @@ class Job:
     expected_seconds: float = 0
     limit_seconds: float = math.inf
     pool: Pool | None = None
-    alone: bool = False
+    alone: bool = False  # only background jobs run beside it
     background: bool = False  # it only needs processor time, and takes what the other jobs leave
 
 
@@ -140,12 +140,12 @@ class Worker:
 def next_job(waiting: list[Job], running: list[Job], time_to_spare: bool) -> Job | None:
     """The first of the waiting jobs that may start now."""
     if any(job.alone for job in running):
-        return None
+        waiting = [job for job in waiting if job.background]
     in_foreground = sum(not job.background for job in running)
     has_room = in_foreground < MIN_JOBS or (time_to_spare and len(running) < MAX_JOBS)
     for job in waiting:
         if job.alone:
-            may_start = not running
+            may_start = in_foreground == 0
         elif job.pool:
             may_start = sum(other.pool == job.pool for other in running) < job.pool.size
         else:
