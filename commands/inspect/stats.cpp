@@ -185,9 +185,12 @@ class Stats {
         Answered answered;
         bool seen = false;  // one look at least, by one node
         do {
+            // Rates over the short rest of --duration would be misleading.
+            const Deadline shortest = Deadline::after(options_.interval * 4 / 5);
             const Result<void> paused = context_.loop().pause(Deadline::after(options_.interval).earlier(end_));
             if (seen && interrupt::count() > 0) break;
             TRY(paused);
+            if (seen && !shortest.passed()) break;
             look_again();
             if (seen && interrupt::count() > 0) break;
             TRY_ASSIGN(answered, show());
