@@ -28,7 +28,7 @@ struct SettingsRestored {
 };
 
 // Prints the plan and the result. Errors: not_found, where the backup has no settings of these nodes; refused; those of
-// the look, of the parts and of the nodes; nothing was set then.
+// the observation, of the parts and of the nodes; nothing was set then.
 Result<SettingsRestored> restore_settings(Context& context, const RestoreConfigOptions& options);
 
 }  // namespace redisctl

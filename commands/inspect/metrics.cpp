@@ -74,7 +74,7 @@ void add_nodes(Collected& collected) {
     }
 }
 
-// What the look saw. With nodes named: only what is about them.
+// Adds the observed state. If nodes are named, only what concerns them.
 Result<void> add_instances(Context& context, const MetricsOptions& options, Collected& collected) {
     TRY_ASSIGN(const NodeNames wanted, NodeNames::among(collected.asked.found, options.nodes, context.globals().nodes));
     const bool everything = options.nodes.empty() && context.globals().nodes.empty();

@@ -21,7 +21,7 @@ std::vector<kube::Access> access_needed(const InstanceState& state, const Switch
         needed.push_back(kube::access_to("delete", resource::pods, ns, state.nodes[*master].pod));
     if (!options.move_services) return needed;
     std::set<std::string> services, pods;
-    // Which node it will be is not known yet; what moves is the same for each.
+    // The target is not chosen yet, but the same objects change for every candidate.
     for (const std::string& name : state.names()) {
         if (name == state.masters.current) continue;
         const SwitchInput input = switch_input_for(state, name);

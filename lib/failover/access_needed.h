@@ -1,4 +1,4 @@
-// What a switch will ask of the API server: the Lease always, Services and labels where they move.
+// The Kubernetes permissions that a switch needs: always for the Lease, and for Services and labels if they change.
 #pragma once
 
 #include "failover/switch_options.h"
@@ -11,6 +11,6 @@
 namespace redisctl::failover {
 
 std::vector<kube::Access> access_needed(const InstanceState& state, const SwitchOptions& options);
-observe::AccessNeeded access_for(SwitchOptions options);  // as a survey wants it
+observe::AccessNeeded access_for(SwitchOptions options);  // for Depth::preflight
 
 }  // namespace redisctl::failover

@@ -61,7 +61,7 @@ Result<Waited> await_sentinels(Context& context, InstanceState& state, const fai
             end = SteadyClock::now() + seen.awaited->at_most;
             tell(*seen.awaited);
         }
-        // Between a promotion and the others' word of it there is neither a failover nor agreement.
+        // Until the other Sentinels learn of a promotion, they report neither a failover nor the same master.
         const bool promoted = std::ranges::any_of(state.nodes, [](const auto& node) { return node.is_master(); });
         if ((!seen.awaited && !promoted) || SteadyClock::now() >= end) return Waited{{}, took};
     }

@@ -1,5 +1,5 @@
-// The master is dead and its Sentinels are at it, or will be soon: nothing is begun beside them. Or it lives, and they
-// have not settled yet.
+// Waits for the Sentinels, so that no change races with them: they are replacing a dead master or are about to, or the
+// master is running and they have not converged yet.
 #pragma once
 
 #include "base/result.h"
@@ -15,16 +15,15 @@
 namespace redisctl {
 
 struct Waited {
-    std::string master;  // whom they made it; empty: they did nothing in all that time
+    std::string master;  // the node that they promoted; empty if there is none
     Millis took{0};
 };
 
-// Looks again and again, for awaited.at_most, longer when a failover of theirs begins meanwhile; ends early when they
-// have given up. Tells what is waited for, and for how long. one.facts is as of its last look, as far as that goes:
-// roles, and the Sentinels' words. Errors: interrupted.
+// Polls for awaited.at_most, longer if a Sentinel failover starts meanwhile, and ends early if they give up. Reports
+// what it waits for, and how long. Updates the roles and Sentinel views in `state`. Errors: interrupted.
 Result<Waited> await_sentinels(Context& context, InstanceState& state, const failover::Awaited& awaited);
 
-// Right after a switch, and on a busy machine, a Sentinel has lost a node for a moment, or ends a failover.
+// Right after a switch, or on a busy machine, a Sentinel may briefly lose a node or still be finishing a failover.
 class Settling {
   public:
     // They reconnect after a second, and ask each replica every ten (redis src/sentinel.c SENTINEL_PING_PERIOD,
@@ -35,7 +34,7 @@ class Settling {
     static bool is_only_obstacle(const std::vector<changes::Check>& checks, bool were_reset = false);
     static std::string note();
 
-    // All that refuses is of this kind: pauses, and tells that a new look is worth it. False when they had their time.
+    // If all refusals are of this kind, pauses and returns true: observe again. False once the time limit is reached.
     // Errors: interrupted.
     // `were_reset`: they may not have found each other again either.
     Result<bool> look_again(Context& context, const std::vector<changes::Check>& checks, bool were_reset = false);

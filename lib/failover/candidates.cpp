@@ -46,7 +46,7 @@ class Scores {
   public:
     Scores(const InstanceState& state, const SwitchOptions& options, Mode mode)
         : state_(state), options_(options), mode_(mode), history_(history_of(state)) {
-        // Where nobody else can tell, the user does.
+        // If the history is otherwise unknown, the node that the user named decides it.
         if (const NodeView* named = state.view_of(options.promote); history_.replid.empty() && named != nullptr)
             history_.replid = mode == Mode::emergency ? named->replid : std::string();
         for (const NodeState& node : state.nodes)
@@ -71,8 +71,8 @@ class Scores {
         return score;
     }
 
-    // Best first. `read` breaks an emergency's tie: what was read will be applied without the master's help; then whom
-    // a Service can lead to.
+    // Best first. In an emergency, `read` breaks a tie, because received data is applied without the master. Next, a
+    // node that a Service can route to is preferred.
     bool before(const Score& x, const Score& y) const {
         const size_t a = *state_.index_of(x.node), b = *state_.index_of(y.node);
         if (x.eligible != y.eligible) return x.eligible;
@@ -93,7 +93,7 @@ class Scores {
         return view.priority == 0 ? INT64_MAX : view.priority.value_or(default_priority);
     }
 
-    // Among equals as a Sentinel chooses, so that nobody has to be kept from it first.
+    // Breaks ties as a Sentinel does, so that no replica has to be excluded first.
     static bool before_for_sentinels(const NodeView& a, const NodeView& b) {
         return std::pair(priority_rank(a), a.run_id) < std::pair(priority_rank(b), b.run_id);
     }
@@ -105,7 +105,7 @@ class Scores {
     }
     int64_t read_of(size_t i) const { return view(i).read_offset.value_or(-1); }
 
-    // Services lead to no pod that is not Ready, and soon to none of a machine that is not.
+    // Services do not route to a pod that is not Ready, and soon drop those on a Kubernetes node that is not.
     bool reachable(size_t i) const {
         const NodeState& place = state_.nodes[i];
         for (const kube::Pod* pod : state_.pods)
@@ -358,7 +358,7 @@ model::SurvivingHistory history_of(const InstanceState& state) {
         const Result<NodeView>& view = node.view;
         const std::string& name = node.name;
         if (!view || view->role != Role::replica || state.stranger_over(name)) continue;
-        // Restarted and its role lost: what it has is of its last RDB, whose history may be an older one.
+        // A master that lost its role in a restart has the data of its last RDB, possibly from an older history.
         if (name == state.masters.current || (is_emptied && view->replid == master->replid)) continue;
         replicas.push_back({name, &*view});
     }

@@ -44,7 +44,7 @@ class SentinelPlanner : SwitchSteps {
             fence(cast_.old.can_pause);
         }
         if (stays_master) {
-            // Half of a hold is for catching up and being promoted; a third of that at most for the first.
+            // Catch-up and promotion get half of the write pause, and catch-up at most a third of that.
             const int64_t timeout = options_.hold ? options_.timeout.count() / 6 : options_.timeout.count();
             add_step(plan_, "catch-up", fmt::format("Wait until {} has received everything from {}.", target, old),
                      target, CatchUp{old, target, timeout})
@@ -57,8 +57,8 @@ class SentinelPlanner : SwitchSteps {
         return finished();
     }
 
-    // The Sentinel makes the master hold its writes and hand over, so nothing is fenced, and nothing to be demoted. It
-    // lets go of the clients when it has heard of it, up to a second later: done here at once.
+    // The Sentinel makes the master pause writes and hand over, so no fence or demotion is needed. The Sentinel
+    // disconnects the clients up to a second later, when it sees the result; this plan does so at once.
     Plan coordinated() {
         plan_.engine = engines::sentinel_coordinated;
         expect_outage("writes are paused", "a few milliseconds", 7, ", then clients reconnect to the new master");
@@ -124,11 +124,10 @@ class SentinelPlanner : SwitchSteps {
         std::string before, now;
     };
 
-    // A run that goes on where another was killed finds the Sentinel at it, or the replica promoted, and then does not
-    // come here.
+    // A resumed run skips this step if the Sentinel's failover is running or the replica is already promoted.
     void verify() { last_look().already = {SentinelInFailover{watch_.leader, watch_.master}}; }
 
-    // Whom a Sentinel promotes is its own choice: it is left only one.
+    // A Sentinel chooses the replica itself, so leave only one eligible.
     std::vector<Borrowed> borrowed() const {
         std::vector<Borrowed> all;
         if (!watch_.keep_others_out) return all;

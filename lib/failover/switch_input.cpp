@@ -32,7 +32,7 @@ std::string setting_text(const NodeState& node, std::string_view name) {
     return value == nullptr ? "" : *value;
 }
 
-// Every address by which a server calls this node: its own, the master's line of it, what its replicas follow.
+// Every address that servers use for this node: its own, the one in the master's INFO, and those its replicas follow.
 std::vector<std::string> addresses_of(const InstanceState& state, size_t index) {
     const NodeState& node = state.nodes[index];
     std::vector<std::string> all;
@@ -50,7 +50,7 @@ std::vector<std::string> addresses_of(const InstanceState& state, size_t index) 
     return all;
 }
 
-// All but the history that is compared with.
+// The baseline, except for the replication history to compare with.
 Baseline baseline_of(const InstanceState& state, const std::string& to) {
     Baseline baseline;
     for (const NodeState& node : state.nodes)
@@ -96,7 +96,7 @@ void keep_host_name(const InstanceState& state, size_t old, size_t target, Switc
     add_once(node.addresses, joined(node.host, node.port));
 }
 
-// The one that is told to promote needs nobody's vote for it, so any that is not in tilt will do.
+// A forced failover needs no votes, so any Sentinel that is not in TILT mode can lead it.
 std::optional<SentinelWatch> watch_of(const InstanceState& state, size_t target) {
     SentinelWatch watch;
     const model::AddressBook book(state);
@@ -171,8 +171,8 @@ MovedLabel moved_label(const InstanceState& state, size_t old, size_t target, co
 net::HostPort customary_address(const InstanceState& state, size_t index) {
     const NodeState& self = state.nodes[index];
     const std::string& pod = self.pod;
-    // What its own replicas call it may mean nothing in the other system's namespace, and no name of a
-    // cluster means anything to a plain host.
+    // The name that its replicas use may not resolve in the other system's namespace, and no cluster-internal name
+    // resolves on a plain host.
     if (!state.other_system.empty() && !pod.empty()) {
         const auto name = std::ranges::find(self.aliases, self.dns_name, &net::HostPort::host);
         return name != self.aliases.end() && !state.ns.empty() ? *name : self.address;
@@ -209,7 +209,7 @@ SwitchNode switch_node_for(const InstanceState& state, size_t index) {
     player.port = node.address.port;
     player.addresses = addresses_of(state, index);
     if (node.name != state.masters.current && !is_listed_via_sidecar(state, node.name))
-        // What the servers themselves call it: an address that only we can use (NAT, a tunnel) is no use to them.
+        // Use the address that the servers report: they may be unable to reach redisctl's (NAT, a tunnel).
         if (const redis::AttachedReplica* line = line_of(state, node.name)) {
             player.host = player.listed_host = line->host;
             player.port = player.listed_port = line->port;
@@ -309,7 +309,7 @@ SwitchInput switch_input_for(const InstanceState& state, const std::string& targ
             input.baseline.replid = view->replid;
         input.labels = labels_to_move(state, *old, *target);
     }
-    // Also where the old master's pod is gone, or on its way: the one that comes after it has the same name.
+    // Also if the old master's pod is gone or terminating, because its replacement has the same name.
     if (target) input.services = services_to_move(state, input.target.pod, input.notes);
     for (const kube::Service& service : state.services)
         if (const auto port = model::redis_port(service, state); port && service.cluster_ip != "None")

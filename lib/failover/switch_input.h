@@ -1,4 +1,4 @@
-// Facts and the chosen candidate → who plays what in the switch, and how the others call each node.
+// Derives the participants of a switch and their addresses from the instance state and the chosen candidate.
 #pragma once
 
 #include "failover/planner.h"
@@ -10,7 +10,7 @@
 
 namespace redisctl::failover {
 
-// `target` is a node of the facts; the old master may have no view (an emergency).
+// `target` is a node of `state`; the old master may have no view (an emergency).
 SwitchInput switch_input_for(const InstanceState& state, const std::string& target);
 
 // A plan that leaves `to` the master that it is, or makes it one: instance, addresses, run ids and counters are there.

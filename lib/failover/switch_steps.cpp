@@ -22,7 +22,7 @@ constexpr int64_t last_gap = 64 << 10;  // bytes behind, right before the switch
 constexpr int64_t far_away_ms = 10;     // a shorter round trip does not show in the outage
 constexpr int64_t round_trips_in_timeout = 12;
 constexpr int64_t drain_ms = 50;
-// Three checks of the slowest proxy that the survey can recognize.
+// Three health checks of the slowest proxy that the measurements can detect.
 constexpr int64_t proxy_notices_ms = 450;
 // A client may have got the old master's address just before the switch, and connect just after it.
 constexpr int64_t late_clients_ms = 500;
@@ -130,7 +130,7 @@ void SwitchSteps::ready_to_follow() {
 void SwitchSteps::route_selectors(bool before_promotion) {
     for (const MovedService& service : cast_.services) {
         Step& step = add_route(plan_, service, cast_.target.name);
-        // Somebody may have thought for a while before saying yes.
+        // The user may have taken a while to confirm the plan.
         if (plan_.mode != Mode::planned || !before_promotion) continue;
         for (Condition& condition : as_planned()) step.before.push_back(std::move(condition));
         step.before.push_back(nearly_caught_up());
@@ -223,13 +223,13 @@ Step& SwitchSteps::last_look() {
     return step;
 }
 
-// What only tells people, and leads no connection, is told when it is true.
+// Labels that no Service selects by are informational, so they move after the roles have changed.
 void SwitchSteps::move_labels() {
     for (const MovedLabel& label : cast_.labels)
         if (label.services.empty()) move_label(label);
 }
 
-// Nobody is better than two: a Service with two masters behind it sends writes to the wrong one.
+// No master is safer than two: a Service that selects both sends writes to the wrong one.
 void SwitchSteps::move_label(const MovedLabel& label, const std::string& id_suffix) {
     const auto set = [&](const std::string& id, std::string why, const std::string& pod, const std::string& from,
                          const std::string& to) {
@@ -416,7 +416,7 @@ void SwitchSteps::await_others() {
     step.timeout_ms = cast_.scripts.suspend.empty() ? 30'000 : 90'000;
 }
 
-// Behind all that concerns the others: an old master that does not come back must not keep them from the new one.
+// Runs after the steps for the other replicas, so that an old master that does not return cannot block them.
 void SwitchSteps::await_old() {
     if (plan_.mode == Mode::emergency && !cast_.old_lost_role) return;
     Step& step =
@@ -425,7 +425,7 @@ void SwitchSteps::await_old() {
     step.after = {Follows{cast_.old.name, cast_.target.name}};
     step.timeout_ms = 10'000;
     if (plan_.mode == Mode::planned) return;
-    step.essential = false;  // it copies everything, for as long as that takes
+    step.essential = false;  // a full resync can take arbitrarily long
     step.timeout_ms = 30'000;
 }
 
@@ -520,7 +520,7 @@ void SwitchSteps::hold() {
                                       old, options_.timeout.count()),
                           old, send_to(old, std::move(commands)));
     step.before = {SameProcess{old, cast_.old.run_id}, RoleIs{old, "master"}};
-    // What goes on with a killed run has made it a fence first.
+    // A resumed run has already replaced the pause with a fence.
     step.already = {WritesRefused{old}};
     open_window(step, true);
 }

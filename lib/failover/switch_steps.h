@@ -22,7 +22,7 @@ bool drops_expiring_keys(std::string_view replica_version, std::string_view mast
 
 class SwitchSteps {
   protected:
-    // `input` outlives it. The plan knows who is who, and has no steps yet.
+    // `input` must outlive this object. The plan starts with its participants and no steps.
     SwitchSteps(const SwitchInput& input, const SwitchOptions& options);
 
     // For a planned switch: `verb` "for" `nearby`, then `rest`. From far away the time is that of so many round trips.
@@ -40,13 +40,13 @@ class SwitchSteps {
     bool routes_after_promotion() const;
     void route_ahead();  // route_services() and await_endpoints(), unless routes_after_promotion()
     void route_selectors(bool before_promotion);
-    void await_endpoints(int64_t settle_ms);  // behind the last of them
+    void await_endpoints(int64_t settle_ms);  // after the last route change
 
     // Roles, processes and links as they were when the plan was made.
     std::vector<Condition> as_planned() const;
-    // Nothing larger than a moment's writes is on its way to the target.
+    // The target lags by no more than a moment's writes.
     Condition nearly_caught_up() const;
-    // The last look before the switch, which waits for a large value on its way.
+    // The last check before the switch. It waits if a large value is still being replicated.
     Step& last_look();
 
     // The old master refuses every write from here on. The setting does not stop PUBLISH, which enters the replication
@@ -70,16 +70,16 @@ class SwitchSteps {
     // The point of no return, with FAILOVER.
     void hand_over();
 
-    // An emergency's.
+    // Emergency steps.
     void begin_emergency();  // mode, outage, what is known of the loss; suspends probes
-    // A process that only hangs wakes up and acknowledges writes that nobody will ever see. What takes the pod's name
-    // can be an empty master, and whoever still followed that name would copy it.
+    // A hung process can resume and acknowledge writes that are then lost. The replacement pod can be an empty master,
+    // from which replicas that still follow its name would resync.
     void delete_old_pod();
     void detach_replicas();
     // A new master that asks for more replicas than are left would refuse every write.
     void lower_minimum();
 
-    // Behind the switch.
+    // After the switch.
     Condition sentinels_name(const std::string& node, bool all) const;
     void notify_sentinels();
     void move_labels();

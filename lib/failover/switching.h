@@ -1,5 +1,4 @@
-// The switch of the master, as failover, switchover, promote-replica and return-home make it: look, survey, decide,
-// plan, and carry it out.
+// Switches the master for failover, switchover, promote-replica and return-home: observes, decides, plans and executes.
 #pragma once
 
 #include "base/result.h"
@@ -12,8 +11,8 @@
 
 namespace redisctl {
 
-// `command`: as plan, result and history name it. What refuses the switch is in the result. Errors: usage; those of the
-// look; forbidden, where no node lets us ask; output's own.
+// `command`: its name in the plan, the result and the history. A refusal is in the result. Errors: usage; forbidden, if
+// all nodes deny access; those of the observation and the output.
 Result<changes::Ended> switch_master(Context& context, const std::string& command, failover::SwitchOptions options,
                                      changes::ChangeObserver& observer, changes::TaskRun* parent = nullptr);
 

@@ -18,7 +18,7 @@
 namespace redisctl::guard {
 
 // Why automatic failover is refused: something else elects the master, a dead master cannot be fenced, or a permission
-// is missing. nullopt: it is allowed. Errors: those of the survey.
+// is missing. nullopt: it is allowed. Errors: those of the observation.
 Result<std::optional<Error>> why_no_failover_by_guard(Context& context, InstanceState& state);
 
 class GuardFailover {

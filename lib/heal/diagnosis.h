@@ -17,7 +17,7 @@ namespace redisctl::heal {
 
 using namespace failover;
 
-// What the diagnosis needs besides the facts.
+// What the diagnosis needs besides the instance state.
 struct HealInput {
     std::string keep;                               // the master that the user chose with --keep
     std::vector<DivergentWrites> divergent_writes;  // of each master against each other master

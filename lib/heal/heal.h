@@ -21,7 +21,7 @@ struct Healed {
     std::string next_command;  // after such a dry run: the command that applies the plan, or what to do first
 };
 
-// Errors: not_found, for an unknown node; those of the observation, the survey and the output.
+// Errors: not_found, for an unknown node; those of the observation and the output.
 Result<Healed> heal(Context& context, const HealRequest& request, changes::ChangeObserver& observer);
 
 }  // namespace redisctl::heal

@@ -20,11 +20,11 @@ struct ResyncOptions {
 };
 
 // Sets the operation and the directory of `options` itself. A refusal is in the result.
-// Errors: not_found, for an unknown node; those of the observation, the survey and the output.
+// Errors: not_found, for an unknown node; those of the observation and the output.
 Result<changes::Ended> resync_replica(Context& context, ResyncOptions options, changes::ChangeObserver& observer);
 
 // The pure parts of resync_replica(). masters.current must be the only master that answers, try_logins() must have
-// run, and options.node must be in the facts.
+// run, and options.node must be in `state`.
 std::vector<changes::Check> resync_checks(const InstanceState& state, const ResyncOptions& options);
 changes::Plan plan_resync(const InstanceState& state, const ResyncOptions& options);
 // True if the replica is already linked to the master, and no full resync was requested.

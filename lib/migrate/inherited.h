@@ -18,7 +18,7 @@ void add_client_settings(changes::Plan& plan, const InstanceState& state, const 
 // Reverts the copied users and settings on the new instance.
 void add_disinheriting(changes::Plan& plan, const History& history);
 
-// The facts as they will be after add_client_settings(), for the checks.
+// The state as it will be after add_client_settings(), for the checks.
 InstanceState with_client_settings(InstanceState state, const Sides& sides);
 
 }  // namespace redisctl::migrate

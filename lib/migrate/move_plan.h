@@ -33,7 +33,7 @@ struct MoveInput {
     std::vector<std::string> next;  // sentences to print on success
 };
 
-// `facts` contains only the Sentinels that the engine notifies.
+// `state` contains only the Sentinels that the engine notifies.
 changes::Plan plan_move(const InstanceState& state, const History& history, const MoveInput& input,
                         const failover::SwitchOptions& options);
 

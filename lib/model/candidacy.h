@@ -1,4 +1,4 @@
-// Would a Sentinel promote this replica? One rule for whoever asks: `sentinel check` and `doctor` before a master dies,
+// Whether a Sentinel would promote a replica. Shared by `sentinel check` and `doctor` before a master fails, and
 // `failover` when it has. Pure. Rule: redis src/sentinel.c sentinelSelectSlave.
 #pragma once
 
@@ -10,7 +10,7 @@
 
 namespace redisctl::model {
 
-// Why not, by what it remembers of the master and of the replica; empty: it could.
+// Why the Sentinel would not promote the replica, from its records of both nodes; empty if it could.
 std::string why_not_promoted(const redis::SentinelMaster& master, const redis::Remembered& replica);
 
 // A Sentinel counts and promotes replicas with replica-announced no, but does not list them.
@@ -21,9 +21,9 @@ inline bool has_hidden_replicas(const redis::SentinelMaster& master, const std::
 // A replica with priority 0, where all have it and a Sentinel could promote none; else nullptr.
 const NodeState* barred_by_priority(const InstanceState& state);
 
-// For so long a replica must be silent before it counts as gone: ten times failover-timeout, half an hour by default,
-// and ten times down-after-milliseconds at least. A machine is back by then, and what is back as a master has to be
-// remembered, or nobody makes it follow.
+// How long a replica must be silent to count as gone: ten times failover-timeout (half an hour by default), and at
+// least ten times down-after-milliseconds. That covers a reboot: Sentinels demote a node that returns as a master only
+// if they still know it.
 int64_t gone_after_ms(const redis::SentinelMaster& master);
 
 }  // namespace redisctl::model

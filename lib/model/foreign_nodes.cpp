@@ -11,7 +11,7 @@ namespace {
 using redis::NodeView;
 using redis::Role;
 
-// Were they ever one history? Also true where one of them does not tell its own.
+// Whether the nodes share a replication history. Also true if either reports none.
 bool ever_one(const NodeView& a, const NodeView& b) {
     const auto has = [](const NodeView& view, const std::string& id) {
         return !id.empty() && (view.replid == id || view.replid2 == id);
@@ -47,14 +47,14 @@ class Border {
   private:
     bool is_master(size_t i) const { return answers_.nodes[i] && answers_.nodes[i]->role == Role::master; }
 
-    // A replica that two systems pull at is ours, as ours know it; of a master that would be its end.
+    // A replica that two systems claim is ours if our Sentinels know it. That rule would be fatal for a master.
     bool only_others_monitor(size_t i) const {
         const std::set<std::string>& watchers = ties_[i].watchers;
         return !watchers.empty() && !sentinels_.empty() &&
                std::ranges::find_first_of(watchers, sentinels_) == watchers.end();
     }
 
-    // Those by whom the others are judged: the masters that are ours for certain, else whoever is.
+    // The reference nodes: the masters that are certainly ours, or else all nodes that are.
     std::vector<size_t> core() const {
         std::vector<size_t> masters, all;
         for (size_t i = 0; i < ties_.size(); i++) {

@@ -1,5 +1,5 @@
-// Plain hosts: who was found only because replication or a Sentinel leads there, and is a part of another system. An
-// address that was given away, or a REPLICAOF to the wrong host, joins two systems in what servers report. Pure.
+// Plain hosts: detects nodes that were discovered through replication or a Sentinel but belong to another system. A
+// reassigned address, or a REPLICAOF to the wrong host, joins two systems in what servers report. Pure.
 #pragma once
 
 #include "model/join.h"
@@ -22,16 +22,15 @@ struct Ties {
 
 struct Strange {
     std::string why;       // a clause: "other Sentinels watch it"
-    bool certain = false;  // Sentinels tell; else there is nothing but a history that is not ours
+    bool certain = false;  // Sentinels confirm it; otherwise the only evidence is a foreign history
 };
 
-// Of each node, nullopt where it belongs to the instance. `sentinels`: ours; empty where none is known: then the
-// Sentinels of the first master that the user named are. Where the user named nothing of what is there, nobody is
-// strange.
+// One entry per node; nullopt if it belongs to the instance. `sentinels`: ours; if empty, those of the first master
+// that the user named are used. If the user named none of the nodes, none is foreign.
 std::vector<std::optional<Strange>> find_strangers(const Answers& answers, const std::vector<Ties>& ties,
                                                    std::set<std::string> sentinels);
 
-// One history and at most one master: there are no two systems, and nobody needs to be asked whose a node is.
+// True for one history and at most one master, in which case membership needs no further requests.
 bool one_system(const Answers& answers);
 
 }  // namespace redisctl::model

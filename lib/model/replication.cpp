@@ -59,7 +59,7 @@ const AttachedReplica* line_of(const InstanceState& state, std::string_view repl
             own.push_back(&line);
         if (i) has_line[book.first_of(*i)] = true;
     }
-    // A replica that came back may stand there twice for a while: with the address that is still alive.
+    // A reconnected replica may be listed twice for a while. Prefer the entry that is online.
     const auto online = std::ranges::find_if(own, [](const auto* line) { return line->state == "online"; });
     if (!own.empty()) return online == own.end() ? own.front() : *online;
     size_t without = 0;

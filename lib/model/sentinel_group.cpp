@@ -83,7 +83,7 @@ class Comparison {
             const bool is_replica = kind == Kind::replica;
             const Error* error = is_replica ? state_.nodes[*ours].error() : state_.sentinels[*ours].error();
             out.node = is_replica ? state_.nodes[*ours].name : state_.sentinels[*ours].name;
-            // A pod that is there may come back; of a plain host nothing else tells that anybody belongs there.
+            // An existing pod may recover. For a plain host, nothing else shows that the process should exist.
             out.standing = error ? Standing::silent : Standing::here;
             if (error && is_gone(*error) && down && state_.process(out.node)->pod.empty() &&
                 !may_come_back(told, speaker, kind))
@@ -98,20 +98,20 @@ class Comparison {
         return out;
     }
 
-    // The old master after a failover for one: forgotten, it comes back as a second master. A Sentinel says hello when
-    // it is back, and the IP of a pod that is gone does not come back with it.
+    // If the old master is forgotten after a failover, for example, it returns as a second master. A returning Sentinel
+    // announces itself with a hello, and a replaced pod does not get its old IP back.
     bool may_come_back(const Remembered& told, size_t speaker, Kind kind) const {
         const auto& master = state_.sentinels[speaker].master;
         if (kind == Kind::sentinel || !master || (!is_host_name(told.host) && !state_.ns.empty())) return false;
         return told.silent_ms.value_or(0) < gone_after_ms(*master);
     }
 
-    // What a Sentinel calls itself stays with it where its address does not.
+    // Match by ID first: a Sentinel keeps it when its address changes.
     std::optional<size_t> find_sentinel(const Remembered& told, size_t speaker) const {
         for (size_t i = 0; i < state_.sentinels.size(); i++)
             if (!told.id.empty() && id_of(i) == told.id) return i;
         const auto at = sentinels_.find(told.host, told.port.value_or(0), state_.sentinels[speaker]);
-        // Somebody else lives there now.
+        // Another Sentinel has that address now.
         if (at && !told.id.empty() && !id_of(*at).empty()) return std::nullopt;
         return at;
     }

@@ -173,7 +173,7 @@ std::optional<System> sb_standalone(const InstanceState& state) {
                                pod->meta.name, kube::label(pod->meta, "helm.sh/chart"))}};
 }
 
-// Several masters of which nobody ever followed another: no replica, no common history, one Service over them.
+// Several masters that never replicated from each other: no replica, no common history, and one Service for all.
 std::optional<std::string> why_unrelated(const InstanceState& state, const Graph& graph) {
     auto masters = claimed_masters(state, graph);
     if (masters.size() < 2 || !state.sentinels.empty()) return std::nullopt;

@@ -1,5 +1,5 @@
-// What is special about a chart, an operator or a way to run Redis: one row each. Whoever treats systems differently
-// asks the row, never the name. A new one is a row here and its marks in model/system.
+// The traits of each chart, operator or other way to run Redis, one row each. Callers test a trait, never the name. A
+// new system needs a row here and its detection in model/system.
 #pragma once
 
 #include <string_view>
@@ -7,7 +7,7 @@
 
 namespace redisctl::model {
 
-// Who decides who follows whom, besides the people who run it.
+// What assigns the replication roles, other than administrators.
 enum class RolesBy {
     nobody,  // so redisctl may
     sentinels,
@@ -20,13 +20,13 @@ enum class RolesBy {
 enum class Home { none, first_pod, master_component };
 
 struct SystemTraits {
-    std::string_view name;  // as documents have it, and --system
+    std::string_view name;  // as in output documents and --system
     RolesBy roles_by = RolesBy::nobody;
     Home home = Home::none;
     bool is_unknown_chart = false;       // so its pods are examined for what a chart's row would say
     bool config_stays = true;            // by the chart alone; ask InstanceState::config_stays()
     bool follows_names = false;          // replicas are told to follow a DNS name
-    bool master_outside = false;         // all of its nodes follow one that it does not own, and are to
+    bool master_outside = false;         // all nodes follow an external master by design
     std::string_view password_values{};  // how Helm makes the chart ask for a password
     std::string_view password_value{};   // where Helm's values may name the password itself
     std::string_view replicas_value{};   // where Helm's values have the number of pods, and what it counts
@@ -41,7 +41,7 @@ struct SystemTraits {
 
 const std::vector<SystemTraits>& known_systems();
 
-// Those of a system without any where the name is unknown.
+// An unknown name gives the default traits.
 const SystemTraits& traits_of(std::string_view name);
 
 }  // namespace redisctl::model

@@ -9,7 +9,7 @@ Result<Asked> ask_each(Context& context, const std::vector<std::string>& names,
     TRY_ASSIGN(fleet::Found found, context.find());
     const Result<void> members = add_members(context, found);
     Result<Asked> asked = ask_each(context, std::move(found), names, requests, sentinels);
-    // That there is no server may have a reason.
+    // A discovery error may explain why no server was found.
     if (!asked && asked.error().code == ErrorCode::not_found) TRY(members);
     return asked;
 }

@@ -27,7 +27,7 @@ struct Asked {
 enum class Sentinels { asked, left_out };
 Result<Asked> ask_each(Context& context, const std::vector<std::string>& names,
                        const std::vector<redis::Request>& requests, Sentinels sentinels);
-// The same for what a look has found already.
+// The same for instances that are already discovered.
 Result<Asked> ask_each(Context& context, fleet::Found found, const std::vector<std::string>& names,
                        const std::vector<redis::Request>& requests, Sentinels sentinels);
 

@@ -30,7 +30,7 @@ std::set<std::pair<std::string, std::string>> workloads_of(const InstanceState& 
     return found;
 }
 
-// Marks what made the instance, and says how one would delete that.
+// Marks the object that created the instance, and returns the command that deletes it.
 std::string mark_instance(const InstanceState& state, Belongings& all) {
     const std::string failover = failover_name(state);
     const auto workloads = workloads_of(state);
@@ -88,7 +88,7 @@ std::vector<DoomedVolume> data_volumes(Context& context, const Observation& seen
     return volumes;
 }
 
-// The volumes that hold the data, and any other claims that go.
+// The volumes that hold the data, and any other PVCs that would be deleted.
 std::vector<DoomedVolume> volumes_of(std::vector<DoomedVolume> volumes, const Belongings& all,
                                      const std::string& release, bool whole_namespace) {
     std::map<std::pair<std::string, std::string>, std::string> pods;  // by namespace and claim
@@ -116,7 +116,7 @@ std::vector<DoomedVolume> volumes_of(std::vector<DoomedVolume> volumes, const Be
     return volumes;
 }
 
-// Volumes stand in no namespace: where they may not be read, their policy is unknown.
+// PersistentVolumes are cluster-scoped. Without the permission to read them, their policy is unknown.
 Result<void> read_policies(Context& context, std::vector<DoomedVolume>& volumes, Deadline deadline) {
     std::vector<std::pair<DoomedVolume*, kube::Reading<kube::PersistentVolume>>> reads;
     for (DoomedVolume& volume : volumes)
@@ -168,7 +168,7 @@ Result<Deletion> foresee_deletion(Context& context, const Observation& seen, Del
     }
     all.collect();
     deletion.volumes = volumes_of(data_volumes(context, seen), all, release, what == Deleted::name_space);
-    // Beside the CRD's own systems those of the look stay.
+    // Observed instances that do not belong to the CRD are not deleted.
     if (what == Deleted::crd)
         std::erase_if(deletion.volumes,
                       [](const DoomedVolume& volume) { return volume.claim.empty() || !volume.goes; });

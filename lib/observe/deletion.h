@@ -22,18 +22,18 @@ struct DoomedVolume {
 };
 
 struct Deletion {
-    std::string command;               // that would do it
-    std::vector<std::string> systems;  // that go, by their full names
+    std::string command;               // the command that would delete it
+    std::vector<std::string> systems;  // full names of the instances that would be deleted
     std::vector<DoomedVolume> volumes;
 };
 
 enum class Deleted { instance, crd, name_space };
 
-// instance: of the first one of the look, what made it (its RedisFailover, Helm release or workload). Needs Kubernetes
-// and an instance. Errors: those of the API; interrupted.
+// Deleted::instance: the RedisFailover, Helm release or workload of the first instance in `seen`. Needs Kubernetes and
+// an instance. Errors: those of the API; interrupted.
 Result<Deletion> foresee_deletion(Context& context, const Observation& seen, Deleted what);
 
-// Who would notice: connections of applications to the servers of the look, as far as these tell.
+// Counts the application connections that the servers in `seen` report.
 int64_t count_applications(Context& context, const Observation& seen);
 
 }  // namespace redisctl::observe

@@ -18,7 +18,7 @@ std::string guard_budget_name(const std::string& instance);
 // A killed guard counts as running until its Lease expires. Errors: those of the API.
 Result<bool> is_guard_running(kube::Client& client, const fleet::InstanceResources& instance);
 
-// GUARD_GONE, if a guard has left its budget behind. `facts` must have been read at Depth::measurements.
+// GUARD_GONE, if a guard has left its budget behind. `state` must have been read at Depth::measurements.
 std::vector<Finding> find_abandoned_budget(kube::Client* client, const InstanceState& state);
 
 }  // namespace redisctl::observe

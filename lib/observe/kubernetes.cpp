@@ -74,7 +74,7 @@ Result<void> read_kubernetes(kube::Client& client, const std::vector<kube::Pod>&
     model::KubernetesState found;
     found.terminating = terminating_among(pods, state);
     if (const auto left = client.credential_seconds(); left && *left < model::shortest_credential_seconds) {
-        // What cannot be renewed is told as it is; it is still good for the questions below.
+        // If the renewal fails, report the current credential, which is still valid for the requests below.
         (void)client.refresh(client.identity_number());
     }
     found.credential_seconds = client.credential_seconds();

@@ -19,9 +19,9 @@ namespace redisctl::observe {
 // What a change will ask of the API server, by what is known of its instance.
 using AccessNeeded = std::function<std::vector<kube::Access>(const InstanceState&)>;
 
-// Fills state.kubernetes; after the nodes are read. `pods`: all that were listed (fleet::Inventory::pods), because
-// those that are being deleted belong to no instance. A credential that would end too soon is renewed first, where it
-// can be: not in the middle of the switch. Errors: interrupted; what could not be read says why in the facts.
+// Fills state.kubernetes, after the nodes are read. `pods`: all that were listed (fleet::Inventory::pods), because
+// terminating pods belong to no instance. A credential that expires too soon is renewed now if possible, rather than
+// during the switch. Errors: interrupted; read errors are stored in the state.
 Result<void> read_kubernetes(kube::Client& client, const std::vector<kube::Pod>& pods, const AccessNeeded& needed,
                              InstanceState& state, Deadline deadline);
 

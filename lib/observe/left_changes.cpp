@@ -198,7 +198,7 @@ void add_left_changes(Context& context, Observation& seen) {
             if (!findings.empty()) rules::judge(state);
             continue;
         }
-        // The rest may follow from it, and no other change can begin: one way on is enough.
+        // The unfinished change may cause the other findings, and blocks new changes, so one hint is enough.
         for (Finding& other : state.findings)
             if (other.hint_command == "failover" || other.hint_command == "heal") other.hint.clear();
         state.findings.insert(state.findings.begin(), findings.begin(), findings.end());

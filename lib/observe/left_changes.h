@@ -1,5 +1,5 @@
-// Changes from this machine that are at work, or were killed: until they are finished or undone nothing else can begin,
-// and what they borrowed (a fence, a pause) may still refuse writes.
+// Changes from this machine that are running or were killed. Until they are finished or undone, no other can start, and
+// their temporary settings (a fence, a pause) may still block writes.
 #pragma once
 
 #include "observe/roles.h"
@@ -7,7 +7,7 @@
 
 namespace redisctl::observe {
 
-// A finding for each that has to do with the nodes of a state, before all others there: its hint is the way on.
+// Prepends a finding for each change that involves the nodes of a state. Its hint is the next command.
 // Without one, the servers are checked for what a switch or a restore from another machine has left.
 void add_left_changes(Context& context, Observation& seen);
 

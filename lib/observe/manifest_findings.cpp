@@ -94,7 +94,7 @@ class Judge {
     }
 
     void about_running(const InstanceState& state) {
-        // A Secret that is only looked for by the chart's habit says nothing.
+        // A Secret that is only assumed from the chart's convention is no evidence.
         const auto has_password = [](const fleet::Node& node) {
             return (node.password && !node.password->optional) || !node.spelled_password.empty();
         };

@@ -10,7 +10,7 @@
 
 namespace redisctl::observe {
 
-// `seen`: what runs now, with which the manifests are compared; may be empty. ns: where those stand that name none.
+// `seen`: the running instances to compare with; may be empty. `ns`: the namespace of manifests that name none.
 // Critical first.
 std::vector<Finding> find_in_manifests(const std::vector<kube::Manifest>& manifests, const std::string& ns,
                                        const Observation& seen);

@@ -25,10 +25,10 @@ using model::OffsetSample;
 
 // Logins are new connections to nodes that have just answered: they get all the time that a port-forward may take.
 constexpr Millis login_limit{6'000};
-// Through a port-forward a server hears up to a second later that a connection was closed (containerd), so a run that
-// has just ended still stands in CLIENT LIST. Who is at work stays there for longer.
+// Through a port-forward, a server sees a connection close up to a second late (containerd), so a run that has just
+// ended is still in CLIENT LIST. An active run stays there longer.
 constexpr Millis ended_runs_leave_in{3'000}, ask_who_left_every{200};
-// Between the two samples of the offsets; the PINGs are spread over it. It is about all that a survey takes.
+// The time between the two offset samples, over which the PINGs are spread. It dominates the measurements' duration.
 constexpr Millis sample_spacing{300};
 constexpr int64_t survey_pings = 20;
 
@@ -67,7 +67,7 @@ class Survey {
     }
 
   private:
-    // One outcome a call. Nodes that fell silent wait for nobody but themselves.
+    // One outcome per call. An unresponsive node does not delay the others.
     Result<std::vector<fleet::Outcome>> ask(const std::vector<fleet::Call>& calls, Millis limit = round_timeout) {
         return fleet_.exec_unless_interrupted(calls, Deadline::after(limit).earlier(deadline_));
     }
@@ -99,8 +99,8 @@ class Survey {
         return by_node;
     }
 
-    // What a replica says when it connects, with the password of `from`, as `from` will do when `to` is its master. An
-    // empty password is tried too: a server that wants none says so.
+    // Adds the login that `from` would send as a replica of `to`. An empty password is tried too: a server that
+    // requires none reports that.
     void add_login(std::vector<fleet::Call>& calls, const NodeState& from, size_t to) const {
         redis::Login login;
         if (const std::string* user = from.find_setting("masteruser")) login.user = *user;
@@ -127,7 +127,7 @@ class Survey {
         }
     }
 
-    // A server that cannot save says MISCONF to a PING as well: who hears that is logged in. A replica needs no
+    // A server that cannot save replies MISCONF even to PING, which still proves the login. A replica needs no
     // permission for PING (redis src/replication.c syncWithMaster).
     static Result<void> admitted(const Replies& replies) {
         TRY(replies);

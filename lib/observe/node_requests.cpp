@@ -96,7 +96,7 @@ Result<redis::NodeView> read_view(const Value& all, const Value& role) {
     return redis::parse_node_view({all, all, all, role});
 }
 
-// Of our own list; what has subcommands is renamed as a whole.
+// Searches redisctl's own abilities. A command is renamed together with its subcommands.
 std::map<std::string, Ability, std::less<>>::const_iterator of_same_command(const NodeState& node, const Needed& one) {
     const std::string_view command = one.key.substr(0, one.key.find('|'));
     return std::ranges::find_if(node.abilities, [&](const auto& ability) {
@@ -173,7 +173,7 @@ bool has_dry_run(const NodeState& node) {
     return at_least(redis::text_of(node.info, "redis_version"), "7.0") == true;
 }
 
-// Of ACL GETUSER: "-@all +info"; nullopt when it was not told.
+// The command rules from ACL GETUSER: "-@all +info"; nullopt if the reply has none.
 std::optional<std::string> rules_of(const Value& user) {
     const auto fields = user.as_array();
     if (!fields) return std::nullopt;

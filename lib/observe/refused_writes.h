@@ -9,8 +9,8 @@
 
 namespace redisctl::observe {
 
-// Fills in refuses_writes of the masters' views; that the memory is full, the look says itself (views.h). Only those
-// are asked again that might refuse; `everyone`: all of them, as clients can be paused where nobody writes.
+// Sets refuses_writes in the masters' views; views.h already detects full memory. Queries only masters that might
+// refuse, or all with `everyone`, because a master without writers can be paused too.
 void ask_for_refused_writes(Context& context, const std::vector<fleet::Instance>& instances, std::vector<Views>& views,
                             bool everyone);
 

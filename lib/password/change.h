@@ -19,7 +19,7 @@ struct PasswordOptions {
     std::vector<std::string> overrides;
 };
 
-// A refusal is in the result. Errors: usage; those of the survey and of the output.
+// A refusal is in the result. Errors: usage; those of the observation and of the output.
 Result<changes::Ended> rotate_password(Context& context, const PasswordOptions& options,
                                        changes::ChangeObserver& observer);
 Result<changes::Ended> finish_rotation(Context& context, const PasswordOptions& options,

@@ -26,7 +26,7 @@ void Findings::add_undiagnosed(Severity severity, std::string code, std::string 
 }
 
 Hint Findings::cure_or(std::string_view subcommand) const {
-    // Under Sentinels it does what they are about to do, at once and with what would be lost saved before.
+    // Under Sentinels, `heal` does at once what they would do, after saving the writes that would be lost.
     const bool has_master = state_.has_master();
     const bool ours = state_.sentinels.empty() ? !model::decided_elsewhere(state_.system) : has_master;
     return command(ours ? "heal" : subcommand);

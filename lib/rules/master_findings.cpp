@@ -32,7 +32,7 @@ std::string witnesses_text(const InstanceState& state) {
     return out;
 }
 
-// Whether they still take writes is not known: they are no nodes any more, and not asked.
+// Terminating pods are no longer nodes and are not queried, so it is unknown whether they still accept writes.
 std::vector<std::string> followed_and_leaving(const InstanceState& state, const model::Graph& graph) {
     std::set<std::string> names;
     for (const auto& leaving : graph.leaving)
@@ -40,7 +40,7 @@ std::vector<std::string> followed_and_leaving(const InstanceState& state, const 
     return {names.begin(), names.end()};
 }
 
-// Has any of the masters ever been one with another?
+// Whether any two of the masters share a replication history.
 bool one_system(const InstanceState& state, const std::vector<size_t>& masters) {
     for (const size_t a : masters)
         for (const size_t b : masters)

@@ -41,7 +41,7 @@ void about_error(Findings& out, const std::string& name, const Error& error, con
     else if (error.code == ErrorCode::unauthenticated || error.code == ErrorCode::forbidden)
         code = "NODE_DENIED";
     auto message = error.cause.empty() ? error.message : fmt::format("{} ({})", error.message, error.cause);
-    // One that is only remembered may have been taken away for good.
+    // A node that is only remembered may have been removed permanently.
     const bool may_be_removed = node.remembered && model::is_gone(error);
     if (may_be_removed && node.kind == fleet::NodeKind::redis && !state.sentinels.empty())
         return out.add(
@@ -62,7 +62,7 @@ void about_error(Findings& out, const std::string& name, const Error& error, con
     if (error.reason == reasons::busy)
         hint = "wait for the script to finish; if it hangs and has not written anything, run: " +
                out.command("exec", "--node", name, "--", "SCRIPT", "KILL");
-    // As long as the replicas still have their links, nobody else says that the master may be dead.
+    // While the replicas' links are still up, no other finding reports that the master may be dead.
     if (model::is_gone(error) && std::ranges::any_of(state.nodes, [&](const NodeState& other) {
             return other.view && other.view->link_up == true && other.master_node == name;
         }))
@@ -126,7 +126,7 @@ void about_writes(Findings& out, const fleet::Node& asked, const NodeState& node
     out.add(Severity::critical, "WRITES_REFUSED", node.name, std::move(message), out.look_at(asked));
 }
 
-// `master`: whom it follows, where that is a node of ours.
+// `master`: the node that it replicates from, if that belongs to the instance.
 void about_link(Findings& out, const fleet::Node& asked, const NodeState& node, const NodeState* master) {
     const auto& view = *node.view;
     if (view.sync_in_progress == true) {
@@ -222,7 +222,7 @@ void find_about_nodes(Findings& out, const InstanceState& state, const model::Gr
     for (size_t i = 0; i < state.nodes.size(); i++) {
         const auto& node = state.nodes[i];
         const auto& asked = state.nodes[i];
-        // A frozen one takes connections.
+        // A frozen process still accepts connections.
         const bool no_way =
             node.error() && !is_tls_error(*node.error()) &&
             (node.error()->code == ErrorCode::unreachable || node.error()->reason == reasons::connect_timeout);

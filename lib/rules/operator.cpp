@@ -67,7 +67,7 @@ void add_failover_spec(InstanceState& state, const Result<kube::FailoverSpec>& s
         about_counts(out, state, *spec);
         if (spec->bootstrapping()) {
             state.system = "spotahome-bootstrap";
-            // They follow the one outside, and are to.
+            // The nodes follow the external master by design.
             std::erase_if(state.findings, [](const Finding& finding) {
                 return finding.code == "ORPHAN" && finding.severity == Severity::warning;
             });

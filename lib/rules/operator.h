@@ -12,9 +12,9 @@
 
 namespace redisctl::rules {
 
-// `spec`: of the RedisFailover that the pods name; Errors: why it could not be read (not_found: there is none, or no
-// such kind of object). Makes the system spotahome-bootstrap where it says so, and adds what is wrong: the counts, and
-// when the operator stands still (redis-operator v1.2.4 operator/redisfailover/checker.go CheckAndHeal).
+// `spec`: that of the pods' RedisFailover, or why it could not be read (not_found: no such object or kind). Sets the
+// system to spotahome-bootstrap if the spec says so, and adds findings for wrong counts and a stalled operator
+// (redis-operator v1.2.4 operator/redisfailover/checker.go CheckAndHeal).
 void add_failover_spec(InstanceState& state, const Result<kube::FailoverSpec>& spec);
 
 // `deployments`: of the operator itself. None found: it may run elsewhere, so whether it runs is unknown.
@@ -22,7 +22,7 @@ void add_operator(InstanceState& state, const Result<std::vector<kube::Deploymen
 
 // What the operator does in the namespace of a RedisFailover (the ClusterRole in its own manifests, v1.2.4).
 std::vector<kube::Access> operator_access(const std::string& ns);
-// `reviews`: whether its pods may. One that is unknown says nothing.
+// `reviews`: the permissions of the operator's pods. Unknown results are ignored.
 void add_operator_rights(InstanceState& state, const kube::Deployment& deployment,
                          const std::vector<kube::Review>& reviews);
 

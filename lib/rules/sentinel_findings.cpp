@@ -84,7 +84,7 @@ class Judgement {
         about_crossed(sentinel, member);
     }
 
-    // Whose the watched master is, when it is not ours; empty else.
+    // The owner of the monitored master if it is foreign; otherwise empty.
     std::string crossed_master(const SentinelState& sentinel) const {
         const auto& master = *sentinel.master;
         if (sentinel.master_node.empty()) {
@@ -92,7 +92,7 @@ class Judgement {
             return other.empty() ? std::string() : fmt::format("which is node {} of another instance", other);
         }
         if (sentinel.master_node == state_.masters.expected) return {};
-        // Plain hosts: what a Sentinel names is asked as a part of the instance, and only its history tells.
+        // Plain hosts: a Sentinel's master is queried as part of the instance, so only its history shows it is foreign.
         const auto *named = state_.node(sentinel.master_node), *ours = state_.node(state_.masters.expected);
         if (!named || !ours || !named->is_master() || !ours->view) return {};
         return model::related_histories(*named->view, *ours->view)
@@ -303,7 +303,7 @@ class Judgement {
             if (i == j || !other.view || state_.sentinels[j].group.watches != me.watches) continue;
             // The same process by another name.
             if (state_.sentinels[i].view && other.view->run_id == state_.sentinels[i].view->run_id) continue;
-            // Those who share an id pass for one: a finding of its own.
+            // Sentinels that share an ID count as one, which a separate finding reports.
             const auto& id = state_.sentinels[j].group.my_id;
             const bool known = (!id.empty() && id == me.my_id) ||
                                std::ranges::any_of(me.sentinels, [&](const model::ListedProcess& one) {

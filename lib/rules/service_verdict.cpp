@@ -11,10 +11,10 @@ namespace redisctl::rules {
 
 namespace {
 
-// Which master a Service leads to says little while these stand.
+// While one of these findings applies, it means little which master a Service routes to.
 constexpr std::array<std::string_view, 3> master_in_doubt = {"UNRELATED_MASTERS", "SPLIT_BRAIN", "MASTER_DISAGREEMENT"};
 
-// By the word of the nodes and Sentinels: labels and other Services that say otherwise are wrong themselves.
+// Only nodes and Sentinels count as witnesses: labels and other Services that disagree with them are wrong.
 bool leads_to_the_master(const ServiceState& service, const InstanceState& state) {
     return service.ready.size() == 1 && std::ranges::all_of(state.witnesses, [&](const model::Witness& witness) {
                return (witness.source != "role" && witness.source != "sentinel") ||

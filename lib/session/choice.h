@@ -1,4 +1,4 @@
-// One of several, chosen by whoever sits at a terminal.
+// Lets the user choose from a list at a terminal.
 #pragma once
 
 #include "output/messages.h"
@@ -9,8 +9,8 @@
 
 namespace redisctl {
 
-// The place of the one that was chosen; nullopt where nobody is there or wants none: a script gets the list as an
-// error. Errors: interrupted.
+// The index of the choice; nullopt without a terminal or if the user declines. A script gets the list as an error.
+// Errors: interrupted.
 Result<std::optional<size_t>> choose_at_terminal(const output::Messages& output, const std::vector<std::string>& names);
 
 }  // namespace redisctl

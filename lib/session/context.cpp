@@ -18,7 +18,7 @@ namespace redisctl {
 namespace {
 
 constexpr Millis looking_timeout{10'000};
-// What is left at least for those who are asked after others.
+// The minimum time left for nodes that are queried after others.
 constexpr Millis answer_in{2'000};
 
 Result<fleet::GivenLogin> given_login(const PasswordFlags& flags, const Environment& environment,
@@ -79,7 +79,7 @@ kube::ConfigFlags config_flags(const Globals& globals) {
     return flags;
 }
 
-// In the order in which each needs the ones before it.
+// Each member depends on those before it.
 struct Context::Wiring {
     net::Loop loop;
     std::optional<kube::Client> client, second_client;
@@ -177,7 +177,7 @@ Result<fleet::Found> Context::find(Services services) {
         deadline_ = Deadline::after(globals_.timeout.value_or(looking_timeout));
     if (!again) {
         TRY(wire());
-        // Whoever signed in meanwhile, or typed a password, took none of the servers' time.
+        // Time spent signing in or typing a password does not count against the servers' timeout.
         if (!end_) deadline_ = Deadline::after(globals_.timeout.value_or(looking_timeout));
     }
     fleet::Found found;
@@ -194,7 +194,7 @@ Result<fleet::Found> Context::find(Services services) {
         selection.settle_membership = [this](fleet::Inventory& all) { wiring_->settle(all, false, globals_); };
         selection.services = services == Services::listed;
         selection.port_forwards = !again && !wiring_->dialer->direct();
-        // Each page of a list has its own time; the servers' begins when they are known.
+        // Each page of a list has its own timeout. The servers' timeout starts after discovery.
         const bool limited = end_ || globals_.timeout;
         TRY_ASSIGN(found,
                    fleet::find_in_kubernetes(*wiring_->client, selection, limited ? deadline_ : Deadline::never()));
@@ -281,7 +281,7 @@ const fleet::SecretRef* Context::password_secret(const fleet::Node& node) const 
 
 namespace {
 
-// What the look has read is there at once, and nobody waits for more.
+// What the observation has read is available at once, so there is nothing to wait for.
 struct Nobody : net::Task {
     void advance() override {}
     net::Interest interest() const override { return {}; }
@@ -305,7 +305,7 @@ std::optional<net::TlsOptions> Context::tls(const fleet::Node& node) {
 }
 
 std::string Context::server_certificate(const fleet::Node& node) {
-    // Given by a flag it is the client's.
+    // A certificate from a flag is the client's.
     if (node.tls.cert_key.empty() || !globals_.cert.empty()) return {};
     const std::optional<net::TlsOptions> options = tls(node);
     return options ? options->cert_pem : std::string();
@@ -326,8 +326,8 @@ void Context::choose(const std::string& ns, const std::string& instance) {
 
 void Context::aim_at_hosts(const std::vector<net::HostPort>& hosts, const std::vector<net::HostPort>& sentinels,
                            const std::string& instance) {
-    // Of two systems that are to become one the user may have named only the first. By other names than the operation
-    // has he means the same servers.
+    // The user may have named only the first system of a migration. Names that differ from the operation's refer to the
+    // same servers.
     const auto known = [&](const net::HostPort& host) { return std::ranges::find(hosts, host) != hosts.end(); };
     if (globals_.sentinels.empty() && std::ranges::all_of(globals_.hosts, known)) {
         const std::vector<net::HostPort> typed = std::exchange(globals_.hosts, {});
@@ -340,7 +340,7 @@ void Context::aim_at_hosts(const std::vector<net::HostPort>& hosts, const std::v
 }
 
 void Context::add_system(fleet::OtherSystem other) {
-    // Learnt of after a look, from a Lease: its cluster has no client yet.
+    // If the other system was found in a Lease after an observation, its cluster has no client yet.
     if (!two_systems_ && other.in_kubernetes() && !other.in_same_cluster()) wiring_.reset();
     other_ = std::move(other);
     two_systems_ = true;

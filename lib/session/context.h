@@ -108,10 +108,10 @@ class Context {
     bool uses_other_password(const fleet::Node& node) const;
     // What --password-stdin read; empty without it.
     const Secret& stdin_password() const { return from_stdin_; }
-    // With what the look logged in to the node, nullopt for nothing. Errors: its Secret was not read.
+    // The login that the observation used for the node; nullopt if none. Errors: its Secret was not read.
     Result<std::optional<redis::Login>> login(const fleet::Node& node);
 
-    // How the look spoke TLS to it; nullopt: not at all.
+    // The TLS options that the observation used for the node; nullopt without TLS.
     std::optional<net::TlsOptions> tls(const fleet::Node& node);
 
     // The certificate that its pod shows, in PEM form; empty where it was not read.

@@ -41,7 +41,7 @@ std::vector<redis::Request> questions_to_node(const Context& context) {
     return questions;
 }
 
-// Whoever writes to a paused master waits as one that waits for an element of a list. Valkey tells them apart.
+// Writers to a paused master count as blocked, like clients that wait for a list element. Valkey tells them apart.
 void see_waiting_clients(const redis::InfoFields& info, redis::NodeView& view) {
     const std::string reason = redis::text_of(info, "paused_reason");
     if (!reason.empty() && reason != "none") view.refuses_writes = "PAUSED";
@@ -82,7 +82,7 @@ Result<redis::SentinelView> first_sentinel_view(const std::vector<redis::Value>&
     return redis::parse_sentinel_view({replies.begin(), replies.begin() + std::ssize(redis::sentinel_view_requests())});
 }
 
-// A switch closes its clients' connections, and ours with them: who was cut off asks once more.
+// A switch closes client connections, including ours, so a call that was cut off is retried once.
 std::vector<fleet::Outcome> ask_patiently(Context& context, const std::vector<fleet::Call>& calls) {
     std::vector<fleet::Outcome> outcomes = context.ask(calls);
     std::vector<size_t> cut_off;

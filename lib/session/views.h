@@ -1,4 +1,4 @@
-// Asks the nodes of instances what they see; the answers as model/join takes them.
+// Reads the view of each node, in the form that model/join takes.
 #pragma once
 
 #include "fleet/node.h"
@@ -11,7 +11,7 @@ namespace redisctl {
 
 using Views = model::Answers;
 
-// Asks the nodes and Sentinels that have no view yet (those behind the last one), all at once. views[i] belongs to
+// Queries the nodes and Sentinels that have no view yet (those after the last view) in parallel. views[i] belongs to
 // instances[i].
 void ask_views(Context& context, std::vector<fleet::Instance>& instances, std::vector<Views>& views);
 

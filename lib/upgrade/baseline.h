@@ -12,7 +12,7 @@
 
 namespace redisctl {
 
-// Of all instances, in one more round to those who answered the look.
+// For all instances, with one more round trip to the nodes that have responded.
 std::vector<UpgradeState> upgrade_states(Context& context, std::span<const InstanceState> states);
 
 // The states of a file that `upgrade check --json` printed, by "namespace/instance". Errors: usage.

@@ -16,7 +16,7 @@ namespace {
 
 using changes::Check;
 
-// What is known to have run with the image that the set is to have.
+// The release that is known to have run with the set's target image.
 std::optional<redis::Release> release_of(const UpgradedSet& set, const std::optional<UpgradeRecord>& record) {
     const auto known = [&](const kube::PreviousSet& one) {
         return one.set == set.rollout.set.meta.name && one.image == set.image && !one.version.empty();
@@ -50,7 +50,7 @@ void check_sets_settled(const UpgradeQuestion& question, std::vector<Check>& che
     if (question.gates.empty()) return;
     for (const UpgradedSet& set : question.sets) {
         const kube::StatefulSet& one = set.rollout.set;
-        // Under OnDelete new settings wait for somebody who replaces the pods.
+        // Under OnDelete, new settings take effect only when the pods are replaced.
         const bool waits_for_us = question.replaces_all && set.rollout.strategy.find("OnDelete") != std::string::npos &&
                                   one.ready_replicas == one.replicas;
         const bool ok = one.settled() || waits_for_us;
@@ -78,7 +78,7 @@ Check rdb_version_check(const redis::Release& reader, const UpgradedSet& set, co
             ? ""
             : fmt::format("install {} as a separate instance, then restore the backup from before the upgrade: {}",
                           set.image, Hint("restore rdb", "BACKUP", "--instance", "NAME"))};
-    // A replica's volume can be emptied by hand, and what is not known may be known to somebody else.
+    // The user can empty a replica's volume by hand, and may know what redisctl could not determine.
     check.overridable = !master || !can;
     return check;
 }

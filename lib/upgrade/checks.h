@@ -1,4 +1,4 @@
-// What must hold before the image of an instance's servers is changed. Pure, save that the facts were gathered.
+// What must hold before the image of an instance's servers is changed. Pure, given the instance state.
 #pragma once
 
 #include "changes/plan/check.h"

@@ -9,9 +9,9 @@
 
 namespace redisctl {
 
-// `watched`: by Sentinels. Those promote no node of which they have not heard since it came back, and say so only when
-// they are told to: then it is tried again. How it ended is in the result. Errors: those of switch_master; conflict,
-// when the lock was lost; interrupted.
+// `watched`: by Sentinels. They promote no node that they have not reached since its restart, and report that only when
+// asked to promote, so the switch is retried. The outcome is in the result. Errors: those of switch_master; conflict,
+// if the lock was lost; interrupted.
 Result<changes::Report> switch_patiently(Context& context, failover::SwitchOptions options, bool watched,
                                          changes::TaskRun& parent, changes::ChangeObserver& observer);
 

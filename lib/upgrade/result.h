@@ -1,4 +1,4 @@
-// What a roll says of itself when it has ended: where every pod is, and both ways from there.
+// The result of a rolling update: the state of each pod, and the commands to continue or roll back.
 #pragma once
 
 #include "base/hint.h"
@@ -7,12 +7,12 @@
 
 namespace redisctl {
 
-// The same again; and back. With what --container and --image were.
+// The commands to continue and to roll back, with the original --container and --image.
 struct WaysOn {
     Hint on, back;
 };
 
-// The proof, the sentences and, where it stopped, the lines that go on.
+// Adds the proof, the summary and, if the update stopped, the next commands.
 void describe_roll(const RollJob& job, const WaysOn& ways, changes::OperationResult& operation);
 
 }  // namespace redisctl

@@ -219,7 +219,7 @@ class Roll {
         }
     }
 
-    // Before anybody is replaced: the controller knows the new template, and those that are through are as they should.
+    // Before replacing a pod, wait until the controller has seen the new template and the replaced pods are in sync.
     Result<void> steady(changes::TaskRun& run) {
         return wait_until(run, "some replaced pods are not yet in-sync replicas", [&]() -> std::string {
             for (const UpgradedSet& set : job_.sets)
@@ -280,8 +280,8 @@ class Roll {
         return {};
     }
 
-    // Charts that give out roles at every start make one of their pods a second master when it comes back while the
-    // master is away from it, and others follow it: they follow the master again, as `guard` would see to.
+    // If a chart assigns roles at every start, its home pod returns as a second master while the master is elsewhere,
+    // and other pods follow it. Attach them to the master again, as `guard` would.
     void attach_second_masters(changes::TaskRun& run) {
         const std::string home = model::home_pod(state(), state().system);
         if (!home.empty()) home_ = home;
@@ -295,7 +295,7 @@ class Roll {
                  .why = "Make the node a replica of the master again.",
                  .node = one.node,
                  .run = [&](changes::TaskRun&) { return guard::attach(context_.fleet(), state(), guard_, one); }});
-            // No chart is known to say so, and yet it starts as the master: it would do so again.
+            // No known chart makes this pod the master, but it started as one and would do so again.
             if (attached && one.was_master && home_.empty() && state().sentinels.empty()) home_ = one.node;
         }
     }

@@ -42,7 +42,7 @@ class Scale {
                         "you used --host or --sentinel", "on plain hosts, start the server with replicaof HOST PORT");
         for (const std::string& name : options_.overrides)
             if (name != operator_check) of_switch_.push_back(name);
-        // A slip of the pen is not to be found out in the middle.
+        // Reject a misspelled override before any change.
         std::vector<Check> none;
         TRY(failover::apply_overrides(none, of_switch_));
         TRY_ASSIGN(InstanceState state, observe::for_change(context_, failover::access_for({})));
@@ -57,7 +57,7 @@ class Scale {
         plan.checks = scale_checks(state, target_, options_);
         plan.notes = target_.notes;
         changes::Proposal proposal{.about = fmt::format("{} -> {} pods", target_.count, options_.count)};
-        // A switch away from a pod that goes announces it.
+        // The switch away from a pod that is removed already reports this.
         proposal.expected_findings = {"HOME_DRIFT"};
         proposal.describe = [this](changes::OperationResult& result) {
             result.achieved = achieved_;
@@ -178,7 +178,7 @@ class Scale {
         });
     }
 
-    // They find what is new by themselves, and forget nothing: what is gone counts as gone after a while.
+    // Sentinels discover new processes but forget none, and a removed one counts as gone only after a delay.
     Result<void> wait_for_sentinels(changes::TaskRun& run) {
         const Deadline end = Deadline::after(options_.patience);
         for (;;) {

@@ -1,5 +1,5 @@
-// More or fewer servers or Sentinels, by way of whoever owns their pods: a RedisFailover, a StatefulSet, a Deployment.
-// The master leaves a pod that goes before it goes, and the Sentinels forget what is gone.
+// Scales servers or Sentinels through the owner of their pods: a RedisFailover, a StatefulSet or a Deployment. Moves
+// the master off a pod before it is removed, and makes the Sentinels forget the removed pods.
 #pragma once
 
 #include "base/result.h"
@@ -23,8 +23,8 @@ struct ScaleOptions {
     Millis patience{300'000};            // until all pods are there, in sync and known
 };
 
-// What refuses it, or stops it, is in the result; the same again goes on from there. Errors: usage; those of the look
-// and of the survey; output's own.
+// A refusal or a failure is in the result; repeating the command resumes. Errors: usage; those of the observation and
+// the output.
 Result<changes::Ended> scale(Context& context, ScaleOptions options, changes::ChangeObserver& observer);
 
 }  // namespace redisctl

@@ -78,7 +78,7 @@ Result<kube::OwnerReference> workload_to_scale(const InstanceState& state, Scale
             return fail(no_owner(state, owner->relation(),
                                  "change the replica count in the owning resource: " + owner->edit()));
     std::map<std::string, kube::OwnerReference> workloads = workloads_running(state, what);
-    // Where the chart's master has a StatefulSet of its own it stays one.
+    // A chart's separate StatefulSet for the master keeps its single pod.
     if (workloads.size() > 1)
         for (const char* role : {"-master", "-primary"})
             std::erase_if(workloads, [&](const auto& workload) { return workload.first.ends_with(role); });
@@ -185,7 +185,7 @@ std::vector<changes::Check> scale_checks(const InstanceState& state, const Scale
     const int64_t scaled_sentinels = target.count_of(state, Scaled::sentinels);
     if (scaled_sentinels == 0) return out;
     const int64_t sentinels_left = std::ssize(state.sentinels) - scaled_sentinels + options.count;
-    int64_t quorum = 2;  // of less than two none can be missing
+    int64_t quorum = 2;  // fewer than two Sentinels tolerate no failure
     for (const SentinelState& sentinel : state.sentinels)
         if (sentinel.master) quorum = std::max(quorum, sentinel.master->quorum.value_or(0));
     failover::Verdicts(out, "quorum", {},

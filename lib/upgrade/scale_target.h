@@ -1,4 +1,4 @@
-// Whose number of pods is changed, and what has to hold for it.
+// The object to scale, and the checks for scaling it.
 #pragma once
 
 #include "base/result.h"
@@ -34,8 +34,7 @@ struct ScaleTarget {
     std::string name() const { return kind + " " + object; }
 };
 
-// Errors: refused, where the pods belong to nobody who counts them, or the Sentinels to the servers' pods; those of the
-// API.
+// Errors: refused, if the pods have no scalable owner, or the Sentinels run in the servers' pods; those of the API.
 Result<ScaleTarget> find_scale_target(kube::Client& client, const InstanceState& state, const ScaleOptions& options);
 
 std::vector<changes::Check> scale_checks(const InstanceState& state, const ScaleTarget& target,

@@ -37,7 +37,7 @@ Error operated_by(const kube::Owner& owner, bool keeps_image) {
             edit + risk, "OPERATOR"};
 }
 
-// The one that listens where the node is asked.
+// The container that listens on the node's port.
 Result<std::string> redis_container_of(const kube::Rollout& rollout, const std::string& wanted, uint16_t port) {
     std::vector<std::string> names, fit;
     for (const kube::Container& one : rollout.containers) {
@@ -169,7 +169,7 @@ bool is_upgraded(const std::vector<UpgradedSet>& sets, const kube::Pod& pod) {
     for (const UpgradedSet& set : sets) {
         if (set.rollout.set.meta.name != name) continue;
         const kube::Container* container = set.rollout.find(set.container);
-        // As the controller judges it: of the pod's image a webhook may have made another text.
+        // Compare revisions as the controller does, because a webhook may have rewritten the pod's image.
         return set.rollout.seen() && container != nullptr && container->image == set.image &&
                revision != pod.meta.labels.end() && revision->second == set.rollout.set.update_revision;
     }

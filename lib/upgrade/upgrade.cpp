@@ -95,7 +95,7 @@ class ImageChange {
   private:
     bool restarts() const { return options_.way == UpgradeWay::restart; }
 
-    // The line that goes on where a restart stopped.
+    // Adds the command that resumes a stopped restart.
     void name_those_left(std::vector<Error>& errors, const Hint& restart) {
         if (errors.empty() || !errors.front().hint.empty() || !job_.seen) return;
         Hint::Words left;
@@ -121,7 +121,7 @@ class ImageChange {
         const auto& ours = overridable_upgrade_checks();
         for (const std::string& name : options_.overrides)
             (std::ranges::count(ours, name) > 0 ? own_overrides_ : job_.overrides).push_back(name);
-        // A slip of the pen is not to be found out in the middle.
+        // Reject a misspelled override before any change.
         std::vector<Check> none;
         return failover::apply_overrides(none, job_.overrides);
     }
@@ -143,7 +143,7 @@ class ImageChange {
                           "its pods run different images", Hint("upgrade run", "--image", set.image), "UNFINISHED"});
             if (set.begun) continue;
             set.previous.operation = change_.id();
-            // Back from an upgrade that is over: where that came from is where this goes, also when it is asked again.
+            // The rollback of a finished upgrade targets its original image, also if the command is repeated.
             if (options_.way == UpgradeWay::back) set.previous.image = set.image;
         }
         TRY_ASSIGN(const std::set<std::string> chosen, chosen_nodes(state));
@@ -221,7 +221,7 @@ class ImageChange {
         return head;
     }
 
-    // Those of `upgrade check`, by all that can be found. Where an upgrade is not over they cannot hold.
+    // The checks of `upgrade check`, on a full observation. They cannot pass during an unfinished upgrade.
     Result<std::vector<changes::Check>> gates_before(const InstanceState& state, const UpgradeState& now) {
         if (begun_) return std::vector<changes::Check>{};
         TRY_ASSIGN(const Observation seen, examine(context_));
@@ -248,7 +248,7 @@ class ImageChange {
         return needed;
     }
 
-    // What would refuse the switch later is better known before anything is changed.
+    // Run the switch's checks now, so that a refusal comes before any change.
     static Result<void> look_at_switch(const InstanceState& state, const failover::SwitchOptions& wish,
                                        std::vector<Check>& checks) {
         TRY_ASSIGN(std::vector<Check> of_switch, failover::readiness_checks(state, wish));

@@ -1,5 +1,4 @@
-// `upgrade run`, `upgrade rollback` and `restart`: the same roll, to the image that is named, to the one of before, or
-// with the one that is there.
+// `upgrade run`, `upgrade rollback` and `restart`: one rolling update, to the given, the previous or the current image.
 #pragma once
 
 #include "base/result.h"
@@ -27,7 +26,7 @@ struct RollOptions {
     int64_t max_lag = 1 << 20;           // bytes; a replica that is further behind is not in sync
 };
 
-// What refuses it, or stops it, is in the result. Errors: usage; those of the look and of the survey; output's own.
+// A refusal or a failure is in the result. Errors: usage; those of the observation and the output.
 Result<changes::Ended> change_image(Context& context, RollOptions options, changes::ChangeObserver& observer);
 
 }  // namespace redisctl

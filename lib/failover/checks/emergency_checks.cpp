@@ -22,12 +22,11 @@ namespace {
 using redis::NodeView;
 using redis::Role;
 
-// A living master is heard this often at least: it acknowledges nothing to its replicas, but sends them what is
-// written, and a PING every repl-ping-replica-period, 10 s where nobody changed it. So silence beyond it proves
-// nothing, and having heard it just now everything.
+// A live master sends its replicas no acknowledgements, only writes and a PING every repl-ping-replica-period (10 s by
+// default). So traffic within this time proves that it runs, but a longer silence proves nothing.
 constexpr int64_t just_now = 2;
 
-// It speaks, but cannot serve: nobody can tell whether it ever will.
+// The server replies but cannot serve, and may never recover.
 bool speaks_only(const Error& error) {
     return error.reason == reasons::busy || error.reason == reasons::loading || error.reason == reasons::max_clients;
 }
@@ -44,13 +43,13 @@ const Error* master_error_reply(const InstanceState& state) {
     return replies ? &master->view.error() : nullptr;
 }
 
-// A pod that is being deleted is none of the instance any more, and its server may still serve.
+// A terminating pod no longer belongs to the instance, but its server may still serve clients.
 std::string leaving(const InstanceState& state) {
     if (!state.kubernetes || state.kubernetes->terminating.empty() || state.node(state.masters.current)) return {};
     return fmt::format("; {} is being deleted", fmt::join(state.kubernetes->terminating, ", "));
 }
 
-// Whose process lives, and serves nobody any more.
+// Describes a master that is running but has lost its role.
 std::string lost_sentence(const InstanceState& state) {
     const NodeView& view = *state.view_of(state.masters.current);
     return fmt::format("{} was restarted as a replica of {}:{}, and no other node became the master",
@@ -137,7 +136,7 @@ Evidence of_sentinel(const InstanceState& state, const SentinelState& sentinel) 
         return say(SaysDead::unknown, "it treats LOADING as a valid reply");
     if (redis::has_flag(flags, "disconnected"))
         return say(SaysDead::unknown, fmt::format("it reports the flags {}", flags));
-    // In tilt it calls nobody down, whatever it hears.
+    // In TILT mode, a Sentinel never reports a node as down.
     const std::optional<int64_t> silent = sentinel.master->ping_age_ms;
     if (silent && *silent >= 1'000 * (just_now + 1))
         return say(SaysDead::unknown,
@@ -146,7 +145,7 @@ Evidence of_sentinel(const InstanceState& state, const SentinelState& sentinel) 
     return say(SaysDead::no, fmt::format("it reports no problem (flags: {})", flags));
 }
 
-// What Kubernetes tells is as old as the kubelet's last report: it can say that a pod is gone, never that it lives.
+// Pod status is as old as the kubelet's last report: it can prove that a pod is gone, but not that it is running.
 std::vector<Evidence> of_kubernetes(const InstanceState& state) {
     std::vector<Evidence> evidence;
     const auto i = state.index_of(state.masters.current);
@@ -154,7 +153,7 @@ std::vector<Evidence> of_kubernetes(const InstanceState& state) {
     const NodeState& place = state.nodes[*i];
     if (const kube::Pod* pod = kube::pod_named(state.pods, place.pod)) {
         const std::string status = fmt::format("{}{}", pod->phase, pod->ready ? " and Ready" : ", not Ready");
-        // Unknown is what the API server says of a machine that it does not hear either.
+        // The phase is Unknown if the API server has lost contact with the machine too.
         const bool gone = pod->phase != "Unknown" && (place.not_running.has_value() || pod->phase != "Running");
         evidence.push_back({"pod/" + place.pod, gone ? SaysDead::yes : SaysDead::unknown,
                             gone && place.not_running ? place.not_running->message
@@ -220,7 +219,7 @@ void check_history(const InstanceState& state, const SwitchOptions& options, con
     history.hint("its data replaces that of all other nodes").warn(model::describe_data(*view));
 }
 
-// A replica that was restarted since does not know it any more, and has what was last saved.
+// A replica that has restarted since no longer knows the link's age, and has only its last saved data.
 void check_link_age(const Pair& pair, Checks& out) {
     const SwitchOptions& options = pair.options;
     const NodeState& node = pair.target;
@@ -237,7 +236,7 @@ void check_link_age(const Pair& pair, Checks& out) {
     age.good_if(*down <= limit, fmt::format("down for {} s", *down));
 }
 
-// A dead master lists nobody, and a replica does not know the others: one of them may have more.
+// Without the master, its other replicas cannot be discovered, and one of them may have more data.
 void check_other_replicas(const InstanceState& state, const SwitchOptions& options, const std::string& target,
                           Checks& out) {
     if (!options.one_host || is_master_emptied(state)) return;
@@ -268,7 +267,7 @@ void check_majority(const InstanceState& state, Checks& out) {
         .block(fmt::format("{} of {} respond", answering, known));
 }
 
-// An emergency sets it lower where it has to; who reads the plan should know.
+// An emergency failover lowers min-replicas-to-write if necessary, which the plan should show.
 void check_min_replicas(const InstanceState& state, const std::string& target, const NodeState& node, Checks& out) {
     Verdicts replicas(
         out, "min-replicas", target, "at most the number of remaining replicas",
@@ -282,7 +281,7 @@ void check_min_replicas(const InstanceState& state, const std::string& target, c
     replicas.warn_unless(*wanted <= others, fmt::format("{} required, {} remaining", *wanted, others));
 }
 
-// The pod is deleted first: where its kubelet is silent nobody would ever say that it is gone.
+// The pod is deleted first, and an unresponsive kubelet would never confirm the deletion.
 void check_old_pod(const InstanceState& state, const SwitchOptions& options, Checks& out) {
     if (!options.delete_old_pod || is_master_emptied(state)) return;
     const auto i = state.index_of(state.masters.current);
@@ -302,7 +301,7 @@ void check_old_pod(const InstanceState& state, const SwitchOptions& options, Che
     if (place.k8s_node.empty()) return machine.good_if(true, "it is not scheduled to a Kubernetes node");
     const auto found = state.kubernetes->k8s_nodes.find(place.k8s_node);
     if (found == state.kubernetes->k8s_nodes.end()) return machine.unknown("its Kubernetes node was not queried");
-    // A namespace's own account may not read it; that the pod is gone is waited for all the same.
+    // A namespaced account may not read Kubernetes nodes. The plan still waits until the pod is gone.
     if (!found->second && found->second.error().code == ErrorCode::forbidden)
         return machine.warn_unknown(found->second.error().message);
     if (!found->second) return machine.unknown(found->second.error());
@@ -369,7 +368,7 @@ Result<std::vector<Check>> emergency_checks(const InstanceState& state, const Sw
         if (check.verdict == Verdict::unknown && has_trait(check, CheckTrait::needs_clients))
             check.verdict = Verdict::warn;
     std::vector<std::string_view> names = overridable_checks();
-    // Where nobody else is left, one that was never to be the master is better than none.
+    // As a last resort, a replica with priority 0 is better than no master.
     names.push_back(check_names::target_priority);
     for (Check& check : checks)
         if (check.name == names.back()) check.overridable = true;

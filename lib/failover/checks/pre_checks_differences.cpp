@@ -31,7 +31,7 @@ void check_kind(const Pair& pair, const std::vector<Difference>& all, Difference
     same.warn(fmt::format("{}", fmt::join(texts, "; ")));
 }
 
-// Why a part of the inspection of the master or the target is missing; nullptr if both have it.
+// Why a fact about the master or the target is unknown; nullptr if it is known for both.
 template <typename Part>
 const Error* missing_part(const Pair& pair, model::Fact<Part> ProcessState::*part) {
     static const Error silent{ErrorCode::timeout, "the master or the target did not respond", {}, {}, {}};

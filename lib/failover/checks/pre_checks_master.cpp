@@ -36,7 +36,7 @@ void check_roles(const Pair& pair, Checks& out) {
         .good_if(selects_master(pair.state, pair.options.from), pair.master_name());
 }
 
-// A process that was restarted between the first look and now has lost its settings, and maybe its data.
+// A process that has restarted since the first observation has lost its settings, and maybe its data.
 void check_process(const std::string& name, const std::string& node, const Pair& pair, Checks& out) {
     Verdicts same(out, name, node, "not restarted since redisctl started",
                   "it has just restarted: run the command again");
@@ -82,13 +82,13 @@ void check_state(const Pair& pair, Checks& out) {
     else
         failover.good_if(view.failover_state == "no-failover", view.failover_state);
 
-    // Told only while SHUTDOWN waits for replicas (7.0 and later).
+    // Reported only while SHUTDOWN waits for replicas (7.0 and later).
     const auto shutdown = count_of(pair.master.info, "shutdown_in_milliseconds");
     Verdicts(out, "shutdown", pair.master_name(), "none running", "wait until the server has shut down")
         .good_if(!shutdown, shutdown ? fmt::format("shuts down within {}ms", *shutdown) : "none");
 }
 
-// Demoted, a writable one would go on acknowledging what its clients write, and nobody would ever have it.
+// A master that stays writable after its demotion would acknowledge writes that are never replicated.
 void check_read_only(const Pair& pair, Checks& out) {
     Verdicts read_only(out, "master-read-only", pair.master_name(), "read-only when it becomes a replica",
                        "run CONFIG SET replica-read-only yes on the master: otherwise it accepts writes as a replica, "
@@ -98,8 +98,7 @@ void check_read_only(const Pair& pair, Checks& out) {
     read_only.good_if(*value == "yes", *value == "yes" ? "read-only" : "writable");
 }
 
-// The way there takes its time too, a port-forward for one. Nothing is faster than the way, so the fastest answer of
-// any node stands for it.
+// Round trips include network latency, such as that of a port-forward. The fastest reply of any node estimates it.
 void check_latency(const Pair& pair, Checks& out) {
     Verdicts latency(out, "latency", pair.master_name(),
                      fmt::format("at most {} above the network latency", millis(slowest_answer)),

@@ -19,13 +19,13 @@ using redis::count_of;
 constexpr int64_t backlog_seconds = 10;
 constexpr int64_t spare_clients = 32;  // exporters, replicas and we ourselves
 
-// Valkey's own versions say nothing beside Redis's; it tells the Redis version that it speaks like.
+// Valkey and Redis versions are not comparable, but Valkey also reports the Redis version that it is compatible with.
 std::string comparable(const NodeState& node, bool same_server) {
     return same_server ? node.view->version : redis::text_of(node.info, "redis_version");
 }
 
-// The old master follows the new one afterwards: an older one does not understand a newer stream or snapshot for
-// certain. Upwards is how a system is upgraded.
+// The old master replicates from the new one afterwards, and an older version may not understand a newer stream or
+// snapshot. A switch to a newer version is the normal upgrade path.
 void check_version(const Pair& pair, Checks& out) {
     Verdicts version(out, check_names::version, pair.target_name, "not older than the master's", Hint("version"));
     if (!pair.master.view || !pair.target.view) return version.unknown("the master or the target does not respond");
@@ -63,7 +63,7 @@ void check_logins(const Pair& pair, Checks& out) {
          rules::login_repair(pair.target, pair.target_name));
 }
 
-// "save 3600 1 → (empty)" of each that differs; nullopt when one side did not tell.
+// "save 3600 1 → (empty)" for each setting that differs; nullopt if either side is unknown.
 std::optional<std::vector<std::string>> differences(const Pair& pair, const std::vector<const char*>& names) {
     std::vector<std::string> result;
     for (const char* name : names) {
@@ -148,7 +148,7 @@ void check_capacity(const Pair& pair, Checks& out) {
     const auto size = pair.target.view ? pair.target.view->backlog_size : std::nullopt;
     if (!rate || !size)
         backlog.warn_unknown(!rate ? "the write rate could not be measured" : "the server does not report the size");
-    else  // Costs copies, never a write: no reason to keep a failing master.
+    else  // Causes full resyncs but loses no write: no reason to keep a failing master.
         backlog.warn_unless(*size >= *rate * backlog_seconds,
                             fmt::format("{}, writes {}/s", bytes(*size), bytes(*rate)));
 
@@ -183,7 +183,7 @@ void check_settings(const Pair& pair, Checks& out) {
     std::erase_if(names,
                   [&](const char* name) { return !pair.master.find_setting(name) || !pair.target.find_setting(name); });
     const auto found = names.empty() ? std::nullopt : differences(pair, names);
-    // Shown so that nobody is surprised; not to know it is no reason to stay.
+    // This check is informational, so unknown settings do not block the switch.
     if (!found) return same.warn_unknown(why_not_compared(pair));
     same.warn_unless(found->empty(), join_or(*found, "no difference", "; "));
 }

@@ -16,16 +16,16 @@ namespace redisctl::failover {
 
 namespace {
 
-// A Sentinel promotes nobody whose INFO is older (redis src/sentinel.c sentinelSelectSlave: three periods, 30 s).
+// A Sentinel promotes no replica with an older INFO (redis src/sentinel.c sentinelSelectSlave: three periods, 30 s).
 constexpr int64_t info_at_most_ms = 30'000;
-// How much shorter a pause has to be than down-after-milliseconds; and shorter than this it is over before a Sentinel,
-// whose clock ticks ten times a second, has promoted in half of it.
+// The margin between a pause and down-after-milliseconds, and the shortest usable pause: a Sentinel, whose timer runs
+// at 10 Hz, must promote within half of it.
 constexpr int64_t pause_margin_ms = 500, shortest_pause_ms = 1'000;
 
-// Everybody of whom we know that he watches, by name or by what gives him away.
+// All Sentinels known to monitor the instance, by name or from indirect evidence.
 struct Watchers {
     std::set<std::string> found;
-    std::string unread;  // which node does not tell who is connected to it
+    std::string unread;  // a node whose clients could not be listed
 };
 
 Watchers watchers_of(const InstanceState& state) {
@@ -50,7 +50,7 @@ std::string named(const model::SentinelDetails& word) {
     return fmt::format("{}:{}", word.master.host, word.master.port.value_or(0));
 }
 
-// One of them is told to promote, and the others have to believe it.
+// One Sentinel is asked to promote, and the others must accept the result.
 void check_agreement(const InstanceState& state, Checks& out) {
     Verdicts agreement(out, "sentinel-agreement", {}, "all respond, and report the same master and epoch",
                        "see what each Sentinel reports: " + Hint("status"));
@@ -102,7 +102,7 @@ void check_calm(const InstanceState& state, Checks& out) {
     calm.block_if_any(troubles, "stable");
 }
 
-// Those that are known and do not answer us can hold another opinion for ever, and count against a majority.
+// Known Sentinels that do not respond may disagree indefinitely, and count against a majority.
 void check_ghosts(const InstanceState& state, Checks& out) {
     Verdicts ghosts(out, "sentinel-ghosts", {}, "all known Sentinels respond",
                     "remove Sentinels that are permanently gone: " + Hint("sentinel reset"));
@@ -177,7 +177,7 @@ void check_promotable(const Pair& pair, Checks& out) {
     promotable.block_if_any(troubles, "all");
 }
 
-// What the Sentinels tell a node in a failover, tried before anybody is fenced. The others are told by redisctl too.
+// Tests the commands of a Sentinel failover before any node is fenced. redisctl also reconfigures the other nodes.
 void check_orders(const Pair& pair, Checks& out) {
     const auto say = [&](const std::string& name, const NodeState& node) {
         Verdicts orders(
@@ -200,8 +200,8 @@ std::optional<int64_t> shortest_down_after(const InstanceState& state) {
     return down_after;
 }
 
-// A master that is paused does not take the Sentinels' PUBLISH, and behind it on the same connection their PING is not
-// answered either: after down-after-milliseconds they hold it for dead.
+// A paused master blocks the Sentinels' PUBLISH, and so the PING after it on the same connection. After
+// down-after-milliseconds they consider the master down.
 void check_hold(const Pair& pair, bool watched, Checks& out) {
     const std::optional<int64_t> down_after = shortest_down_after(pair.state);
     const int64_t pause = pair.options.timeout.count();
@@ -233,8 +233,8 @@ void check_hold(const Pair& pair, bool watched, Checks& out) {
 
 }  // namespace
 
-// Whatever is changed behind a Sentinel's back it changes again: half a minute later it had made a third node the
-// master (redis src/sentinel.c sentinelCheckSubjectivelyDown).
+// Sentinels override role changes that bypass them: one promoted a third node half a minute later (redis src/sentinel.c
+// sentinelCheckSubjectivelyDown).
 void check_no_sentinels(const InstanceState& state, Checks& out, std::string hint) {
     for (const SentinelState& sentinel : state.sentinels)
         if (sentinel.error() && sentinel.error()->code == ErrorCode::unauthenticated) hint = sentinel.error()->hint;

@@ -25,7 +25,7 @@ void check_other_nodes(const Pair& pair, Checks& out) {
     Verdicts others(out, "other-nodes", {}, "all respond",
                     "an unresponsive node could be a second master: fix or remove it first");
     std::vector<std::string> silent;
-    bool remembered = true;  // all of the silent ones: they may have been taken away long ago
+    bool remembered = true;  // applies to all silent nodes, which may have been removed long ago
     for (const NodeState& node : pair.state.nodes) {
         if (node.name == pair.master_name() || node.name == pair.target_name || node.view) continue;
         silent.push_back(fmt::format("{}: {}", node.name, node.view.error().message));
@@ -35,7 +35,7 @@ void check_other_nodes(const Pair& pair, Checks& out) {
     remembered ? others.warn_unless(silent.empty(), value) : others.good_if(silent.empty(), value);
 }
 
-// What is needed is known by engine; both are asked for what is left of the way when one of them fails in the middle.
+// The commands depend on the engine. Both nodes also need those that finish a switch which fails midway.
 std::vector<std::string_view> commands_for(const Pair& pair, bool master, Mode mode) {
     if (mode == Mode::emergency) return {"replicaof"};
     const bool fenced = pair.engine == engines::fenced || pair.engine == engines::sentinel;

@@ -53,7 +53,7 @@ class Borders {
     }
 
   private:
-    // Whom our Sentinels watch under which name, and who is connected to each node.
+    // Reads which nodes our Sentinels monitor under which name, and each node's clients.
     void ask() {
         std::vector<fleet::Call> calls;
         std::vector<size_t> sentinels, nodes;
@@ -166,7 +166,7 @@ class Borders {
         views_.nodes.erase(views_.nodes.begin() + static_cast<std::ptrdiff_t>(i));
     }
 
-    // Under which name other Sentinels watch it, and where one is: each says so on the node itself.
+    // Reads the foreign Sentinels' master name and one of their addresses from the hello messages on the node.
     void find_names() {
         std::vector<const fleet::Node*> nodes;
         std::vector<fleet::Stranger*> watched;
@@ -198,7 +198,7 @@ class Borders {
     Views& views_;
     std::vector<Ties> ties_;
     std::set<size_t> empty_;                   // nodes without a key
-    std::set<std::string> known_, sentinels_;  // whom ours know as others; ours
+    std::set<std::string> known_, sentinels_;  // the peers that our Sentinels list; our Sentinels
 };
 
 }  // namespace

@@ -9,9 +9,8 @@
 
 namespace redisctl::observe {
 
-// Takes those who belong to another system out of the instance's nodes, to instance.strangers: nobody changes them, and
-// no hint names them. `named`: so many nodes, the first, were named by the user. Where all answers are of one history
-// with one master nobody is asked anything more.
+// Moves foreign nodes to instance.strangers, so that no change or hint targets them. The first `named` nodes were given
+// by the user. Sends no requests if all replies show one history and one master.
 void set_strangers_apart(Context& context, fleet::Instance& instance, Views& views, size_t named);
 
 }  // namespace redisctl::observe

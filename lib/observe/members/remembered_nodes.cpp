@@ -28,8 +28,8 @@ std::optional<net::HostPort> address_of(const redis::Remembered& told, const fle
     return as_we_see(told.host, told.port, speaker);
 }
 
-// The master's address that most of the Sentinels watch; nullopt where they are of several minds. One that watches
-// another system's master leads to that one's nodes.
+// The master address that most Sentinels monitor; nullopt if there is no such address. A Sentinel that monitors another
+// system's master would add that system's nodes.
 std::optional<net::HostPort> watched_by_most(const fleet::Instance& instance, const Views& views,
                                              const std::string& name) {
     std::vector<net::HostPort> watching;
@@ -51,7 +51,7 @@ bool has_master(const Views& views) {
 
 void RememberedNodes::add_to(fleet::Instance& instance, Views& views) {
     ask_sentinels(instance, views);
-    // A living master knows its replicas, and Sentinels know more than an old journal.
+    // A live master knows its replicas, and Sentinels know more than an old journal.
     const bool watched = std::ranges::any_of(views.sentinels, [](const auto& view) { return view.has_value(); });
     if (!watched && !has_master(views)) read_journals(instance, views);
     if (!watched && has_master(views)) add_returned_master(instance, views);
@@ -129,7 +129,7 @@ void RememberedNodes::ask_sentinels(fleet::Instance& instance, Views& views) {
         Result<redis::SentinelView>& view = answers.front().sentinels[i];
         fleet::Node& sentinel = others.front().sentinels[i];
         const redis::SentinelMaster* master = view ? watched_master(*view, names.front()) : nullptr;
-        // One that watches somebody else under this name is of another system.
+        // A Sentinel that monitors a different master under this name belongs to another system.
         if (master == nullptr || !master->port ||
             !any_known_as(instance.nodes, as_we_see(master->host, master->port, sentinel)) ||
             !run_ids.insert(view->run_id).second)

@@ -19,13 +19,13 @@ namespace {
 
 using redis::Role;
 
-// A link that was cut for so long shall find the missing bytes: pods are made anew in about a minute.
+// The backlog should cover a disconnection this long: replacing a pod takes about a minute.
 constexpr int64_t least_backlog_seconds = 60;
-// Of the memory that there is. Above, the next burst is too much.
+// A fraction of the available memory. Above it, the next burst may not fit.
 constexpr double nearly_full = 0.9;
 // An empty server is up again within that.
 constexpr int64_t quick_restart_ms = 1'000;
-// Since its master last heard a replica. It is told every second; the charts' guide calls 10 s an alarm, 30 s a fault.
+// Seconds since a replica's last ACK, which it sends every second. The charts' guide calls 10 s an alarm, 30 s a fault.
 constexpr int64_t lag_alarm = 10, lag_fault = 30;
 
 class Examination {
@@ -82,7 +82,7 @@ class Examination {
                                  error.message),
                      error.hint);
         }
-        // Nobody else becomes the master while it restarts, and all copy what it comes back with.
+        // No failover happens during its restart, so all replicas resync from whatever data it returns with.
         const bool comes_back_as_master =
             state_.sentinels.empty() ? !model::decided_elsewhere(state_.system) : slow_to_notice();
         if (is_master(i) && persists(state_.nodes[i]) == false)
@@ -122,7 +122,8 @@ class Examination {
                         out_.command("bgsave", "--node", name(i), "--until-done")));
     }
 
-    // A node that saves can take over. Where none does, all are to; until the first save a crash still empties them.
+    // A node with persistence can take over. If none has it, enable it on all; a crash before the first save still
+    // empties them.
     std::string line_that_saves(size_t i) const {
         if (std::ranges::any_of(state_.nodes,
                                 [](const NodeState& node) { return node.view && persists(node) != false; }))
@@ -200,8 +201,8 @@ class Examination {
         return pod->second->containers.size() == 1 ? pod->second->containers.front().memory_limit : std::nullopt;
     }
 
-    // A counter of the server's whole life (or since CONFIG RESETSTAT): what it told of before this survey can be long
-    // over, as the last switch is, and alarms nobody.
+    // A counter since the server's start or CONFIG RESETSTAT. Events before this observation, such as the last switch,
+    // may be long past and raise no alarm.
     struct Count {
         int64_t now = 0, before = 0;
         bool grows() const { return now > before; }
@@ -239,7 +240,7 @@ class Examination {
         const redis::NodeView &own = *state_.nodes[i].view, &theirs = *state_.nodes[*master].view;
         // On the same history with its link up it is only behind.
         if (own.loading == true || (own.link_up == true && model::same_history(own, theirs))) return;
-        if (is_in_full_resync(state_, name(i))) return;  // what it is to hold is on its way
+        if (is_in_full_resync(state_, name(i))) return;  // its data is still being transferred
         const int64_t keys = redis::count_keys(state_.nodes[i].info);
         const int64_t all = redis::count_keys(state_.nodes[*master].info);
         if (keys == 0 && all > 0)

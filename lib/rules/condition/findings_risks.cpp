@@ -10,7 +10,7 @@ namespace redisctl::rules {
 
 namespace {
 
-// Of the Sentinels' settings the longest: what one of them waits for before it calls the master down.
+// The longest time that any Sentinel waits before it reports the master as down.
 std::optional<int64_t> seconds_until_noticed(const InstanceState& state) {
     int64_t longest = 0;
     for (const SentinelState& sentinel : state.sentinels)

@@ -76,7 +76,7 @@ std::string owner_of_password(const ProcessState& target, const Secret& password
     return {};
 }
 
-// Without the users, the logins that a survey has tried are the evidence.
+// If the users are unknown, the logins that the measurements have tried are the evidence.
 bool tried_login_failed(const InspectedLink& at) {
     const bool is_standby = at.link.state == LinkState::standby;
     const LinkEnd &replica = is_standby ? at.link.to : at.link.from, &master = is_standby ? at.link.from : at.link.to;
