@@ -7,8 +7,8 @@
 #include "migrate/explanation.h"
 #include "observe/left_changes.h"
 #include "observe/lost_data.h"
+#include "observe/observe.h"
 #include "observe/operators.h"
-#include "observe/roles.h"
 #include "observe/trends.h"
 #include "report/answer.h"
 #include "report/instance_fields.h"
@@ -31,7 +31,7 @@ struct NamedInstances {
 
 Result<Observation> observe_status(Context& context) {
     context.reads_stalls = true;
-    TRY_ASSIGN(Observation seen, observe::roles(context, observe::Extras::routes));
+    TRY_ASSIGN(Observation seen, observe::observe(context, {observe::Depth::members}));
     TRY(observe::look_for_operator(context, seen.instances));
     TRY(diagnose_trouble(context, seen));
     observe::add_lost_data_findings(context, seen);

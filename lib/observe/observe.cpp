@@ -9,6 +9,7 @@
 #include "observe/sentinel_group.h"
 #include "observe/sentinels.h"
 #include "redis/client_list.h"
+#include "redis/statistics.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -24,6 +25,7 @@ constexpr Millis measurement_timeout{15'000};
 
 Result<Observation> read_roles(Context& context, const Options& options) {
     if (options.scope == Scope::one) return roles_of_one(context);
+    if (options.depth == Depth::members) return roles(context, Extras::routes);
     return roles(context, options.depth == Depth::measurements ? Extras::everything : Extras::none);
 }
 
@@ -32,6 +34,10 @@ Result<Observation> read_roles_again(Context& context, const Options& options, c
     seen.outdated.insert(seen.outdated.begin(), before.instances.begin(), before.instances.end());
     seen.outdated.insert(seen.outdated.begin(), before.outdated.begin(), before.outdated.end());
     return seen;
+}
+
+bool has_no_subscriber(const redis::NodeView& view) {
+    return view.statistics && redis::count_of(view.statistics->info, "pubsub_channels") == 0;
 }
 
 bool may_have_sentinel(const fleet::Outcome& outcome) {
@@ -46,22 +52,24 @@ bool may_have_sentinel(const fleet::Outcome& outcome) {
 
 // On plain hosts without --sentinel, the Sentinels are found by their hello messages. Listening takes 2.5 s, so it is
 // done only if one is connected. True if the context has new Sentinels.
-Result<bool> discover_sentinels(Context& context, const Observation& seen, Scope scope) {
+Result<bool> discover_sentinels(Context& context, const Observation& seen, const Options& options) {
     if (context.in_kubernetes() || !context.globals().sentinels.empty()) return false;
     const InstanceState& state = seen.state();
     std::vector<const fleet::Node*> nodes;
     std::vector<fleet::Call> calls;
     for (const NodeState& node : state.nodes) {
         if (!node.view || !node.pod.empty()) continue;
+        // This saves `status` a round trip: a working Sentinel is always subscribed.
+        if (options.depth == Depth::members && has_no_subscriber(*node.view)) continue;
         nodes.push_back(&node);
         calls.push_back({&node, {{"CLIENT", "LIST", "TYPE", "normal"}, {"PUBSUB", "NUMSUB", "__sentinel__:hello"}}});
     }
     TRY_ASSIGN(const auto outcomes, context.fleet().exec_unless_interrupted(calls, Deadline::after(round_timeout)));
     if (std::ranges::none_of(outcomes, may_have_sentinel)) return false;
     // A report keeps the name that `status` and backups use for the same flags.
-    if (scope == Scope::all) context.aim_at_instance("", "", state.name);
+    if (options.scope == Scope::all) context.aim_at_instance("", "", state.name);
     TRY_ASSIGN(const bool heard, hear_sentinels(context, nodes, seen.found.inventory.instances.front().sentinels));
-    if (heard || scope != Scope::with_sentinels) return heard;
+    if (heard || options.scope != Scope::with_sentinels) return heard;
     return fail(ErrorCode::not_found, "Sentinels are connected, but their addresses are unknown",
                 "no hello message was received; your user may not be allowed to subscribe",
                 Hint::again("--sentinel", "HOST:26379"));
@@ -69,7 +77,7 @@ Result<bool> discover_sentinels(Context& context, const Observation& seen, Scope
 
 Result<Observation> read_roles_with_sentinels(Context& context, const Options& options) {
     TRY_ASSIGN(Observation seen, read_roles(context, options));
-    TRY_ASSIGN(const bool discovered, discover_sentinels(context, seen, options.scope));
+    TRY_ASSIGN(const bool discovered, discover_sentinels(context, seen, options));
     if (!discovered) return seen;
     TRY_ASSIGN(seen, read_roles_again(context, options, seen));
     const auto was_read = [](const SentinelState& sentinel) { return sentinel.view.has_value(); };
@@ -164,6 +172,7 @@ Result<Observation> observe(Context& context, const Options& options) {
     if (options.depth == Depth::roles) return read_roles(context, options);
     constexpr int max_attempts = 3;
     TRY_ASSIGN(Observation seen, read_roles_with_sentinels(context, options));
+    if (options.depth == Depth::members) return seen;
     for (int attempt = 1;; attempt++) {
         if (options.scope == Scope::with_sentinels && std::ranges::all_of(seen.instances, has_no_sentinel))
             return fail(no_sentinel_found(context, seen));

@@ -14,7 +14,8 @@ namespace redisctl::observe {
 // Each depth includes the ones before it.
 enum class Depth {
     roles,         // one round trip
-    details,       // Sentinels that were not named; settings, users, clients and permissions
+    members,       // Sentinels that were not named, and where proxies lead
+    details,       // settings, users, clients and permissions
     measurements,  // logins between the nodes, the growth of offsets, and Kubernetes objects
     preflight,     // latency, and the caller's permissions in Kubernetes
 };

@@ -19,7 +19,7 @@ class Observation(Changing):
 
     def test_sentinels_are_found_from_the_master_alone(self):
         master = self.start_instance(SAVES, quorum=5, down_after=30_000).master
-        for command in ("doctor", "sentinel check"):
+        for command in ("status", "doctor", "sentinel check"):
             answer = self.ask(command, master)
             self.assertEqual(answer.code, 1, answer)
             self.assertIn("SENTINEL_NO_QUORUM", [finding["code"] for finding in answer.document["findings"]], answer)
