@@ -66,15 +66,16 @@ using MoreGates = std::function<Gates(const InstanceState&, const UpgradeState&,
 
 // Prints the gates that `check` and `verify` have in common, and then the command's own.
 Result<ExitCode> judge(Context& context, const UpgradeOptions& options, std::string_view kind, const MoreGates& more) {
-    TRY_ASSIGN(const Observation examined, examine(context));
-    const Observation& seen = examined;
+    TRY_ASSIGN(const Observation seen, examine(context));
     const std::vector<UpgradeState> snapshots = upgrade_states(context, seen.instances);
     output::Document document(std::string(kind), context.kube_context());
     bool all = true;
     for (size_t i = 0; i < seen.instances.size(); i++) {
         const InstanceState& state = seen.instances[i];
         std::vector<changes::Check> gates = gates_of_any_time(state, snapshots[i], options.max_lag);
-        for (changes::Check& gate : more(examined.instances[i], snapshots[i], gates)) gates.push_back(std::move(gate));
+        for (changes::Check& gate : more(state, snapshots[i], gates)) gates.push_back(std::move(gate));
+        for (const Finding& finding : state.findings)
+            if (finding.code == "CONDITION_UNKNOWN") document.add_finding(finding);
         all = add(document, state, snapshots[i], gates) && all;
     }
     TRY(context.output().print(document));

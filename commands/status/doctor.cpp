@@ -30,10 +30,10 @@ struct Area {
 };
 
 std::vector<Area> areas_of(const InstanceState& state, bool services_known) {
-    const bool all_answer = std::all_of(state.nodes.begin(), state.nodes.end(),
-                                        [](const NodeState& node) { return node.view.has_value(); });
-    const bool sentinels_answer =
-        std::ranges::all_of(state.sentinels, [](const auto& sentinel) { return sentinel.view.has_value(); });
+    const bool all_answer = !state.nodes.empty() && std::ranges::none_of(state.nodes, &NodeState::error);
+    const bool sentinels_answer = std::ranges::all_of(state.sentinels, [](const SentinelState& sentinel) {
+        return sentinel.view && (!sentinel.master || sentinel.master->memory);
+    });
     std::vector<Area> areas;
     for (const rules::FindingCode& code : rules::finding_codes()) {
         const bool services = code.about == "Services", sentinels = code.about == "Sentinels";

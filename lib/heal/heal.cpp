@@ -37,6 +37,8 @@ class Heal {
     Result<Healed> run() {
         TRY_ASSIGN(InstanceState state, observe::for_change(context_, access_for({})));
         change_.examined(state);
+        if (const auto unread = no_node_read(state); unread && state.nodes.empty())
+            return Healed{change_.refuse(*unread), {}};
         if (const Error* denied = denied_everywhere(state)) return fail(*denied);
         LiveInstanceClient client(context_.loop(), context_.fleet(), state, context_.client());
         TRY_ASSIGN(const HealInput input, gather_input(client, state));

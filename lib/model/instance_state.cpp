@@ -108,9 +108,12 @@ const Error* denied_everywhere(const InstanceState& state) {
 }
 
 std::optional<Error> no_node_read(const InstanceState& state) {
-    const auto was_read = [](const NodeState& node) { return node.view.has_value(); };
-    if (state.nodes.empty() || std::ranges::any_of(state.nodes, was_read)) return std::nullopt;
-    const Error& error = state.nodes.front().view.error();
+    const auto was_read = [](const auto& process) { return process.view.has_value(); };
+    if (std::ranges::any_of(state.nodes, was_read)) return std::nullopt;
+    // Without a node, it is the Sentinels that should have named one.
+    if (state.nodes.empty() && (state.sentinels.empty() || std::ranges::any_of(state.sentinels, was_read)))
+        return std::nullopt;
+    const Error& error = state.nodes.empty() ? state.sentinels.front().view.error() : state.nodes.front().view.error();
     std::string hint = error.hint.empty() ? Hint("status").text() : error.hint;
     return Error{ErrorCode::refused, fmt::format("cannot determine which node of {} is the master", state.name),
                  "no node could be read: " + error.message, std::move(hint), "NO_MASTER"};

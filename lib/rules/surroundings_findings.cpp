@@ -50,13 +50,17 @@ void about_sentinels(Findings& out, const InstanceState& state) {
     // A failover needs the quorum to see the master down, and a majority of all Sentinels ever known to choose who
     // leads it.
     auto needed = std::max(quorum.value_or(0), known / 2 + 1);
+    // On plain hosts, the other Sentinels are known only from a Sentinel's list of peers.
+    const auto lists_peers = [](const SentinelState& sentinel) { return sentinel.master && sentinel.master->memory; };
+    const bool may_have_unasked =
+        state.ns.empty() && std::ssize(state.sentinels) < known && std::ranges::none_of(state.sentinels, lists_peers);
     if (known > 0 && known < answered && known < needed)
         out.add(Severity::critical, "SENTINEL_NO_QUORUM", "",
                 fmt::format("{} Sentinels respond, but none lists more than {} (including itself): a failover needs {} "
                             "Sentinels that have discovered each other",
                             answered, known, needed),
                 hint);
-    else if (known > 0 && answered < needed)
+    else if (known > 0 && answered < needed && !may_have_unasked)
         out.add(Severity::critical, "SENTINEL_NO_QUORUM", "",
                 fmt::format("only {} of {} Sentinels respond, and a failover needs {}", answered, known, needed), hint);
     if (const NodeState* barred = answered > 0 ? barred_by_priority(state) : nullptr)

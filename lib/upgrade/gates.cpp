@@ -47,6 +47,7 @@ std::vector<changes::Check> gates_of_any_time(const InstanceState& state, const 
     for (const auto& [node, version] : now.versions) versions.insert(version.empty() ? "unknown" : version);
     size_t replicas = 0, linked = 0;
     std::optional<int64_t> lag = 0;  // the largest: a Ready pod need not have caught up
+    if (state.nodes.empty()) lag.reset();
     for (const NodeState& node : state.nodes) {
         if (node.name == state.masters.agreed) continue;
         replicas++;

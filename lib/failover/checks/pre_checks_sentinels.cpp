@@ -81,9 +81,16 @@ void check_quorum(const InstanceState& state, Checks& out) {
     Verdicts quorum(out, check_names::sentinel_quorum, {}, "SENTINEL CKQUORUM succeeds on every Sentinel",
                     "start the missing Sentinels first: without them there is no automatic failover");
     std::vector<std::string> troubles;
-    for (const SentinelState& sentinel : state.sentinels)
-        if (sentinel.details && !sentinel.details->quorum)
-            troubles.push_back(fmt::format("{}: {}", sentinel.name, shown(sentinel.details->quorum.error())));
+    const Error* denied = nullptr;
+    for (const SentinelState& sentinel : state.sentinels) {
+        if (!sentinel.details || sentinel.details->quorum) continue;
+        const Error& error = sentinel.details->quorum.error();
+        if (error.code == ErrorCode::forbidden)
+            denied = &error;
+        else
+            troubles.push_back(fmt::format("{}: {}", sentinel.name, shown(error)));
+    }
+    if (troubles.empty() && denied != nullptr) return quorum.unknown(*denied);
     quorum.block_if_any(troubles, "OK");
 }
 
@@ -236,8 +243,11 @@ void check_hold(const Pair& pair, bool watched, Checks& out) {
 // Sentinels override role changes that bypass them: one promoted a third node half a minute later (redis src/sentinel.c
 // sentinelCheckSubjectivelyDown).
 void check_no_sentinels(const InstanceState& state, Checks& out, std::string hint) {
-    for (const SentinelState& sentinel : state.sentinels)
-        if (sentinel.error() && sentinel.error()->code == ErrorCode::unauthenticated) hint = sentinel.error()->hint;
+    for (const SentinelState& sentinel : state.sentinels) {
+        if (sentinel.details) continue;
+        const Error& error = sentinel.details.error();
+        if (error.code == ErrorCode::unauthenticated || error.code == ErrorCode::forbidden) hint = error.hint;
+    }
     Verdicts watching(out, check_names::sentinels, {}, "no Sentinel monitors the master", std::move(hint));
     const Watchers watchers = watchers_of(state);
     const auto& found = watchers.found;

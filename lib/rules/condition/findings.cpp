@@ -39,12 +39,16 @@ class Examination {
                 about_late_silence(i);
                 continue;
             }
+            about_unread_facts(state_.nodes[i]);
             about_persistence(i);
             about_memory(i);
             about_refusals(i);
             about_replica(i);
             about_lag(i);
         }
+        for (const SentinelState& sentinel : state_.sentinels)
+            if (sentinel.master && sentinel.group.error)
+                add_unknown(sentinel.name, "replicas and peers", *sentinel.group.error);
         about_backlog();
         find_early_warnings(out_, state_);
         find_about_risks(out_, state_, around_);
@@ -63,6 +67,19 @@ class Examination {
         return redis::count_of(state_.nodes[i].info, key);
     }
 
+    void add_unknown(const std::string& process, std::string_view what, const Error& error) {
+        out_.add(
+            Severity::info, "CONDITION_UNKNOWN", process,
+            fmt::format("the {} of {} could not be read ({}), so they were not checked", what, process, error.message),
+            error.hint);
+    }
+
+    void about_unread_facts(const NodeState& node) {
+        const bool has_users = model::at_least(node.view->version, "6.0") == true;
+        if (!node.settings) add_unknown(node.name, "settings", node.settings.error());
+        if (!node.users && has_users) add_unknown(node.name, "ACL users", node.users.error());
+    }
+
     // No other finding reports a node that answered the first round.
     void about_late_silence(size_t i) {
         if (!state_.nodes[i].first_view) return;
@@ -75,13 +92,6 @@ class Examination {
     std::string memory_hint(size_t i) const { return more_memory_hint(out_, state_, state_.nodes[i]); }
 
     void about_persistence(size_t i) {
-        if (!state_.nodes[i].settings) {
-            const Error& error = state_.nodes[i].settings.error();
-            out_.add(Severity::info, "CONDITION_UNKNOWN", name(i),
-                     fmt::format("the settings of {} could not be read ({}), so they were not checked", name(i),
-                                 error.message),
-                     error.hint);
-        }
         // No failover happens during its restart, so all replicas resync from whatever data it returns with.
         const bool comes_back_as_master =
             state_.sentinels.empty() ? !model::decided_elsewhere(state_.system) : slow_to_notice();

@@ -1,0 +1,136 @@
+"""What a server does not let redisctl read is unknown. It is never taken for "none" or "fine"."""
+import json
+import re
+
+from changing import Changing
+from ports import free_port
+
+USER, PASSWORD = "ops", "of-the-operator"
+# Sent by replicas and by the test itself, or needed to log in.
+NO_READS = {"auth", "hello", "replconf", "config|resetstat"}
+
+
+class Unreadable(Changing):
+    def prepare(self, **how):
+        self.instance = self.start_instance("save 3600 1", down_after=30_000, **how)
+        self.nodes = [self.instance.master, *self.instance.replicas]
+        self.instance.master.command("SET", "one", "1")
+        self.set_rules("on", f">{PASSWORD}", "~*", "&*", "+@all")
+        for replica in self.instance.replicas:
+            replica.wait_linked()
+
+    def set_rules(self, *rules):
+        for node in self.nodes:
+            node.command("ACL", "SETUSER", USER, *rules)
+
+    def connect_as_a_user_that_the_replicas_lack(self):
+        self.instance.master.command("ACL", "SETUSER", "shop", "on", ">of-the-shop", "~*", "+@all")
+        self.enterContext(self.instance.master.client()).command("AUTH", "shop", "of-the-shop")
+
+    def ask(self, command, *arguments):
+        self.answer = self.start(command, *arguments, "--user", USER, nodes=self.nodes[:1], env={"REDISCLI_AUTH": PASSWORD}).finish()
+        document, _ = json.JSONDecoder().raw_decode(self.answer.out)  # a refused dry run prints the result after the plan
+        return document
+
+
+class EachReadIsDenied(Unreadable):
+    """A command still reports each problem, or says that something is unknown."""
+
+    def verdict(self, command):
+        document = self.ask(*command)
+        problems = {finding["code"] for finding in document.get("findings", []) if finding["severity"] != "info"}
+        problems |= {check["name"] for check in document.get("checks", []) if check["verdict"] == "block"}
+        problems |= {gate["gate"] for item in document.get("items", []) for gate in item.get("gates", []) if not gate["ok"]}
+        steps = {step["id"] for step in document.get("steps", [])}
+        return problems or steps, len(re.findall("NOPERM|UNKNOWN|unknown|no node could be read", self.answer.out + self.answer.err))
+
+    def check_each_read(self, *command):
+        self.instance.master.command("CONFIG", "RESETSTAT")
+        expected, usual_unknowns = self.verdict(command)
+        self.assertTrue(expected, self.answer)
+        reads = {name.removeprefix("cmdstat_") for name in self.instance.master.info("commandstats")} - NO_READS
+        self.assertGreater(len(reads), 5)
+        for read in sorted(reads):
+            with self.subTest(read):
+                self.set_rules("+@all", f"-{read}")
+                found, unknowns = self.verdict(command)
+                if unknowns <= usual_unknowns:
+                    self.assertEqual(expected - found, set(), self.answer)
+
+    def prepare_unfit_replica(self):
+        self.prepare(sentinels=0, replicas=1)
+        self.connect_as_a_user_that_the_replicas_lack()
+        self.instance.replicas[0].command("CONFIG", "SET", "maxmemory", "100kb")
+
+    def test_doctor(self):
+        self.prepare_unfit_replica()
+        self.check_each_read("doctor")
+
+    def test_upgrade_check(self):
+        self.prepare_unfit_replica()
+        self.check_each_read("upgrade check")
+
+    def test_failover(self):
+        self.prepare_unfit_replica()
+        self.check_each_read("failover", "--dry-run")
+
+    def test_resync_replica(self):
+        self.prepare(sentinels=0, replicas=1)
+        self.instance.replicas[0].command("REPLICAOF", "127.0.0.1", free_port())
+        self.check_each_read("resync-replica", *self.hosts(self.instance.replicas), self.instance.replicas[0].address, "--dry-run")
+
+    def test_heal(self):
+        self.prepare(sentinels=0)
+        self.instance.replicas[0].command("REPLICAOF", "NO", "ONE")
+        self.instance.replicas[0].command("SET", "own", "1")
+        self.check_each_read("heal", *self.hosts(self.instance.replicas), "--dry-run")
+
+
+class ClientList(Unreadable):
+    def test_a_missing_user_may_have_clients(self):
+        self.prepare(sentinels=0)
+        self.connect_as_a_user_that_the_replicas_lack()
+        self.set_rules("-client|list")
+        verdicts = {check["name"]: check["verdict"] for check in self.ask("failover", "--dry-run")["checks"]}
+        self.assertEqual(verdicts["users"], "block", self.answer)
+
+    def test_sentinels_are_found_without_it(self):
+        self.prepare(sentinels=1, quorum=2)
+        self.set_rules("-client|list")
+        self.assertIn("SENTINEL_NO_QUORUM", [finding["code"] for finding in self.ask("doctor")["findings"]], self.answer)
+
+
+class Settings(Unreadable):
+    def test_a_memory_limit_is_known_from_info(self):
+        self.prepare(sentinels=0)
+        full, other = self.instance.replicas
+        full.command("CONFIG", "SET", "maxmemory", "100kb", "replica-priority", "1")
+        full.command("ACL", "SETUSER", USER, "-config")
+        self.assertEqual(self.ask("failover", "--dry-run")["to"], other.address, self.answer)
+
+
+class Sentinels(Unreadable):
+    def deny(self, subcommand):
+        self.prepare()
+        for sentinel in self.instance.sentinels:
+            sentinel.command("ACL", "SETUSER", "default", f"-sentinel|{subcommand}")
+        return self.instance.flags(self.instance.sentinels[0])
+
+    def test_an_unreadable_list_of_peers_is_no_lost_quorum(self):
+        document = self.ask("doctor", *self.deny("sentinels"))
+        codes = {finding["code"] for finding in document["findings"]}
+        self.assertEqual(codes & {"CONDITION_UNKNOWN", "SENTINEL_NO_QUORUM"}, {"CONDITION_UNKNOWN"}, self.answer)
+        self.assertIn(("Sentinels", "unknown"), [(area["area"], area["verdict"]) for area in document["items"][0]["areas"]], self.answer)
+
+    def test_a_denied_quorum_check_is_unknown(self):
+        checks = self.ask("failover", "--dry-run", *self.deny("ckquorum"))["checks"]
+        self.assertIn(("sentinel-quorum", "unknown"), [(check["name"], check["verdict"]) for check in checks], self.answer)
+
+    def test_nothing_is_stated_about_nodes_that_no_sentinel_has_named(self):
+        address = f"127.0.0.1:{free_port()}"
+        item, = self.start("doctor", "--sentinel", address).finish().document["items"]
+        self.assertNotIn("ok", [area["verdict"] for area in item["areas"]])
+        for command in ("failover", "heal"):
+            answer = self.start(command, "--sentinel", address, "--yes").finish()
+            self.assertEqual(answer.code, 6, answer)
+            self.assertIn("no node could be read", answer.out, answer)
