@@ -162,6 +162,7 @@ TEST_CASE("Sentinels are witnesses, and their systems are left to them") {
     sentinel.name = "redis-sentinel-0";
     sentinel.master_node = "redis-0";
     sentinel.view.emplace();
+    sentinel.details = fail(ErrorCode::timeout, "no reply");
     sentinel.master.emplace();
     const auto says = [&](const std::string& flags) {
         sentinel.master->flags = flags;
@@ -175,8 +176,8 @@ TEST_CASE("Sentinels are witnesses, and their systems are left to them") {
           "redis-sentinel-0 unknown: it reports the flags master, but has had no response from the master for 5 s");
     sentinel.master->ping_age_ms = 1'100;
     CHECK(says("master") == "redis-sentinel-0 no: it reports no problem (flags: master)");
-    CHECK(refusals(world.state) ==
-          Lines{"witness-alive redis-sentinel-0: it reports no problem (flags: master)", "sentinels redis-sentinel-0"});
+    CHECK(refusals(world.state) == Lines{"witness-alive redis-sentinel-0: it reports no problem (flags: master)",
+                                         "sentinels-silent redis-sentinel-0: no reply"});
     sentinel.master_node = "redis-2";
     CHECK(says("master") == "redis-sentinel-0 unknown: it reports redis-2 as the master");
     sentinel.master.reset();

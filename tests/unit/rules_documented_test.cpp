@@ -10,7 +10,6 @@
 #include <string>
 #include <string_view>
 
-using namespace redisctl::model;
 using namespace redisctl::rules;
 
 namespace {

@@ -401,6 +401,10 @@ TEST_CASE("Sentinels of plain hosts that are known and silent count for the quor
     watched.port = 6379;
     watched.known_sentinels = 2;
     watched.quorum = 2;
+    watched.memory.emplace();
+    watched.memory->replicas = {{"10.0.0.2", 6379, "", "slave", 500, {}}};
+    for (const char* host : {"10.0.0.7", "10.0.0.8"})
+        watched.memory->sentinels.push_back({host, 26379, host, "s_down,sentinel", 60'000, {}});
     redis::SentinelView view;
     view.masters = {watched};
     world.answers().sentinels.push_back(view);
