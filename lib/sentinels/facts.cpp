@@ -14,7 +14,6 @@ namespace redisctl::sentinels {
 using model::GroupMember;
 using model::ListedProcess;
 using model::Standing;
-using redis::Role;
 
 void check_stable(const InstanceState& state, std::vector<Check>& out) {
     const NodeState* master = expected_master(state);
