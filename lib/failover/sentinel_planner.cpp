@@ -167,10 +167,9 @@ class SentinelPlanner : SwitchSteps {
         await_priorities("preferred", fmt::format("Wait until Sentinel {} has read the priorities.", watch_.leader),
                          {watch_.leader});
         // Another Sentinel may start a failover during this one. With old priorities it would promote a second node.
+        // The leader is checked again, because it may read a priority that was reset during this wait.
         if (plan_.mode != Mode::planned || watch_.sentinels.size() < 2) return;
-        std::vector<std::string> others = watch_.sentinels;
-        std::erase(others, watch_.leader);
-        await_priorities("preferred-by-all", "Wait until the other Sentinels have also read the priorities.", others)
+        await_priorities("preferred-by-all", "Wait until all Sentinels have read the priorities.", watch_.sentinels)
             .essential = false;
     }
 

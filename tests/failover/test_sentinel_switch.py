@@ -7,6 +7,7 @@ import time
 
 import dying
 from changing import is_master
+from instance import known
 from servers import eventually
 from watched import NAME, Watched
 
@@ -137,8 +138,15 @@ class Mistaken(BySentinel):
 
 
 class SetBack(BySentinel):
+    def entries_of(self, node) -> list[dict]:
+        """What each Sentinel knows about this replica."""
+        return [entry for sentinel in self.sentinels for entry in known(sentinel, "REPLICAS") if int(entry["port"]) == node.port]
+
     def test_they_hear_of_the_priorities_all_the_same(self):
-        """Somebody sets all priorities back all the time, as Spotahome's operator does at each look, and a Sentinel asks every ten seconds."""
+        """Somebody resets all priorities, as Spotahome's operator does at each reconciliation, and a Sentinel reads them every ten seconds.
+
+        A reset in the instant before a Sentinel reads cannot be corrected. OtherChoice tests that outcome.
+        """
         nodes = self.system()
         for sentinel in self.sentinels:
             sentinel.command("SENTINEL", "DEBUG", "info-period", 10_000)
@@ -147,9 +155,13 @@ class SetBack(BySentinel):
         def set_back() -> None:
             nonlocal often
             while not ended.wait(0.3):
+                entries = self.entries_of(nodes[2])
+                if all(entry["slave-priority"] == "0" for entry in entries):
+                    return
+                if any(int(entry["info-refresh"]) > 8_000 for entry in entries):
+                    continue
                 for node in nodes:
-                    with contextlib.suppress(OSError):  # the switch closes the clients of the old master
-                        node.command("CONFIG", "SET", "replica-priority", 100)
+                    node.command("CONFIG", "SET", "replica-priority", 100)
                 often += 1
 
         fighting = threading.Thread(target=set_back)

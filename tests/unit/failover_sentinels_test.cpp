@@ -141,6 +141,7 @@ TEST_CASE("The Sentinel is left one to promote, behind a fence, what was borrowe
     CHECK(lines_of(step(plan, "sentinel-failover").action) == Lines{"10.0.1.1:26379> SENTINEL FAILOVER mymaster"});
     const Step& all = step(plan, "preferred-by-all");
     CHECK(sentence_of(all.after.back()) == "Sentinel 10.0.1.3:26379 lists 10.0.0.3:6379 with replica-priority 0");
+    CHECK(sentence_of(all.after.front()) == sentence_of(step(plan, "preferred").after.front()));
     CHECK_FALSE(all.essential);
     // As long as they do not agree one of them may promote again, and then it must be the same node.
     CHECK(sentence_of(step(plan, "give-back-priorities").before.front()) ==

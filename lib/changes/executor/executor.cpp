@@ -362,12 +362,13 @@ class PlanExecution {
     Holds wait_for(const Step& step) {
         const Millis timeout(step.timeout_ms);
         const Step* settings_step = settings_step_before(step);
-        Deadline end = Deadline::after(timeout);
-        for (Millis interval = recheck_interval; settings_step != nullptr && !end.passed();) {
+        Deadline end = Deadline::after(settings_step != nullptr && settings_reverted_ ? 2 * timeout : timeout);
+        while (settings_step != nullptr && !end.passed()) {
+            const Millis interval = settings_reverted_ ? fast_recheck_interval : recheck_interval;
             Holds after = await(client_, plan_, step.after, Deadline::after(std::min(interval, end.left())));
             if (after.truth == Truth::yes || !client_.pause(Millis(1))) return after;
             if (evaluate(settings_step->after).truth != Truth::no || !actions_.perform(settings_step->action)) continue;
-            if (std::exchange(interval, fast_recheck_interval) == recheck_interval) end = Deadline::after(2 * timeout);
+            if (!std::exchange(settings_reverted_, true)) end = Deadline::after(2 * timeout);
         }
         if (settings_step == nullptr && report_.committed) return wait_after_switch(step, end);
         // With a deadline that has passed, await() still polls once, with its minimum timeout.
@@ -597,7 +598,7 @@ class PlanExecution {
     const Millis outage_limit_;
     std::set<std::string> begun_;
     std::map<std::string, std::string> refused_;  // step id → reason of the refusal
-    bool new_master_died_ = false, undo_unanswered_ = false;
+    bool new_master_died_ = false, undo_unanswered_ = false, settings_reverted_ = false;
     std::optional<Deadline> network_deadline_;
     Report report_;
     CheckedActions actions_{client_, plan_, report_};
