@@ -27,7 +27,7 @@ std::string group_heading(const InstanceState& state) {
         fmt::format("{}  {}  {}\n", state.full_name(), state.system,
                     state.masters.expected.empty() ? "master unknown" : "master " + state.masters.expected);
     if (!state.sentinel_group.can_fail_over)
-        return text + "cannot determine whether Sentinel can fail over: no Sentinel responded";
+        return text + "cannot determine whether Sentinel can fail over: no Sentinel could be read";
     if (*state.sentinel_group.can_fail_over) return text + "Sentinel can fail over";
     return text +
            fmt::format("Sentinel cannot fail over right now: {}", fmt::join(state.sentinel_group.obstacles, "; "));

@@ -9,18 +9,30 @@
 
 namespace redisctl::model {
 
+namespace {
+
+// INFO reports a few settings too, which helps where CONFIG is disabled.
+const std::string* setting_in_info(const redis::InfoFields& info, std::string_view setting) {
+    if (setting != "maxmemory" && setting != "maxmemory-policy" && setting != "maxclients") return nullptr;
+    const auto found = info.find(setting == "maxmemory-policy" ? "maxmemory_policy" : setting);
+    return found == info.end() ? nullptr : &found->second;
+}
+
+}  // namespace
+
 std::string ProcessState::address_text() const {
     return address.host.empty() ? std::string() : net::to_string(address);
 }
 
 const std::string* ProcessState::find_setting(std::string_view key) const {
-    if (!settings) return nullptr;
+    if (!settings) return setting_in_info(info, key);
     const auto found = settings->find(key);
     return found == settings->end() ? nullptr : &found->second;
 }
 
 std::string ProcessState::setting(std::string_view key) const {
-    return settings ? redis::text_of(*settings, key) : std::string();
+    const std::string* value = find_setting(key);
+    return value == nullptr ? std::string() : *value;
 }
 
 std::optional<int64_t> ProcessState::number(std::string_view key) const {

@@ -108,6 +108,14 @@ class Settings(Unreadable):
         full.command("ACL", "SETUSER", USER, "-config")
         self.assertEqual(self.ask("failover", "--dry-run")["to"], other.address, self.answer)
 
+    def test_the_client_limit_and_the_eviction_policy_are_known_from_info(self):
+        self.prepare(sentinels=0, replicas=1)
+        self.instance.replicas[0].command("CONFIG", "SET", "maxclients", "20", "maxmemory-policy", "allkeys-lru")
+        self.set_rules("-config")
+        checks = {check["name"]: check for check in self.ask("failover", "--dry-run")["checks"]}
+        self.assertEqual(checks["maxclients"]["verdict"], "block", self.answer)
+        self.assertIn("allkeys-lru", checks["maxmemory-policy"]["value"])
+
 
 class Sentinels(Unreadable):
     def deny(self, subcommand):

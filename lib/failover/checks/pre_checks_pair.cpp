@@ -88,14 +88,8 @@ std::optional<int64_t> evictable_memory(const NodeState& node) {
     return *used - count_of(node.info, "mem_not_counted_for_evict").value_or(0);
 }
 
-// INFO reports it too, which helps where CONFIG is disabled.
-std::optional<int64_t> memory_limit(const NodeState& node) {
-    if (!node.view) return std::nullopt;
-    return node.settings ? node.number("maxmemory") : node.counter("maxmemory");
-}
-
 void check_memory(const Pair& pair, Checks& out) {
-    const auto limit = memory_limit(pair.target), own = memory_limit(pair.master);
+    const auto limit = pair.target.number("maxmemory"), own = pair.master.number("maxmemory");
     Verdicts memory(out, check_names::maxmemory, pair.target_name, "large enough for the master's data",
                     Hint("config set", "maxmemory", own.value_or(0), "--node", pair.target_name));
     const auto used = evictable_memory(pair.master);
@@ -119,7 +113,7 @@ void check_eviction(const Pair& pair, Checks& out) {
     policy.hint(Hint("config set", "maxmemory-policy", *wanted, "--node", pair.target_name));
     // The part before the hyphen says which keys may go. Near the limit, another set loses keys or refuses writes.
     const auto evicted_keys = [](const std::string& name) { return name.substr(0, name.find('-')); };
-    const int64_t limit = memory_limit(pair.target).value_or(0);
+    const int64_t limit = pair.target.number("maxmemory").value_or(0);
     const bool is_nearly_full = limit > 0 && evictable_memory(pair.master).value_or(limit) >= limit / 10 * 9;
     const std::string value = fmt::format("maxmemory-policy {} → {}", *wanted, *actual);
     if (is_nearly_full && evicted_keys(*wanted) != evicted_keys(*actual)) return policy.block(value);
