@@ -120,10 +120,17 @@ class Refused(Changing):
         self.assert_one_master(nodes, target, seconds=10)
         self.assert_nothing_lost(writer, target)
 
+    def test_a_writable_target_can_be_accepted(self):
+        _, target = nodes = self.system(replicas=1)
+        target.command("CONFIG", "SET", "replica-read-only", "no")
+        self.change("failover", "--override", "target-read-only", "--yes", nodes=nodes)
+        self.assertTrue(is_master(target))
+
     def test_row_30_a_writable_replica(self):
         """Row 30: a target that may have writes of its own, and an old master that would go on taking writes when it is none any more."""
         master, target = nodes = self.system(replicas=1)
-        for node, check, setting in ((target, "target-read-only", "the target may have local writes"), (master, "master-read-only", "CONFIG SET replica-read-only yes")):
+        for node, check in ((target, "target-read-only"), (master, "master-read-only")):
+            setting = f"config set replica-read-only yes --node {node.address}"
             node.command("CONFIG", "SET", "replica-read-only", "no")
             for engine in ("failover-command", "fenced"):
                 with self.subTest(check=check, engine=engine):

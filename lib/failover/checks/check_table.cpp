@@ -42,7 +42,7 @@ const std::vector<CheckRow>& check_table() {
         {"failover-state", {transient}, {"FAILOVER_IN_PROGRESS"}},
         {"lock", {transient}},
         {"master-read-only", {needs_settings}},
-        {"maxclients", {needs_settings}, {"MAXCLIENTS_NEARLY_REACHED"}},
+        {"maxclients", {overridable, needs_settings}, {"MAXCLIENTS_NEARLY_REACHED"}},
         {"min-replicas", {needs_settings}, {"CANDIDATE_DIFFERS"}},
         {"other-redisctl", {transient, needs_clients}},
         {"reverse-login", {needs_settings}, {"MASTER_CANNOT_LOG_IN", "LINK_MISCONFIGURED"}},
@@ -54,7 +54,7 @@ const std::vector<CheckRow>& check_table() {
         {"settings", {needs_settings}},
         {"switch", {}, {"REPLICA_", "NODE_", "CANDIDATE_DIFFERS", "MIXED_VERSIONS", "SENTINEL_CANNOT_FAIL_OVER"}},
         {"target-online", {transient}, {"REPLICA_"}},
-        {"target-read-only", {}, {"WRITABLE_REPLICA"}},
+        {"target-read-only", {overridable}, {"WRITABLE_REPLICA"}},
         {"terminating", {transient}, {"PODS_MISSING"}},
         {"tls-replication", {needs_settings}, {"LINK_MISCONFIGURED"}},
     };

@@ -91,8 +91,8 @@ void check_state(const Pair& pair, Checks& out) {
 // A master that stays writable after its demotion would acknowledge writes that are never replicated.
 void check_read_only(const Pair& pair, Checks& out) {
     Verdicts read_only(out, "master-read-only", pair.master_name(), "read-only when it becomes a replica",
-                       "run CONFIG SET replica-read-only yes on the master: otherwise it accepts writes as a replica, "
-                       "and those writes are lost");
+                       "writes that it accepts as a replica would be lost: " +
+                           Hint("config set", "replica-read-only", "yes", "--node", pair.master_name()));
     const std::string* value = pair.master.find_setting("replica-read-only");
     if (value == nullptr) return read_only.unknown(why_no_setting(pair.master, "replica-read-only"));
     read_only.good_if(*value == "yes", *value == "yes" ? "read-only" : "writable");

@@ -17,6 +17,7 @@ namespace {
 using redis::count_of;
 
 constexpr int64_t backlog_seconds = 10;
+constexpr int64_t default_maxclients = 10'000;
 constexpr int64_t spare_clients = 32;  // exporters, replicas and we ourselves
 
 // Valkey and Redis versions are not comparable, but Valkey also reports the Redis version that it is compatible with.
@@ -153,7 +154,8 @@ void check_capacity(const Pair& pair, Checks& out) {
                             fmt::format("{}, writes {}/s", bytes(*size), bytes(*rate)));
 
     Verdicts clients(out, check_names::maxclients, pair.target_name, "enough for the master's clients",
-                     "run CONFIG SET maxclients on the target, with the master's value");
+                     Hint("config set", "maxclients", pair.master.number("maxclients").value_or(default_maxclients),
+                          "--node", pair.target_name));
     const auto most = pair.target.number("maxclients"), now = count_of(pair.master.info, "connected_clients");
     if (!most)
         clients.unknown(why_no_setting(pair.target, "maxclients"));

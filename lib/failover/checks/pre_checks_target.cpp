@@ -115,8 +115,8 @@ void check_target(const Pair& pair, Checks& out) {
     check_line(pair, out);
     check_gap(pair, out);
     Verdicts(out, "target-read-only", pair.target_name, "read-only",
-             "the target may have local writes: compare its keys with the master's, and run CONFIG SET "
-             "replica-read-only yes")
+             "the target may have local writes; after checking its keys: " +
+                 Hint("config set", "replica-read-only", "yes", "--node", pair.target_name))
         .good_if(view.read_only, shown(view.read_only, "read-only", "writable"));
     check_priority(pair.target_name, pair.target, out);
     Verdicts(out, "backlog", pair.target_name, "active",
