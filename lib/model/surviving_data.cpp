@@ -35,14 +35,29 @@ bool lacks_most_keys_of(const NodeView& node, const NodeView& other) {
     return 2 * key_count(node) < key_count(other);
 }
 
-// Whether the master has just started without an RDB, or from an older one. Its present key count cannot show that.
+int64_t keys_without_expiry(const NodeView& view) {
+    int64_t keys = 0;
+    if (!view.data) return keys;
+    for (const auto& [name, database] : view.data->databases) keys += database.keys - database.with_expiry;
+    return keys;
+}
+
+// Whether the master has just started without an RDB, or from an older one.
 bool has_just_loaded_less(const NodeView& master, const NodeView& replica) {
     const bool has_just_restarted = master.uptime_seconds <= same_outage_seconds &&
                                     master.uptime_seconds < replica.uptime_seconds && replica.link_down_seconds;
-    if (!has_just_restarted || !has_never_replicated(master)) return false;
+    if (!has_just_restarted || !master.statistics) return false;
     const redis::InfoFields& info = master.statistics->info;
-    const std::optional<int64_t> loaded = redis::count_of(info, "rdb_last_load_keys_loaded");
-    return redis::flag_of(info, "aof_enabled") == false && loaded && *loaded < key_count(replica);
+    if (redis::flag_of(info, "aof_enabled") != false) return false;
+    if (const std::optional<int64_t> loaded = redis::count_of(info, "rdb_last_load_keys_loaded"))
+        return has_never_replicated(master) && *loaded < key_count(replica);
+
+    // Before Redis 7.0, more keys must be missing than clients, expiry and eviction can have removed since the start.
+    const std::optional<int64_t> changes = redis::count_of(info, "rdb_changes_since_last_save");
+    const bool was_promoted = !master.replid2.empty();
+    if (!changes || was_promoted) return false;
+    const int64_t removable = *changes + redis::count_of(info, "evicted_keys").value_or(0);
+    return keys_without_expiry(master) + removable < keys_without_expiry(replica);
 }
 
 // Whether `ranked` has at least the data of `reloaded`, which has no history.

@@ -120,10 +120,16 @@ class WithoutSentinels(Outages):
         self.recover_from_empty_master(nodes, nodes)
 
     def test_a_master_that_loaded_an_older_rdb_is_replaced(self):
-        nodes = self.filled()
-        nodes[0].command("DEL", "key:0")
+        self.recover_from_older_rdb(self.filled(), missing=1)
+
+    def test_an_older_rdb_is_recognized_before_redis_7(self):
+        self.recover_from_older_rdb(self.filled(version="6.2"), missing=10)
+
+    def recover_from_older_rdb(self, nodes: list[Server], missing: int) -> None:
+        nodes[0].command("DEL", *(f"key:{number}" for number in range(missing)))
         nodes[0].command("SAVE")
-        nodes[0].command("SET", "key:0", 0)
+        for number in range(missing):
+            nodes[0].command("SET", f"key:{number}", number)
         for replica in nodes[1:]:
             replica.wait_linked()
         time.sleep(2)  # uptimes are whole seconds
