@@ -120,7 +120,7 @@ void find_about_master(Findings& out, const InstanceState& state, const model::G
     if (state.traits().is_cluster()) {
         out.add(Severity::warning, "CLUSTER_MODE", "",
                 "this is a Redis Cluster: it has one master per shard, and redisctl does not check or change it",
-                out.command("info", "cluster"));
+                "use the tool for clusters: redis-cli --cluster check HOST:PORT");
         return;
     }
     if (!state.masters.unselected.empty())

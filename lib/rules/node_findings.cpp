@@ -239,7 +239,7 @@ void find_about_nodes(Findings& out, const InstanceState& state, const model::Gr
         if (graph.first[i] != i) {
             out.add(Severity::warning, "SAME_PROCESS", node.name,
                     fmt::format("{} and {} are the same process", state.nodes[graph.first[i]].name, node.name),
-                    out.command("info", "server"));
+                    fmt::format("specify the node only once: omit {}", node.name));
             continue;
         }
         if (!view.version.empty()) versions.try_emplace(view.server + " " + view.version, node.name);

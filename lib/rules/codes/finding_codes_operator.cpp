@@ -44,7 +44,7 @@ std::vector<FindingCode> operator_finding_codes() {
          "the server writes an AOF that will not be loaded on restart: AOF was enabled at run time, but not in the "
          "operator's redis.conf",
          "do not rely on the AOF: after a restart the data comes from the last dump.rdb, or from another node",
-         {"redisctl info persistence"}},
+         {"kubectl edit redisfailover NAME"}},
         {"OPERATOR_BOOTSTRAP_PORT",
          critical,
          "`bootstrapNode.port` differs from `spec.redis.port`; the operator uses the bootstrap port to connect to its "

@@ -60,7 +60,7 @@ void about_aof(Findings& out, const InstanceState& state, const Wished& for_redi
             fmt::format("the AOF on {} is not loaded on restart: AOF was enabled at run time ({}), not in the "
                         "operator's redis.conf, so a restart loads the last dump.rdb",
                         some_of(with), by),
-            out.command("info", "persistence"));
+            "rely on snapshots instead: add a `save` rule to spec.redis.customConfig of the RedisFailover");
 }
 
 void about_custom_config(Findings& out, const InstanceState& state, const Wished& for_redis,
