@@ -1,5 +1,6 @@
 #include "base/json_values.h"
 #include "commands/command.h"
+#include "fleet/pod_secrets.h"
 #include "observe/roles.h"
 #include "report/answer.h"
 #include "report/fields.h"
@@ -25,7 +26,7 @@ std::string password_sources(const Context& context, const fleet::Node& node) {
     std::string first = context.password_source(node);
     std::set<std::string> others;
     for (const fleet::SecretRef& ref : node.other_secrets)
-        others.insert(ref.key.empty() ? ref.name : ref.name + ":" + ref.key);
+        if (!fleet::is_config_map(ref)) others.insert(ref.key.empty() ? ref.name : ref.name + ":" + ref.key);
     if (others.empty() || first == "flag") return first;
     return fmt::format("{}; fallback if login fails: Secret {}", first, fmt::join(others, ", "));
 }

@@ -1,6 +1,8 @@
 #include "fleet/keyring.h"
 
 #include "base/text.h"
+#include "fleet/pod_secrets.h"
+#include "kube/config_files.h"
 
 #include <fmt/core.h>
 
@@ -12,17 +14,29 @@ namespace {
 
 constexpr size_t most_candidates = 16;
 
-// A configuration file yields its requirepass, a single line itself; certificates and the like yield nothing.
-std::string_view password_within(std::string_view value) {
+std::optional<std::string_view> requirepass_of(std::string_view config) {
     constexpr std::string_view directive = "requirepass ";
-    for (std::string_view line : split(value, '\n')) {
+    for (std::string_view line : split(config, '\n')) {
         if (!trim(line).starts_with(directive)) continue;
         line = trim(trim(line).substr(directive.size()));
         const bool quoted = line.size() > 1 && (line[0] == '"' || line[0] == '\'') && line.back() == line[0];
         return quoted ? line.substr(1, line.size() - 2) : line;
     }
+    return std::nullopt;
+}
+
+// A configuration file yields its requirepass, a single line itself; certificates and the like yield nothing.
+std::string_view password_within(std::string_view value) {
+    if (const auto password = requirepass_of(value)) return *password;
     if (value.ends_with('\n')) value.remove_suffix(1);  // as $(cat FILE) reads it
     return value.find('\n') == std::string_view::npos ? value : std::string_view();
+}
+
+// Keeps only the configuration files that set a password.
+Result<kube::SecretObject> parse_password_files(std::string_view config_map) {
+    TRY_ASSIGN(kube::SecretObject files, kube::parse_config_files(config_map));
+    std::erase_if(files.data, [](const auto& file) { return !requirepass_of(file.second.reveal()); });
+    return files;
 }
 
 // Reads the object that `access` names into `lookup`, which must not move meanwhile.
@@ -54,7 +68,11 @@ Keyring::Keyring(kube::Client* client, GivenLogin redis, GivenLogin sentinel, Gi
 
 Keyring::Lookup& Keyring::look_up(const Node& node, const std::string& name) {
     Lookup& lookup = secrets_[{client_of(node), node.ns, name}];
-    if (!lookup.fetch)
+    if (lookup.fetch) return lookup;
+    if (name.starts_with(config_map_prefix))
+        start_fetch(lookup, *client_of(node), "/api/v1",
+                    {"get", "", "configmaps", node.ns, name.substr(config_map_prefix.size())}, parse_password_files);
+    else
         start_fetch(lookup, *client_of(node), "/api/v1", {"get", "", "secrets", node.ns, name}, kube::parse_secret);
     return lookup;
 }
@@ -111,8 +129,8 @@ Keyring::PendingLogin Keyring::next_choice(const Node& node, Search& search, con
     for (const SecretRef& ref : node.other_secrets) {
         kube::Fetch& fetch = *look_up(node, ref.name).fetch;
         if (must_wait(fetch, waiter)) return std::nullopt;
-        if (!unread && !fetch.result() && fetch.result().error().code != ErrorCode::not_found)
-            unread = fetch.result().error();
+        const bool is_unreadable = !fetch.result() && fetch.result().error().code != ErrorCode::not_found;
+        if (!unread && is_unreadable && !is_config_map(ref)) unread = fetch.result().error();
     }
     const std::vector<Candidate> all = candidates(node, first ? first->password : Secret());
     search.exhausted = search.refusals > all.size();
@@ -221,6 +239,8 @@ const SecretRef* Keyring::secret_in_use(const Node& node) const {
 std::string Keyring::password_source(const Node& node) const {
     if (trusted_ && given(node).password) return "flag";
     const auto used = in_use_.find(node_key(node));
+    if (used != in_use_.end() && is_config_map(used->second))
+        return fmt::format("{} ({})", used->second.name, used->second.why);
     if (const std::optional<SecretRef> ref = used == in_use_.end() ? secret_of(node) : used->second)
         return fmt::format("Secret {}{}{} ({})", ref->name, ref->key.empty() ? "" : ":", ref->key, ref->why);
     if (!node.spelled_password.empty()) return "the pod's spec";

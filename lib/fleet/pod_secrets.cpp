@@ -228,6 +228,11 @@ std::vector<SecretRef> other_secrets_of(const kube::Pod& pod, const Process& pro
     std::ranges::stable_sort(found, {}, [&](const SecretRef& ref) {
         return std::pair(!is_likely(ref), mentions(ref, "sentinel") != (process.kind == NodeKind::sentinel));
     });
+    if (first) return found;
+    for (const kube::Volume& volume : pod.volumes)
+        // Every pod mounts the cluster's CA.
+        if (!volume.config_map.empty() && volume.config_map != "kube-root-ca.crt")
+            found.push_back({std::string(config_map_prefix) + volume.config_map, "", "volume " + volume.name});
     return found;
 }
 

@@ -7,6 +7,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace redisctl::fleet {
@@ -17,8 +18,15 @@ namespace redisctl::fleet {
 // container carries it and Bitnami's scripts run; operators and hand-written ones: none.
 std::optional<SecretRef> password_of(const kube::Pod& pod, const Process& process);
 
+// Marks a reference to a ConfigMap, in kubectl's notation. No Secret has a slash in its name.
+inline constexpr std::string_view config_map_prefix = "configmap/";
+inline bool is_config_map(const SecretRef& ref) {
+    return ref.name.starts_with(config_map_prefix);
+}
+
 // Every Secret besides `first` that the container references (env, envFrom, mounts), and those that init containers
-// take under a password's name, since they write its configuration. The likeliest come first.
+// take under a password's name, since they write its configuration. The likeliest come first. Without `first`, the
+// pod's ConfigMaps follow, which may hold a redis.conf.
 std::vector<SecretRef> other_secrets_of(const kube::Pod& pod, const Process& process,
                                         const std::optional<SecretRef>& first);
 

@@ -63,6 +63,14 @@ class PasswordSearch(Looking):
             api = self.fake(pod).on(f"{SECRETS}/store", secret("store", ca="-----BEGIN\nx\n-----END\n", file=content))
             self.assertEqual(self.source(api), "Secret store (volume files of container redis)")
 
+    def test_a_configuration_file_in_a_config_map(self):
+        pod, path = self.redis_pod(), "/api/v1/namespaces/default/configmaps/conf"
+        pod["spec"]["volumes"] = [{"name": "files", "configMap": {"name": "conf"}}]
+        files = {"kind": "ConfigMap", "metadata": {"name": "conf"}, "data": {"mode": "cache", "redis.conf": f"hz 10\r\nrequirepass {PASSWORD}\r\n"}}
+        self.assertEqual(self.source(self.fake(pod).on(path, Answer(200, files))), "configmap/conf (volume files)")
+        denied = self.fake(pod).on(path, status(403, "Forbidden", 'User "jane" cannot get resource "configmaps"'))
+        self.assertIn("use --password-file", self.look(denied, "--via", "direct", code=5).err)
+
     def test_not_the_secrets_of_other_containers_and_not_against_a_flag(self):
         pod = self.redis_pod()
         pod["spec"]["containers"].append({"name": "shipper", "image": "shipper", "env": [variable("AUTH", "unread", "auth")]})
