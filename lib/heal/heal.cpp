@@ -28,8 +28,12 @@ constexpr size_t journals_searched_by_heal = 20;
 
 class Heal {
   public:
-    Heal(Context& context, const HealRequest& request, ChangeObserver& observer)
-        : context_(context), request_(request), change_(context, "heal", observer), options_(request.options) {
+    Heal(Context& context, const HealRequest& request, ChangeObserver& observer, TaskRun* parent)
+        : context_(context),
+          request_(request),
+          is_part_(parent != nullptr),
+          change_(context, "heal", observer, parent),
+          options_(request.options) {
         options_.operation = change_.id();
         options_.directory = journal_directory(context.environment());
     }
@@ -60,6 +64,9 @@ class Heal {
         if (diagnosis.healthy()) return Healed{change_.nothing_to_do(), {}};
         Proposal proposal{.supersedes = std::move(superseded_)};
         if (diagnosis.loses()) proposal.consent.warning = "Recent writes can be lost. ";
+        if (diagnosis.loses() && is_part_)
+            proposal.refusal =
+                Error{ErrorCode::refused, "the repair can lose recent writes", "", Hint("heal"), "DATA_LOSS"};
         // A switch that only waits for a Service is idle too, but has changed nothing on the nodes.
         if (diagnosis.changes_servers()) proposal.abandoned = input.record;
         Plan plan = plan_heal(state, diagnosis, options_);
@@ -177,6 +184,7 @@ class Heal {
 
     Context& context_;
     const HealRequest& request_;
+    const bool is_part_;
     Change change_;
     HealOptions options_;
     std::vector<Recorded> superseded_;
@@ -184,8 +192,8 @@ class Heal {
 
 }  // namespace
 
-Result<Healed> heal(Context& context, const HealRequest& request, ChangeObserver& observer) {
-    return Heal(context, request, observer).run();
+Result<Healed> heal(Context& context, const HealRequest& request, ChangeObserver& observer, TaskRun* parent) {
+    return Heal(context, request, observer, parent).run();
 }
 
 }  // namespace redisctl::heal

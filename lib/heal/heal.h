@@ -21,7 +21,9 @@ struct Healed {
     std::string next_command;  // after such a dry run: the command that applies the plan, or what to do first
 };
 
+// `parent`: the change that this one is a step of. Its consent covers no repair that can lose writes.
 // Errors: not_found, for an unknown node; those of the observation and the output.
-Result<Healed> heal(Context& context, const HealRequest& request, changes::ChangeObserver& observer);
+Result<Healed> heal(Context& context, const HealRequest& request, changes::ChangeObserver& observer,
+                    changes::TaskRun* parent = nullptr);
 
 }  // namespace redisctl::heal

@@ -1,7 +1,10 @@
 #include "upgrade/reattach.h"
 
+#include "heal/heal.h"
 #include "redis/reply_error.h"
 #include "redis/sentinel_view.h"
+
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <cstdint>
@@ -90,6 +93,28 @@ Result<void> set_replication_login(fleet::Fleet& fleet, const fleet::Node& node,
 
 Result<void> repoint_replica(fleet::Fleet& fleet, const fleet::Node& node, const net::HostPort& master) {
     return change_replaced_node(fleet, node, {{"REPLICAOF", master.host, std::to_string(master.port)}});
+}
+
+Error repair_lost_master(Context& context, const InstanceState& state, changes::TaskRun& rollout,
+                         changes::ChangeObserver& observer) {
+    Error error{ErrorCode::conflict, fmt::format("{} has no master, so all writes fail", state.full_name()),
+                "the master was restarted or has failed during the rollout",
+                Hint("heal", "-n", state.ns, "--instance", state.name), "NO_MASTER"};
+    changes::PartObserver of_repair(observer);
+    const Result<heal::Healed> healed = heal::heal(context, {}, of_repair, &rollout);
+    if (!healed || !healed->change) return error;
+    const changes::OperationResult& repair = *healed->change;
+    (void)observer.part_ended(repair);
+    if (repair.report.changed) rollout.mark_changed();
+    if (!repair.report.errors.empty()) {
+        const std::string& next = repair.report.errors.front().hint;
+        if (!next.empty()) error.hint = next;
+    } else if (!repair.to.empty()) {
+        error.message = fmt::format("{} had no master; {} is the master now", state.full_name(), repair.to);
+        error.hint = "find the cause before you continue: " + Hint("doctor", "-n", state.ns, "--instance", state.name);
+        error.reason = "MASTER_REPLACED";
+    }
+    return error;
 }
 
 }  // namespace redisctl

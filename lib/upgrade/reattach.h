@@ -4,9 +4,12 @@
 #include "base/result.h"
 #include "base/secret.h"
 #include "base/time.h"
+#include "changes/runner/observer.h"
+#include "changes/runner/task_run.h"
 #include "fleet/fleet.h"
 #include "fleet/node.h"
 #include "model/instance_state.h"
+#include "session/context.h"
 
 #include <optional>
 #include <string>
@@ -36,5 +39,10 @@ std::optional<ReplicationLogin> read_replication_login(fleet::Fleet& fleet, cons
 // Errors, here and below: those of the node and its connection.
 Result<void> set_replication_login(fleet::Fleet& fleet, const fleet::Node& node, const ReplicationLogin& login);
 Result<void> repoint_replica(fleet::Fleet& fleet, const fleet::Node& node, const net::HostPort& master);
+
+// Runs `heal` as a step of the rollout. The rollout stops with the returned error in any case, because whatever took
+// the master away can do so again.
+Error repair_lost_master(Context& context, const InstanceState& state, changes::TaskRun& rollout,
+                         changes::ChangeObserver& observer);
 
 }  // namespace redisctl

@@ -180,9 +180,7 @@ class Roll {
         TRY(run.wait_until(what, job_.patience, observe, "NOT_CAUGHT_UP"));
         if (pull_failure) return fail(*pull_failure);
         if (!has_lost_master) return {};
-        return fail(Error{ErrorCode::conflict, fmt::format("{} has no master, so all writes fail", state().full_name()),
-                          "the master was restarted or has failed during the rollout",
-                          Hint("heal", "-n", state().ns, "--instance", state().name), "NO_MASTER"});
+        return fail(repair_lost_master(context_, state(), run, observer_));
     }
 
     const fleet::Node& node_called(const std::string& name) const {

@@ -1,0 +1,45 @@
+"""A rollout that loses its master stops, and repairs what needs no further consent."""
+import threading
+
+from cluster import NAME
+from servers import eventually
+from switching import FIRST, SECOND, THIRD, Switching
+from workloads import Workloads
+
+
+class SlowPods(Workloads):
+    """A deleted pod returns only when the test allows it."""
+
+    def __init__(self, servers):
+        super().__init__(servers)
+        self.may_return = threading.Event()
+
+    def recreate(self, name):
+        self.may_return.wait(60)
+        super().recreate(name)
+
+
+class LostMaster(Switching):
+    def restart_with(self, fault):
+        self.cluster = self.enterContext(SlowPods(self.servers))
+        self.config = self.cluster.kubeconfig()
+        self.server(FIRST).command("SET", "order", "1")
+        running = self.begin("restart", "--override", "latency", "--override", "findings", "--wait", "1h")
+        eventually("a replica's pod is deleted", lambda: self.cluster.deleted, 30)
+        fault()
+        self.cluster.may_return.set()
+        change = self.finished(running, 9, "incomplete")
+        self.assertEqual(self.cluster.deleted, [THIRD], change)
+        return change
+
+    def test_a_master_that_became_a_replica_is_replaced(self):
+        change = self.restart_with(lambda: self.server(FIRST).command("REPLICAOF", self.server(SECOND).host, self.server(SECOND).port))
+        self.assertEqual(change.result["errors"][0]["code"], "MASTER_REPLACED", change)
+        self.check_state(FIRST, change=change)
+        self.assertEqual([server.command("GET", "order") for server in self.servers], [b"1"] * 3)
+
+    def test_a_dead_master_is_left_to_the_suggested_failover(self):
+        change = self.restart_with(lambda: self.server(FIRST).stop())
+        self.assert_says(change, "NO_MASTER", "has no master", hint=f"failover --accept-data-loss --failed {FIRST}")
+        self.finished(self.begin("failover", "--accept-data-loss", "--failed", FIRST, "--confirm", NAME))
+        self.assertEqual((self.server(SECOND).info()["role"], self.server(SECOND).command("GET", "order")), ("master", b"1"))
