@@ -77,7 +77,7 @@ def celery(settings: str, directory: Path) -> list[Command]:
     return [[interpreter, "-m", "celery", "--quiet", "--app", "celery_app", "worker", "--concurrency", "1"], [interpreter, "celery_app.py"]]
 
 
-def go_redis(settings: str, directory: Path) -> list[Command]:
+def go_redis(settings: str, directory: Path, source: str = "go_redis_app.go") -> list[Command]:
     go = programs.go()
     module = f"github.com/redis/go-redis/v9@v{VERSIONS['go-redis']}"
 
@@ -86,7 +86,7 @@ def go_redis(settings: str, directory: Path) -> list[Command]:
         run(target, go, "get", module)
 
     shutil.copytree(kept("clients", "go-redis", [module], install), directory, dirs_exist_ok=True)
-    run(directory, go, "build", "-ldflags=-s -w", "-o", "app", with_settings("go_redis_app.go", settings, directory))
+    run(directory, go, "build", "-ldflags=-s -w", "-o", "app", with_settings(source, settings, directory))
     return [[directory / "app"]]
 
 
@@ -112,7 +112,7 @@ def lettuce(settings: str, directory: Path) -> list[Command]:
     return [[tool("java"), "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", f"{jars}:.", "LettuceApp"]]
 
 
-def ioredis(settings: str, directory: Path) -> list[Command]:
+def ioredis(settings: str, directory: Path, source: str = "ioredis_app.mjs") -> list[Command]:
     package, programs_of_node = f"ioredis@{VERSIONS['ioredis']}", node_directory()
     node = programs_of_node / "node"
 
@@ -120,7 +120,7 @@ def ioredis(settings: str, directory: Path) -> list[Command]:
         run(target, node, (programs_of_node / "npm").resolve(), "install", "--prefix", ".", "--ignore-scripts", "--no-audit", "--no-fund", package)
 
     (directory / "node_modules").symlink_to(kept("clients", "ioredis", [package], install) / "node_modules")
-    return [[node, with_settings("ioredis_app.mjs", settings, directory)]]
+    return [[node, with_settings(source, settings, directory)]]
 
 
 # The value of `uri --for` → a function that builds the application in a directory and returns the commands of its processes.

@@ -1,0 +1,83 @@
+"""The code that `uri` prints compiles, and reaches the right servers. test_switches and test_settings run the other forms."""
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+import libraries
+from instance import Instance
+from program import redisctl
+
+PASSWORD = "of-the-application"
+JAVA_PROGRAM = """import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.*;
+import java.util.concurrent.*;
+%s
+
+public class Snippets {
+    public static void main(String[] arguments) {
+%s
+        System.exit(0);
+    }
+}
+"""
+LETTUCE_PACKAGES = ["io.lettuce.core", *(f"io.lettuce.core.{name}" for name in ("codec", "masterreplica", "protocol", "resource")),
+                    *(f"io.netty.{name}" for name in ("buffer", "channel", "util"))]
+
+
+def blocks(snippets):
+    return "\n".join("{\n" + snippet + "\n}" for snippet in snippets)
+
+
+class Snippets(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.instance = cls.enterClassContext(Instance(password=PASSWORD, down_after=30_000))
+
+    def directory(self):
+        return Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def printed(self, library, *flags):
+        """With Sentinels, with the nodes' addresses, and with one address."""
+        hosts = ["--host", self.instance.master.address]
+        proxied = self.instance.replicas[0] if "--reads" in flags else self.instance.master
+        for target in self.instance.flags(), hosts, [*hosts, "--haproxy", proxied.address]:
+            answer = redisctl("uri", "--library", library, *target, *flags, env={"REDISCLI_AUTH": PASSWORD})
+            self.assertEqual(answer.code, 0, answer)
+            yield answer.out
+
+    def assert_prints(self, command, expected):
+        done = subprocess.run(command, env={"REDIS_PASSWORD": PASSWORD}, capture_output=True, text=True, timeout=120)
+        self.assertEqual(done.stdout.split(), expected, done.stderr)
+
+    def java(self, jars, packages, snippets):
+        source = self.directory() / "Snippets.java"
+        source.write_text(JAVA_PROGRAM % ("\n".join(f"import {name}.*;" for name in packages), blocks(snippets)))
+        return [libraries.tool("java"), "-XX:TieredStopAtLevel=1", "-cp", jars, source]
+
+    def test_jedis(self):
+        writes = [code + 'System.out.println(jedis.incr("visits"));' for code in self.printed("jedis")]
+        reads = [code + 'System.out.println(reads.info().contains("role:slave"));' for code in self.printed("jedis", "--reads")]
+        self.assert_prints(self.java(libraries.jedis_jars(), ["redis.clients.jedis"], writes + reads), ["1", "2", "3", "true", "true", "true"])
+
+    def test_lettuce_reads(self):
+        connections = ["reads", "client.connect()", "client.connect()"]
+        snippets = [f'{code}System.out.println({connection}.sync().info().contains("role:slave"));'
+                    for code, connection in zip(self.printed("lettuce", "--reads"), connections, strict=True)]
+        self.assert_prints(self.java(libraries.maven_jars("lettuce", libraries.POM), LETTUCE_PACKAGES, snippets), ["true"] * 3)
+
+    def test_go_redis_reads(self):
+        snippets = blocks(code + "printIsReplica(reads)" for code in self.printed("go-redis", "--reads"))
+        command, = libraries.go_redis(snippets, self.directory(), "go_redis_snippets.go")
+        self.assert_prints(command, ["true"] * 3)
+
+    def test_ioredis_reads(self):
+        for code in self.printed("ioredis", "--reads"):
+            command, = libraries.ioredis(code, self.directory(), "ioredis_reads.mjs")
+            self.assert_prints(command, ["true"])
+
+    def test_redis_py_reads(self):
+        for code in self.printed("redis-py", "--reads"):
+            python = libraries.python("redis_py_app.py", code, self.directory())
+            self.assert_prints([python, "-c", code + "print(reads.info()['role'])"], ["slave"])
