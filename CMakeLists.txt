@@ -25,7 +25,8 @@ add_dependencies(redisctl_main redisctl_commit)
 target_include_directories(redisctl_main PRIVATE ${CMAKE_BINARY_DIR})
 target_link_libraries(redisctl_main PRIVATE redisctl_libraries redisctl_settings)
 # Of a template that several units instantiate, the linker keeps the first copy: that should be an optimized one.
-set(REDISCTL_MAIN $<TARGET_OBJECTS:redisctl_main> $<TARGET_OBJECTS:redisctl_streams> $<TARGET_OBJECTS:redisctl_core>)
+set(REDISCTL_OPTIMIZED $<TARGET_OBJECTS:redisctl_streams> $<TARGET_OBJECTS:redisctl_core>)
+set(REDISCTL_MAIN $<TARGET_OBJECTS:redisctl_main> ${REDISCTL_OPTIMIZED})
 
 add_executable(redisctl ${REDISCTL_MAIN})
 target_link_libraries(redisctl PRIVATE redisctl_code redisctl_settings)

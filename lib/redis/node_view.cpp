@@ -116,9 +116,10 @@ std::vector<Request> node_view_requests() {
 }
 
 Result<NodeView> parse_node_view(const std::vector<Value>& replies) {
-    if (replies.size() != node_view_requests().size())
-        return fail(ErrorCode::protocol, fmt::format("the node sent {} replies to {} requests", replies.size(),
-                                                     node_view_requests().size()));
+    static const size_t expected = node_view_requests().size();
+    if (replies.size() != expected)
+        return fail(ErrorCode::protocol,
+                    fmt::format("the node sent {} replies to {} requests", replies.size(), expected));
     TRY_ASSIGN(auto server, read_info(replies[0], "server"));
     TRY_ASSIGN(auto replication, read_info(replies[1], "replication"));
     TRY_ASSIGN(auto persistence, read_info(replies[2], "persistence"));
