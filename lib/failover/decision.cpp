@@ -5,6 +5,7 @@
 #include "failover/checks/emergency_checks.h"
 #include "failover/node_selection.h"
 #include "failover/script_steps.h"
+#include "failover/stale_names.h"
 #include "model/masters.h"
 #include "model/surviving_data.h"
 #include "model/system.h"
@@ -26,6 +27,7 @@ using decision::Retry;
 // A Sentinel's ping or a replica's last byte can be 3 s old, and the kubelet's report of a restart a little older.
 constexpr Millis recent_contact_limit{5'000};
 constexpr Millis election_limit{30'000};
+constexpr Millis stale_name_limit{120'000};  // for a replica that keeps restarting
 
 Refuse refuse_switch(const char* reason, std::string message, std::string cause, std::string hint) {
     return {{ErrorCode::refused, std::move(message), std::move(cause), std::move(hint), reason}};
@@ -110,7 +112,16 @@ Result<Decision> with_live_master(const InstanceState& state, const SwitchReques
     if (may_converge && may_retry(progress, Retry::Reason::sentinels_converge, Settling::limit))
         return Retry{Retry::Reason::sentinels_converge, Settling::note()};
 
-    Plan plan = plan_switch(state, request, *checked.choice.node);
+    const std::string& target = *checked.choice.node;
+    const Millis stale_for = time_with_stale_name(state, target);
+    const bool would_run = !options.only_plan && std::ranges::none_of(checked.checks, changes::refuses);
+    if (would_run && stale_for > Millis(0) && may_retry(progress, Retry::Reason::stale_name, stale_name_limit))
+        return Retry{
+            Retry::Reason::stale_name,
+            fmt::format("{} was just started; waiting up to {} s for the Sentinels to resolve its host name again",
+                        target, std::min(stale_for, stale_name_limit).count() / 1'000)};
+
+    Plan plan = plan_switch(state, request, target);
     plan.checks = std::move(checked.checks);
     plan.candidates = std::move(checked.choice.scores);
     if (!checked.note.empty()) plan.notes.push_back(checked.note);

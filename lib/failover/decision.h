@@ -33,6 +33,7 @@ struct Retry {
         replication_ping,
         election,
         sentinels_converge,
+        stale_name,
         replica_restart,
         other_restarts
     };
