@@ -261,8 +261,12 @@ Result<changes::Ended> finish_rotation(Context& context, const PasswordOptions& 
     TRY_ASSIGN(const PasswordFacts input, change.observe(options.user));
     const auto has_two = [](const ProcessLogins& process) { return process.count() > 1; };
     if (std::ranges::none_of(input.nodes, has_two) && std::ranges::none_of(input.sentinels, has_two) &&
-        (!input.secret || input.since.empty()))
+        (!input.secret || input.since.empty())) {
+        // A node that cannot be read may still accept the old password.
+        for (const NodeLogins& node : input.nodes)
+            if (!node.user && !node.lacks_user()) return fail(node.user.error());
         return change.nothing_to_do();
+    }
     TRY_ASSIGN(const FinishRequest request, finish_request_for(options, input));
     TRY_ASSIGN(std::vector<Check> checks, finish_checks(input, request));
     return change.run(plan_finish(input, request), std::move(checks));
@@ -275,7 +279,7 @@ Result<changes::Ended> sync_passwords(Context& context, const PasswordOptions& o
     if (std::ranges::all_of(input.nodes, &NodeLogins::differs))
         return fail(ErrorCode::usage, "all nodes reject the password that redisctl tried first", {},
                     "pass the password that the nodes should use with --password-file FILE");
-    std::vector<Check> checks = common_checks(input);
+    std::vector<Check> checks = password_sync_checks(input);
     if (!needs_password_sync(input) && std::ranges::none_of(checks, changes::refuses)) return change.nothing_to_do();
     return change.run(plan_password_sync(input), std::move(checks));
 }

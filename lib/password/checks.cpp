@@ -15,6 +15,7 @@ namespace redisctl::password {
 namespace {
 
 constexpr std::string_view pods_restarted = "pods-restarted";
+constexpr std::string_view masterauth_check = "masterauth";
 
 void check_answers(const PasswordFacts& input, Checks& out) {
     std::vector<std::string> silent, refusing;
@@ -134,7 +135,30 @@ void check_new_password(const PasswordFacts& input, const FinishRequest& request
                                  : fmt::format("these nodes log in with a different password: {}", some_of(sending)));
 }
 
-}  // namespace
+// False if the connected replicas all log in as other users.
+bool may_replicate_as_user(const PasswordFacts& input) {
+    bool has_other_user = false;
+    for (const NodeState& node : input.state.nodes) {
+        if (!node.clients) continue;
+        for (const redis::ConnectedClient& client : *node.clients) {
+            if (client.type != "replica") continue;
+            if (client.user == input.user) return true;
+            has_other_user = true;
+        }
+    }
+    return input.state.nodes.size() > 1 && input.is_on_nodes() && !has_other_user;
+}
+
+// Open links keep working with an outdated masterauth, so no trial would show it.
+void check_masterauth(const PasswordFacts& input, Verdict if_unreadable, Checks& out) {
+    const auto is_unreadable = [](const NodeState& node) { return node.view && !node.settings; };
+    const auto node = std::ranges::find_if(input.state.nodes, is_unreadable);
+    if (node == input.state.nodes.end() || !may_replicate_as_user(input)) return;
+    out.push_back({std::string(masterauth_check), if_unreadable, node->name,
+                   "unknown: " + model::shown(node->settings.error()),
+                   "every server logs in to its master with the new password",
+                   "set masterauth in the servers' configuration files, and restart the servers one by one"});
+}
 
 std::vector<Check> common_checks(const PasswordFacts& input) {
     Checks out;
@@ -145,16 +169,28 @@ std::vector<Check> common_checks(const PasswordFacts& input) {
     return out;
 }
 
+}  // namespace
+
 std::vector<Check> rotate_checks(const PasswordFacts& input, const RotateRequest& request) {
     Checks out = common_checks(input);
     check_passwords(input, request, out);
     check_sentinel_logins(input, request, out);
+    check_masterauth(input, Verdict::warn, out);
+    return out;
+}
+
+std::vector<Check> password_sync_checks(const PasswordFacts& input) {
+    Checks out = common_checks(input);
+    check_masterauth(input, needs_password_sync(input) ? Verdict::warn : Verdict::unknown, out);
     return out;
 }
 
 Result<std::vector<Check>> finish_checks(const PasswordFacts& input, const FinishRequest& request) {
     Checks out = common_checks(input);
     check_new_password(input, request, out);
+    // Pods that were restarted have taken it from the Secret.
+    check_masterauth(input, input.secret ? Verdict::warn : Verdict::unknown, out);
+    if (out.back().name == masterauth_check) out.back().overridable = true;
     std::vector<std::string> clients;
     for (const NodeLogins& node : input.nodes)
         for (const auto& [client, count] : node.clients_before)
@@ -175,7 +211,7 @@ Result<std::vector<Check>> finish_checks(const PasswordFacts& input, const Finis
                          : fmt::format("not restarted since the rotation: {}", fmt::join(input.pods_to_restart, ", ")));
         out.back().overridable = true;
     }
-    TRY(apply_overrides(out, request.overrides, {pods_restarted}));
+    TRY(apply_overrides(out, request.overrides, {pods_restarted, masterauth_check}));
     return out;
 }
 

@@ -80,8 +80,7 @@ bool rotates_sentinels(const PasswordFacts& input, const RotateRequest& request)
 std::string kept_key(const std::string& key);
 std::string since_key(const std::string& key);
 
-// The checks of every password change. Sync has no others.
-std::vector<Check> common_checks(const PasswordFacts& input);
+std::vector<Check> password_sync_checks(const PasswordFacts& input);
 
 std::vector<Check> rotate_checks(const PasswordFacts& input, const RotateRequest& request);
 Plan plan_rotate(const PasswordFacts& input, const RotateRequest& request);

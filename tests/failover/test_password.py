@@ -92,6 +92,26 @@ class Rotating(Changing):
         eventually("answers again", node.answers)
 
 
+class Unreadable(Rotating):
+    def rotated_without(self, command: str) -> list:
+        nodes = self.protected()
+        self.rotate(nodes)
+        self.log_in_with(NEW, nodes)
+        for node in nodes:
+            node.command("ACL", "SETUSER", "default", f"-{command}")
+        return nodes
+
+    def test_the_old_password_stays_while_masterauth_is_unknown(self):
+        nodes = self.rotated_without("config|get")
+        change = self.change("password rotate", *FINISH, nodes=nodes, code=6, outcome="refused")
+        self.assert_says(change, "CHECK_FAILED", "masterauth", hint="--override masterauth")
+        self.assertTrue(lets_in(nodes[0], PASSWORD))
+
+    def test_unknown_passwords_are_no_finished_rotation(self):
+        answer = self.start("password rotate", *FINISH, nodes=self.rotated_without("acl|getuser")).finish()
+        self.assertEqual(answer.code, 5, answer)
+
+
 class There(Rotating):
     def test_both_work_until_it_is_finished(self):
         for version in ("6.0", INSTALLED, "valkey-8.1"):

@@ -106,5 +106,5 @@ TEST_CASE("A sync is refused if only nodes with another password answer") {
     PasswordFacts input = with_passwords(world, {"old"});
     input.nodes[0].differs = true;
     CHECK(plan_password_sync(input).command == "password sync");
-    CHECK(verdict(common_checks(input), "nodes-answer").starts_with("block: no response"));
+    CHECK(verdict(password_sync_checks(input), "nodes-answer").starts_with("block: no response"));
 }
