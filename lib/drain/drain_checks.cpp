@@ -37,6 +37,7 @@ void check_master_serves(const InstanceState& state, std::vector<Check>& checks)
         return check.hint(Hint("failover", rules::replace_master_arguments(emptied->name)))
             .block(emptied->name + " came back empty");
     if (serving_master(state) != nullptr) return check.good_if(true, state.masters.agreed);
+    if (const std::optional<Error> unread = no_node_read(state)) return check.hint(unread->hint).block(unread->cause);
     const auto masters = std::ranges::count_if(state.nodes, &NodeState::is_master);
     if (masters > 1)
         return check.hint(model::way_to_one_master(state.system)).block(fmt::format("{} masters", masters));

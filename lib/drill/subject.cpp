@@ -52,6 +52,7 @@ const fleet::Node* master_of(const Observation& seen) {
 }
 
 Error no_master(const InstanceState& state) {
+    if (const std::optional<Error> unread = no_node_read(state)) return *unread;
     return {ErrorCode::refused, fmt::format("cannot determine the master of {}", state.full_name()), "", Hint("status"),
             "NO_MASTER"};
 }

@@ -48,6 +48,7 @@ std::vector<fleet::Outcome> ask_all(Context& context, const FlushPlan& plan) {
 
 Result<void> find_nodes(FlushPlan& plan) {
     const InstanceState& state = plan.state();
+    if (const std::optional<Error> unread = no_node_read(state)) return fail(*unread);
     if (state.masters.agreed.empty())
         return fail(Error{ErrorCode::refused, fmt::format("cannot determine the master of {}", state.full_name()),
                           "only the master can be flushed; the flush is then replicated", Hint("master-info"),

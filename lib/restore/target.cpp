@@ -112,14 +112,16 @@ Result<RestoreTarget> ask_restore_target(Context& context, const fleet::Node& ma
     // Both clocks show whole seconds to each other.
     if (std::abs(target.clock_ahead_ms) < 2'000) target.clock_ahead_ms = 0;
     target.policy = redis::config_get_value(replies[2]);
+    if (target.policy.empty()) target.policy = redis::text_of(info, "maxmemory_policy");
     target.databases = parse_int(redis::config_get_value(replies[3]));
     target.max_bulk_bytes = parse_int(redis::config_get_value(replies[4]));
     target.max_query_bytes = parse_int(redis::config_get_value(replies[1]));
     target.saves = !redis::config_get_value(replies[5]).empty();
-    target.has_flush = has_command(replies[6]);
+    // If COMMAND is denied, FLUSHALL is tried: its failure deletes nothing.
+    target.has_flush = replies[6].is_error() || has_command(replies[6]);
     const std::vector<redis::Value>& known = replies[6].elements;
     target.has_scan_and_unlink = known.size() == 3 && redis::is_known(known[1]) && redis::is_known(known[2]);
-    target.has_functions = has_command(replies[7]);
+    target.has_functions = has_command(replies[7]) || !replies[8].is_error();
     if (!replies[8].is_error()) target.functions = library_names(replies[8]);
     if (!replies[9].is_error()) target.modules = replies[9].elements.size();
     if (replies[10].is_error()) target.select_said = redis::reply_error(replies[10], "SELECT");

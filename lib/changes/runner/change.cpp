@@ -46,6 +46,17 @@ bool needs_watchdog(const Plan& plan) {
     return plan.mode == Mode::planned && !plan.from.empty() && commit_step(plan) != nullptr;
 }
 
+// If redisctl was kept from reading any node, the failed checks are only consequences, and their hints would mislead.
+Error with_read_error(Error refusal, const InstanceState& state) {
+    if (!no_node_read(state)) return refusal;
+    const auto may_be_up = [](const NodeState& node) { return !model::is_gone(*node.error()); };
+    const auto node = std::ranges::find_if(state.nodes, may_be_up);
+    if (node == state.nodes.end()) return refusal;
+    refusal.cause = fmt::format("no node could be read: {}; {}", node->error()->message, refusal.cause);
+    refusal.hint = node->error()->hint.empty() ? Hint("status").text() : node->error()->hint;
+    return refusal;
+}
+
 }  // namespace
 
 // In the order in which they are acquired.
@@ -110,8 +121,10 @@ Result<Ended> Change::run(Plan plan, const Proposal& proposal, const std::vector
     // The checks of a stored plan passed when it started.
     const bool is_stored = resumed_ && tasks.empty();
     if (!is_stored || is_dry_run()) TRY(observer_.planned({plan, tasks, proposal.about, proposal.baseline}));
-    if (!is_stored && std::ranges::any_of(plan.checks, refuses))
-        return refuse(refused_by(context_, proposal.what.empty() ? command() : proposal.what, plan.checks));
+    if (!is_stored && std::ranges::any_of(plan.checks, refuses)) {
+        const std::string& what = proposal.what.empty() ? command() : proposal.what;
+        return refuse(with_read_error(refused_by(context_, what, plan.checks), state_));
+    }
     if (is_dry_run()) return Ended();
 
     Held held;
