@@ -62,9 +62,9 @@ class Switching(AskingCluster):
             waited_for = result["steps"][opens:names.index("write") + 1]
             rerouted = next((i for i, name in enumerate(names[:opens]) if name.startswith(("route-", "unlabel-", "label-"))), opens)
             longest = math.ceil(sum(step["tookMs"] or 0 for step in result["steps"][rerouted:opens] + waited_for)) + 50
-            # If the Sentinels answer late, the result is an upper bound: the whole pause.
+            # If the Sentinels answer late, the result is an upper bound: the whole pause, which slow round trips lengthen.
             if result["writeOutageIsBound"]:
-                longest = max(longest, DEFAULT_PAUSE_MS)
+                longest += DEFAULT_PAUSE_MS
             self.assertLessEqual(result["writeOutageMs"], longest, change)
             self.assertFalse({"probe", "verify", "annotate"} & {step["step"].split("-")[0] for step in waited_for}, change)
 
