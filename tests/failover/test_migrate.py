@@ -437,6 +437,16 @@ class Watched(Migrating):
                 self.assertEqual({(one["port"], one["quorum"], one["down-after-milliseconds"]) for one in told}, {(str(target.port), "2", "7000")})
                 self.assertTrue(is_master(target))
 
+    def test_an_earlier_monitor_command_arrives_late(self):
+        _, target = pair = self.pair()
+        sentinel = self.enterContext(Sentinel(monitors={"orders": target}))
+        eventually("it is connected", lambda: b"sentinel-" in target.command("CLIENT", "LIST"))
+        self.migrate("start", pair, "--to-sentinel", sentinel.address)
+        running = self.start("migrate cancel", *self.places(pair), "--yes", env=dying.at_intent(f"watch-{sentinel.address}")).until_stopped()
+        sentinel.command("SENTINEL", "MONITOR", "orders", "127.0.0.1", target.port, 1)
+        change = self.finished(running.go_on())
+        self.assertEqual((change.result["warnings"], self.told(sentinel)["port"]), ([], str(target.port)), change)
+
     def test_both_watched(self):
         """Under one name, by which they meet, and under two. In the end each system has its own nodes, Sentinels and priorities."""
         for name, last in (("orders", ("switch", "finish")), ("other", ("cancel",))):

@@ -316,11 +316,12 @@ class Performer {
                     {"SENTINEL", "SET", monitor.master, "auth-pass", std::string(login->password.reveal())});
         }
         TRY_ASSIGN(const auto replies, send_change(ask));
-        // REMOVE may fail: the Sentinel then did not monitor that name.
+        // REMOVE may fail: the Sentinel then did not monitor that name. MONITOR may repeat an attempt that timed out;
+        // the step's postcondition checks the address.
         for (size_t i = monitor.forget.size(); i < replies.size(); i++)
             if (is_applied_but_not_saved(replies[i]))
                 readings_.unsaved_sentinels.insert(monitor.node);
-            else if (replies[i].is_error())
+            else if (replies[i].is_error() && !replies[i].text.starts_with("ERR Duplicate"))
                 return fail(at_node(monitor.node, redis::reply_error(replies[i], "SENTINEL " + ask.requests[i][1])));
         return {};
     }
