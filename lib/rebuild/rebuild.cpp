@@ -149,9 +149,9 @@ class Rebuild {
             return fail(Error{ErrorCode::conflict,
                               fmt::format("the files in {} of {} could not be handled", files_.directory, node_.name),
                               last_line, logs, "FILES_FAILED"});
-        achieved_ = {last_line,
-                     fmt::format("the original files are in {} of {}; delete them when you no longer need them",
-                                 aside_path(), node_.name)};
+        const Hint copy = Hint::kubectl("cp", "-n", node_.ns, "-c", files_.container, node_.pod + ":" + aside_path(),
+                                        aside_directory(change_.id()));
+        achieved_ = {last_line, fmt::format("the original files stay on the volume; to copy them: {}", copy)};
         return {};
     }
 

@@ -61,6 +61,30 @@ std::string service_that_selects(const InstanceState& state, const std::string& 
     return {};
 }
 
+int64_t write_commands_run(const NodeState& node) {
+    int64_t calls = 0;
+    for (const std::string& name : redis::commands_run(node.info))
+        if (const model::CommandEntry* command = node.command(name); command != nullptr && command->writes)
+            calls += redis::statistic_of(node.info, "cmdstat_" + name, "calls");
+    return calls;
+}
+
+// Only its present replicas have synced from this process, and clients may have written most of its keys since its
+// start. The crashed node's files are then from before a restart that lost the data.
+bool may_have_restarted_empty(const NodeState& master) {
+    const bool has_earlier_data = !master.view->replid2.empty() || master.counter("rdb_last_load_keys_loaded") > 0;
+    const int64_t syncs = master.counter("sync_full").value_or(0) + master.counter("sync_partial_ok").value_or(0);
+    if (has_earlier_data || syncs > std::ssize(master.view->replicas)) return false;
+    return 2 * write_commands_run(master) >= redis::count_keys(master.info);
+}
+
+// Files can be copied only from a running container.
+std::string way_to_recover_files() {
+    return "with the override, the files are kept, and the result says how to copy them; repair that copy with "
+           "redis-check-aof --fix, and load it: " +
+           Hint("restore aof", "DIR", "--replace-all");
+}
+
 void check_other_copy(const InstanceState& state, const std::string& node, const Result<redis::FatalLine>& fatal,
                       std::vector<Check>& checks) {
     const Verdicts check(checks, "other-copy", node, "another node is the master, and has data",
@@ -75,14 +99,14 @@ void check_other_copy(const InstanceState& state, const std::string& node, const
         return check.hint(Hint("failover", rules::replace_master_arguments(source->name)))
             .block(source->name + " came back empty");
     if (const std::string service = service_that_selects(state, node, source->name); !service.empty())
-        return check
-            .hint("copy its files from the volume, repair the copy with redis-check-aof --fix, and load it: " +
-                  Hint("restore aof", "DIR", "--replace-all"))
+        return check.hint(way_to_recover_files())
             .block(fmt::format("Service {} still selects {}, so it may hold the newest copy", service, node));
     const int64_t keys = redis::count_keys(master.info);
-    if (keys > 0) return check.good_if(true, fmt::format("{} has {}", source->name, counted(keys, "key")));
-    check.hint("to keep the files, copy them from the pod's volume first")
-        .block(fmt::format("{} is empty, so {} may hold the only copy", source->name, node));
+    if (keys > 0 && !may_have_restarted_empty(master))
+        return check.good_if(true, fmt::format("{} has {}", source->name, counted(keys, "key")));
+    const char* condition = keys == 0 ? "is empty" : "may have restarted without its data";
+    check.hint(way_to_recover_files())
+        .block(fmt::format("{} {}, so {} may hold the only copy", source->name, condition, node));
 }
 
 // Without another master the node starts as one, and its replicas replace their data by what it has loaded.

@@ -1,9 +1,11 @@
 """`rebuild`, and what `status` says about a crash loop, with real servers that fail on really damaged files."""
+import shutil
+
 from changing import PASSWORD, Changing
 from cluster import NAME
 from crashing import Crashing
 from servers import eventually
-from switching import FIRST, THIRD
+from switching import FIRST, SECOND, THIRD
 
 AOF = "appendonlydir/*.incr.aof"
 WITH_AOF = ("appendonly yes", "appendfsync always")
@@ -66,6 +68,27 @@ class Rebuild(Changing):
         self.servers[1].command("REPLICAOF", "NO", "ONE")
         self.assert_says(self.rebuild(FIRST, code=6, outcome="refused"), "CHECK_FAILED", "other-copy", "still selects", hint="restore aof")
         self.assertEqual((self.kept(self.servers[0]), self.cluster.deleted), ([], []))
+
+    def restart_master_beside_damaged_replica(self, keeps_data):
+        self.make(*WITH_AOF, replicas=1)
+        self.cluster.damage(SECOND, AOF)
+        master = self.servers[0]
+        master.stop()
+        if not keeps_data:
+            shutil.rmtree(master.folder / "appendonlydir")
+        master.start()
+        master.command("SET", "new", 1)
+
+    def test_a_master_that_restarted_empty_is_no_other_copy(self):
+        self.restart_master_beside_damaged_replica(keeps_data=False)
+        self.assert_says(self.rebuild(SECOND, code=6, outcome="refused"), "CHECK_FAILED", "other-copy", hint="(?s)restore aof.*--override other-copy")
+        self.assertEqual(self.kept(self.servers[1]), [])
+        self.assertIn("kubectl cp", self.rebuild(SECOND, "--override", "other-copy", "--confirm", NAME).answer.out)
+
+    def test_a_master_that_restarted_with_its_data_is_one(self):
+        self.restart_master_beside_damaged_replica(keeps_data=True)
+        self.rebuild(SECOND)
+        self.assertEqual(self.servers[1].command("DBSIZE"), KEYS + 1)
 
     def test_the_only_copy_is_repaired(self):
         self.make(*WITH_AOF, replicas=0)
