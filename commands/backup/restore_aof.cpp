@@ -112,7 +112,8 @@ class RestoreAof {
                 std::move(loaded).error().with_hint("free some space, or use another directory: --work-dir DIR"));
         TRY(loaded);
         context_.output().note(note_of(set));
-        loaded->loaded = backup::LoadedAof{set.path, time_reached(set), warnings_of(set)};
+        loaded->loaded =
+            backup::LoadedAof{set.path, time_reached(set), warnings_of(set), loaded->loaded->has_expired_keys};
         if (loaded->manifest) loaded->manifest->time = loaded->loaded->time;
         return loaded;
     }

@@ -25,6 +25,7 @@ class Survey final : public redis::RdbVisitor {
     Result<void> key(const redis::RdbKey& key) override {
         RestoreFile::Database& database = file_.databases[key.database];
         (is_over(key, now_) ? database.expired : database.live)++;
+        if (key.expires_at_ms && *key.expires_at_ms <= now_) file_.has_expired_keys = true;
         if (file_.first_key.empty()) file_.first_key = key.name;
         name_.assign(key.name, 0, 200);
         database_ = key.database;

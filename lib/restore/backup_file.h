@@ -35,6 +35,7 @@ struct RestoreFile {
     std::string sha256;                        // as it is stored
     std::shared_ptr<const DumpedKeys> dumped;  // read instead of `checked_path` if redisctl cannot parse that
     std::map<uint64_t, Database> databases;
+    bool has_expired_keys = false;
     std::string first_key;        // a name to ask for a permission with; empty: there is no key, or it has none
     std::string largest_key;      // printable, with its database
     uint64_t largest = 0;         // its value, as RESTORE takes it

@@ -14,6 +14,12 @@ namespace {
 
 constexpr int ports_tried = 5;
 
+Result<redis::InfoFields> local_server_info(Context& ours, const fleet::Node& node, const std::string& section) {
+    const fleet::Call call{&node, {{"INFO", section}}};
+    TRY_ASSIGN(const std::vector<redis::Value> replies, std::move(ours.ask({&call, 1}).front().replies));
+    return redis::read_info(replies.front(), section);
+}
+
 Result<void> wait_for_local_server(Context& ours, const fleet::Node& node, LocalServer& server, const AofLoading& how) {
     const changes::WaitOptions wait{how.program.full_name() + " did not load the AOF", how.load_wait,
                                     "NOT_LOADED_IN_TIME", Hint::again("--load-wait", "DURATION")};
@@ -22,9 +28,7 @@ Result<void> wait_for_local_server(Context& ours, const fleet::Node& node, Local
     });
     if (!loaded && loaded.error().code == ErrorCode::timeout) loaded.error().code = ErrorCode::refused;
     TRY(loaded);
-    const fleet::Call call{&node, {{"INFO", "server"}}};
-    TRY_ASSIGN(const std::vector<redis::Value> replies, std::move(ours.ask({&call, 1}).front().replies));
-    TRY_ASSIGN(const redis::InfoFields info, redis::read_info(replies.front(), "server"));
+    TRY_ASSIGN(const redis::InfoFields info, local_server_info(ours, node, "server"));
     if (redis::count_of(info, "process_id") == server.process()) return {};
     return fail(Error{ErrorCode::refused,
                       fmt::format("{} started the server as a separate process", printable(how.program.path)),
@@ -61,6 +65,8 @@ Result<backup::Named> load_aof(Context& context, const backup::AofSet& set, cons
         backup::Manifest manifest;
         manifest.file = "loaded.rdb";
         TRY_ASSIGN(loaded, fetch_loaded(ours, ours.fleet(), node, loading.folder, std::move(manifest)));
+        TRY_ASSIGN(const redis::InfoFields stats, local_server_info(ours, node, "stats"));
+        loaded.loaded.emplace().has_expired_keys = redis::count_of(stats, "expired_keys") > 0;
         return {};
     }));
     loaded.passphrase = set.source.passphrase;

@@ -114,6 +114,9 @@ Result<void> Restore::load(const backup::Named& source) {
     if (source.loaded) {
         result_.time = source.loaded->time;
         warnings_ = source.loaded->warnings;
+        if (source.loaded->has_expired_keys || file_->has_expired_keys)
+            warnings_.push_back({ErrorCode::conflict, "keys whose expiry time has passed by now are not restored", "",
+                                 "", "KEYS_EXPIRED"});
     } else if (has_recorded_writes(source)) {
         const std::string manifest = storage::join(source.folder(), backup::manifest_name(*source.manifest));
         const Hint restore_aof = with_options(Hint("restore aof", storage::absolute(manifest), "--replace-all"));

@@ -82,6 +82,11 @@ class Until(Restoring):
         path.write_bytes("".join(map(encoded, parts)).encode())
         return path
 
+    def test_keys_that_have_expired_since_are_reported(self):
+        change = self.load(self.written("#TS:100", "SET a 1", "SET b 1 PXAT 200000", "#TS:101", "SET c 1"), "--until", 100)
+        self.assertEqual(self.target.command("KEYS", "*"), [b"a"])
+        self.assertIn("KEYS_EXPIRED", [warning["code"] for warning in change.result["warnings"]])
+
     def test_a_transaction_is_not_split(self):
         self.load(self.written("#TS:100", "SET a 1", "#other", "MULTI", "SET b 1", "#TS:101", "SET c 1", "EXEC"), "--until", 100)
         self.assertEqual(self.target.command("KEYS", "*"), [b"a"])
