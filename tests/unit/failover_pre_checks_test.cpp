@@ -533,7 +533,8 @@ TEST_CASE("What cannot be overridden is not, and says what can") {
               "--override accepts background-save, last-save, latency, modules, maxmemory-policy, persistence, "
               "backlog-size, "
               "other-nodes, drift, k8s-node, sentinels-silent, sentinel-rights, data, replication-errors, features, "
-              "users, services, maxmemory, offset-gap, sentinel-agreement, sentinel-quorum, probes");
+              "users, services, maxmemory, offset-gap, sentinel-agreement, sentinel-quorum, probes, maxclients, "
+              "target-read-only");
         return checks.error();
     };
     CHECK(refused("target-link").message == "check target-link cannot be overridden");

@@ -52,7 +52,7 @@ std::vector<FindingCode> instance_finding_codes() {
          warning,
          "two addresses refer to the same process",
          "specify the node only once",
-         {"redisctl status --host HOST:PORT"}},
+         {"redisctl status --host HOST:6379"}},
         {"MIXED_VERSIONS",
          warning,
          "the nodes run different versions; a replica on an older version may be unable to load the master's data",
