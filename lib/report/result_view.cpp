@@ -38,7 +38,7 @@ std::string sentence_of(const changes::OperationResult& result) {
                                    result.replica, to);
             if (to.empty()) return "incomplete: not all steps succeeded, and the completed steps were not undone";
             return result.report.committed
-                       ? fmt::format("incomplete: {} is the master, but not all steps succeeded", to)
+                       ? fmt::format("incomplete: {} was made the master, but not all steps succeeded", to)
                        : "incomplete: not everything could be undone";
         case Outcome::unknown:
             return "unknown: the node that could confirm the change is not responding";
@@ -70,7 +70,9 @@ std::string discarded_text(const Json& result, const std::string& reason) {
                                  ns.empty() ? restore.with("--host", text_at(result, "to"))
                                             : restore.with("-n", ns, "--instance", text_at(result, "instance")));
     }
-    return fmt::format("{}: {}\n{}", all_saved ? "discarded" : "DATA LOST", reason, ways_back);
+    // A change that stopped early may have saved a node's data without replacing it.
+    const char* discarded = text_at(result, "outcome") == "done" ? "discarded" : "possibly discarded";
+    return fmt::format("{}: {}\n{}", all_saved ? discarded : "DATA LOST", reason, ways_back);
 }
 
 }  // namespace

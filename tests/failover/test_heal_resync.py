@@ -122,6 +122,14 @@ class Resync(Changing):
         self.assertEqual(change.result["errors"][0]["message"], "the resync was refused by preflight checks: master-data", change)
         self.assertEqual(replica.command("GET", "kept"), b"1")
 
+    def test_the_local_writes_of_a_writable_replica_are_reported(self):
+        master, replica, _ = nodes = self.written()
+        replica.command("CONFIG", "SET", "replica-read-only", "no")
+        replica.command("SET", "local", 1)
+        change = self.resync(replica, "--full", nodes=nodes, consent=("--confirm", master.address))
+        self.assertIsNone(change.result["lostBytes"], change)
+        self.assertIn(self.only(change.result["unshared"])["file"], change.result["lostReason"])
+
     def test_who_cannot_log_in_is_told_before(self):
         master, replica, _ = nodes = self.system(password=PASSWORD)
         replica.command("CONFIG", "SET", "masterauth", "")

@@ -236,6 +236,14 @@ class BetweenSteps(Stopping):
         self.assertIn("keys before the change: 1,", change.result["errors"][-1]["cause"])
         self.assert_journals_closed()
 
+    def test_a_flush_during_the_change_is_reported(self):
+        nodes = self.written()
+        nodes[0].command("MSET", *range(400))
+        nodes[1].wait_linked()
+        running = self.failover(nodes, dying.at_intent("persist")).until_stopped()
+        nodes[1].command("FLUSHALL")
+        self.assertEqual([warning["code"] for warning in self.finished(running.go_on()).result["warnings"]], ["FEWER_KEYS"])
+
     def test_the_promotion_is_saved_before_the_replicas_are_moved(self):
         nodes = self.written()
         running = self.failover(nodes, dying.at_intent("repoint")).until_stopped()

@@ -139,6 +139,11 @@ Result<DivergentWrites> save_divergent_writes(InstanceClient& client, const Save
     if (save.all || !divergent.writes || !divergent.whole) {
         const std::string directory = std::filesystem::path(save.file).parent_path();
         TRY_ASSIGN(divergent.file, client.save_all(save.node, directory));
+        // A writable replica's own writes are in no backlog, so an empty one proves nothing.
+        if (save.all && divergent.writes == 0) {
+            divergent.writes.reset();
+            divergent.bytes.reset();
+        }
     } else if (*divergent.writes > 0) {
         TRY(write_file(save.file, result.text));
         divergent.file = save.file;

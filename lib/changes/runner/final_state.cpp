@@ -84,6 +84,16 @@ std::optional<Error> replaced_data_error(const Plan& plan, const std::string& ma
                  fmt::format("keys before the change: {}, now: {}", before, now), Hint("status"), data_replaced};
 }
 
+// With the same history, clients have deleted the keys or they have expired, so the change itself has succeeded.
+std::optional<Error> missing_keys_warning(const Plan& plan, const std::string& master, const redis::NodeView& view) {
+    constexpr int64_t fewest_keys = 100;  // redisctl's own keys dominate a smaller count
+    const int64_t before = key_count_of(plan.baseline);
+    const int64_t now = key_count_of(view).value_or(before);
+    if (before < fewest_keys || 2 * now >= before) return std::nullopt;
+    return Error{ErrorCode::conflict, fmt::format("most keys of {} were deleted or expired during the change", master),
+                 fmt::format("keys before the change: {}, now: {}", before, now), Hint("backup list"), "FEWER_KEYS"};
+}
+
 // A Sentinel whose failover can still replace `master`; empty if there is none. The plan's own Sentinel may still be
 // reconfiguring the replicas of the old master.
 std::string sentinel_in_failover(InstanceClient& client, const Plan& plan, const std::string& master) {
@@ -99,6 +109,7 @@ std::string sentinel_in_failover(InstanceClient& client, const Plan& plan, const
 struct FinalRoles {
     Truth truth = Truth::yes;
     Error error;
+    std::optional<Error> warning = {};
 };
 
 FinalRoles observe_once(InstanceClient& client, const Plan& plan, const std::string& expected) {
@@ -141,7 +152,7 @@ FinalRoles observe_once(InstanceClient& client, const Plan& plan, const std::str
                  fmt::format("{} is the master, but may be replaced at any moment", expected), Hint("status"),
                  "FAILOVER_IN_PROGRESS"}};
     const Holds routes = all_hold(client, plan, routes_to(plan, expected), Deadline::after(final_probe_timeout));
-    if (routes.truth == Truth::yes) return {};
+    if (routes.truth == Truth::yes) return {Truth::yes, {}, missing_keys_warning(plan, expected, master)};
     if (routes.truth == Truth::no)
         return {Truth::no,
                 {ErrorCode::conflict, fmt::format("clients are not directed to the master {}", expected), routes.found,
@@ -166,6 +177,7 @@ FinalState observe_final_state(InstanceClient& client, const Plan& plan, Report&
            client.pause(final_probe_interval))
         seen = observe_once(client, plan, expected);
 
+    if (seen.warning) report.warnings.push_back(*seen.warning);
     state.confirmed = seen.truth == Truth::yes;
     state.two_masters = seen.error.reason == reasons::two_masters;
     state.restarted = seen.error.reason == master_restarted;
