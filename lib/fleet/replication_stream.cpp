@@ -17,7 +17,9 @@ Error refused(const Node& node, std::string cause) {
 }
 
 Result<HistoryPart> read_history(ReplicationClient& client, const HistoryRange& range) {
-    TRY_ASSIGN(const std::vector<redis::Value> replies, client.ask(replication_questions()));
+    std::vector<redis::Request> questions = replication_questions();
+    questions.push_back({"REPLCONF", "listening-port", redis::no_listening_port});
+    TRY_ASSIGN(const std::vector<redis::Value> replies, client.ask(questions));
     TRY_ASSIGN(ReplicationAnswers answers, read_replication_answers(replies));
     HistoryPart part;
     part.view = std::move(answers.view);

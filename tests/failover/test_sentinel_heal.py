@@ -1,7 +1,9 @@
 """redisctl heal where Sentinels watch: it does what they want themselves, at once and with what would be lost saved before, and nothing else."""
 import time
 
+import dying
 from changing import is_master
+from instance import known
 from servers import eventually
 from watched import NAME, Watched
 
@@ -35,6 +37,16 @@ class TwoMasters(Watched):
             self.assertEqual([is_master(node) for node in nodes], [True, False, False])
             self.assert_sentinels_name(nodes[0])
             time.sleep(0.5)
+
+    def test_reading_the_backlog_adds_no_replica_to_their_lists(self):
+        nodes = self.split()
+        running = self.start("heal", nodes=nodes, env=dying.at_send("*3\r\n$5\r\nPSYNC\r\n$40")).until_stopped()
+        eventually("the master lists redisctl", lambda: any("name=redisctl" in line and "flags=S" in line
+                                                            for line in nodes[0].command("CLIENT", "LIST").decode().splitlines()))
+        self.poll_roles_every(100)
+        time.sleep(1)  # several INFO periods
+        self.assertEqual([len(known(sentinel, "REPLICAS")) for sentinel in self.sentinels], [2, 2, 2])
+        running.go_on().finish()
 
     def test_against_their_word_it_only_tells(self):
         nodes = self.split()
