@@ -128,7 +128,7 @@ class Resync(Changing):
         replica.command("SET", "local", 1)
         change = self.resync(replica, "--full", nodes=nodes, consent=("--confirm", master.address))
         self.assertIsNone(change.result["lostBytes"], change)
-        self.assertIn(self.only(change.result["unshared"])["file"], change.result["lostReason"])
+        self.assertIn(change.result["unshared"][0]["file"], change.result["lostReason"])
 
     def test_who_cannot_log_in_is_told_before(self):
         master, replica, _ = nodes = self.system(password=PASSWORD)

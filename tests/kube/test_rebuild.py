@@ -4,6 +4,7 @@ import shutil
 from changing import PASSWORD, Changing
 from cluster import NAME
 from crashing import Crashing
+from program import redisctl
 from servers import eventually
 from switching import FIRST, SECOND, THIRD
 
@@ -83,7 +84,9 @@ class Rebuild(Changing):
         self.restart_master_beside_damaged_replica(keeps_data=False)
         self.assert_says(self.rebuild(SECOND, code=6, outcome="refused"), "CHECK_FAILED", "other-copy", hint="(?s)restore aof.*--override other-copy")
         self.assertEqual(self.kept(self.servers[1]), [])
-        self.assertIn("kubectl cp", self.rebuild(SECOND, "--override", "other-copy", "--confirm", NAME).answer.out)
+        answer = redisctl("rebuild", SECOND, *self.target, "--override", "other-copy", "--confirm", NAME)
+        aside, = self.servers[1].folder.glob("redisctl-damaged-*")
+        self.assertRegex(answer.out, f"kubectl .*cp .* {SECOND}:/data/{aside.name} ")
 
     def test_a_master_that_restarted_with_its_data_is_one(self):
         self.restart_master_beside_damaged_replica(keeps_data=True)

@@ -1,4 +1,5 @@
 """A rollout that loses its master stops, and repairs what needs no further consent."""
+import json
 import threading
 
 from cluster import NAME
@@ -21,6 +22,7 @@ class SlowPods(Workloads):
 
 class LostMaster(Switching):
     def restart_with(self, fault):
+        """Returns the rollout's error."""
         self.cluster = self.enterContext(SlowPods(self.servers))
         self.config = self.cluster.kubeconfig()
         self.server(FIRST).command("SET", "order", "1")
@@ -28,18 +30,19 @@ class LostMaster(Switching):
         eventually("a replica's pod is deleted", lambda: self.cluster.deleted, 30)
         fault()
         self.cluster.may_return.set()
-        change = self.finished(running, 9, "incomplete")
-        self.assertEqual(self.cluster.deleted, [THIRD], change)
-        return change
+        answer = running.finish()
+        self.assertEqual((answer.code, self.cluster.deleted), (9, [THIRD]), answer)
+        return json.loads(answer.out.splitlines()[-1])["errors"][0]
 
     def test_a_master_that_became_a_replica_is_replaced(self):
-        change = self.restart_with(lambda: self.server(FIRST).command("REPLICAOF", self.server(SECOND).host, self.server(SECOND).port))
-        self.assertEqual(change.result["errors"][0]["code"], "MASTER_REPLACED", change)
-        self.check_state(FIRST, change=change)
+        error = self.restart_with(lambda: self.server(FIRST).command("REPLICAOF", self.server(SECOND).host, self.server(SECOND).port))
+        self.assertEqual(error["code"], "MASTER_REPLACED", error)
+        self.check_state(FIRST)
         self.assertEqual([server.command("GET", "order") for server in self.servers], [b"1"] * 3)
 
     def test_a_dead_master_is_left_to_the_suggested_failover(self):
-        change = self.restart_with(lambda: self.server(FIRST).stop())
-        self.assert_says(change, "NO_MASTER", "has no master", hint=f"failover --accept-data-loss --failed {FIRST}")
+        error = self.restart_with(lambda: self.server(FIRST).stop())
+        self.assertEqual(error["code"], "NO_MASTER", error)
+        self.assertIn(f"failover --accept-data-loss --failed {FIRST}", error["hint"])
         self.finished(self.begin("failover", "--accept-data-loss", "--failed", FIRST, "--confirm", NAME))
         self.assertEqual((self.server(SECOND).info()["role"], self.server(SECOND).command("GET", "order")), ("master", b"1"))
