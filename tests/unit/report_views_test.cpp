@@ -74,6 +74,9 @@ TEST_CASE("What an emergency may have lost is never called nothing") {
 TEST_CASE("Writes that only a loser had are lost, unless they were saved") {
     Json result{
         {"to", "db2:6379"}, {"lostReason", "3 writes"}, {"unshared", {{{"file", "/ops/lost.resp"}, {"writes", 3}}}}};
+    result["outcome"] = "incomplete";
+    CHECK(cost_text(result).starts_with("possibly discarded: 3 writes\n"));
+    result["outcome"] = "done";
     CHECK(cost_text(result) ==
           "discarded: 3 writes\nto replay them: redisctl restore aof /ops/lost.resp --replay --host db2:6379\n");
     result["unshared"][0]["file"] = "/ops/all.rdb";
