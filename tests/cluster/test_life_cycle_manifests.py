@@ -13,6 +13,20 @@ class Manifests(LifeCycle, charts.Switching):
     password = None
     has_sentinels = True
 
+    def keep_away(self, pod: str) -> None:
+        """The harder of two elections: the Sentinels do not choose the pod that the start commands name."""
+        self.redis.ask(MEMBERS[0], "CONFIG", "SET", "replica-priority", 200)
+        self.away = pod
+        super().keep_away(pod)
+
+    def let_return(self) -> None:
+        """The pod returns as a replica of a replica, where no Sentinel finds it."""
+        self.redis.ask(MEMBERS[0], "CONFIG", "SET", "replica-priority", 100)
+        super().let_return()
+        eventually("it is back", lambda: self.masters() and self.redis.roles()[self.away] == MEMBERS[0], 120, 1)
+        walk = self.walk()
+        walk.follow(walk.paste(walk.status).text)
+
 
 class ReplacedPod(SentinelDeployment):
     def test_the_pod_with_the_monitored_name_stays_the_master(self):
