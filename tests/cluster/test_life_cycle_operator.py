@@ -1,7 +1,7 @@
 """The life cycle of a RedisFailover."""
 import test_operator
 from world import charts
-from world.life_cycle import NEW_IMAGE, LifeCycle
+from world.life_cycle import LifeCycle
 
 
 def setUpModule():
@@ -16,7 +16,7 @@ class Spotahome(LifeCycle, charts.Switching):
 
     def roll_out(self) -> None:
         """The operator replaces the pods itself."""
-        for words in (["restart"], ["upgrade", "run", "--image", NEW_IMAGE]):
+        for words in (["restart"], ["upgrade", "run", "--image", self.new_image]):
             refused = self.change(*words)
             self.check_result(refused, 6, "refused", False)
             self.assertIn("redisfailover", refused.result["errors"][0]["hint"].lower(), refused)

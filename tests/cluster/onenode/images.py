@@ -38,7 +38,7 @@ ln -sf bash "$1/bin/sh"
 # The same for the charts of test_foreign, which name several images. Opstree's entry scripts come from the folder of the charts.
 FOREIGN_CHARTS = f"{CHARTS},valkey-server,valkey-sentinel,valkey-tools,haproxy"
 FOREIGN_IMAGES = {
-    "redis:charts": "redis-server", "valkey:charts": "valkey-server", "kubectl:charts": "kubectl",
+    "redis:charts": "redis-server", "chart-redis:8.0": "redis-server", "valkey:charts": "valkey-server", "kubectl:charts": "kubectl",
     "haproxy:charts": "haproxy -W -db -f /usr/local/etc/haproxy/haproxy.cfg",
     "redis:opstree": "bash /opstree/entrypoint.sh", "redis-sentinel:opstree": "bash /opstree/entrypoint-sentinel.sh"}
 GIVE_OPSTREE_SCRIPTS = """

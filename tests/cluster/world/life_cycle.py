@@ -1,5 +1,6 @@
 """One system's life under a writer that connects as its applications do: through the master's Service, or the Sentinels."""
 import contextlib
+import json
 import os
 import time
 from typing import Iterator
@@ -15,11 +16,11 @@ from .program import environment, redisctl
 from .switching import Switched
 
 AWAY_SECONDS = int(os.environ.get("AWAY_SECONDS", "120"))
-NEW_IMAGE = "docker.io/local/redis:8.0"
 WRITES_PER_SECOND = 50
 # The fixtures keep nothing on a volume, and have no backup.
 UPGRADE_OVERRIDES = ["--override", "findings", "--override", "backup"]
-ENFORCE = "pod-security.kubernetes.io/enforce"
+NO_NEW_PODS = {"apiVersion": "v1", "kind": "LimitRange", "metadata": {"name": "no-new-pods"},
+               "spec": {"limits": [{"type": "Pod", "min": {"memory": "1Ti"}}]}}
 
 
 class LifeCycle:
@@ -31,6 +32,7 @@ class LifeCycle:
     password = systems.PASSWORD
     service: str  # of the master, or of the Sentinels
     has_sentinels = False
+    new_image = "docker.io/local/redis:8.0"
 
     def test_life_cycle(self) -> None:
         self.addCleanup(systems.end, self.system)
@@ -68,7 +70,7 @@ class LifeCycle:
     def roll_out(self) -> None:
         self.check_result(self.change("restart"), 0, "done", True)
         self.settle()
-        self.check_result(self.change("upgrade", "run", "--image", NEW_IMAGE, *UPGRADE_OVERRIDES), 0, "done", True)
+        self.check_result(self.change("upgrade", "run", "--image", self.new_image, *UPGRADE_OVERRIDES), 0, "done", True)
         self.settle()
 
     def change(self, *words: str) -> Change:
@@ -98,15 +100,15 @@ class LifeCycle:
         return next((name for name in self.masters() if self.redis.roles() == self.redis.settled(name)), None)
 
     def keep_away(self, pod: str) -> None:
-        """The fixtures' pods do not meet this Pod Security level, so the StatefulSet cannot replace one."""
-        kubectl("label", "namespace", self.redis.namespace, f"{ENFORCE}=restricted")
+        """No pod meets the LimitRange, so the StatefulSet cannot replace one."""
+        kubectl("apply", "-n", self.redis.namespace, "-f", "-", text_in=json.dumps(NO_NEW_PODS))
         # As when its machine fails. A master that shuts down can accept writes after its successor's promotion.
         self.addCleanup(self.redis.freeze(pod))
         self.redis.delete(pod, "--grace-period=1")
         eventually(f"{pod} is gone", lambda: pod not in pods(self.redis.namespace))
 
     def let_return(self) -> None:
-        kubectl("label", "namespace", self.redis.namespace, f"{ENFORCE}-")
+        kubectl("delete", "-n", self.redis.namespace, "-f", "-", text_in=json.dumps(NO_NEW_PODS))
         # A change ends the controller's back-off.
         kubectl("annotate", "statefulsets", "--all", "-n", self.redis.namespace, "returns=now")
 
