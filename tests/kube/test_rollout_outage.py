@@ -26,6 +26,7 @@ class LostMaster(Switching):
         self.cluster = self.enterContext(SlowPods(self.servers))
         self.config = self.cluster.kubeconfig()
         self.server(FIRST).command("SET", "order", "1")
+        self.server(SECOND).wait_linked()
         running = self.begin("restart", "--override", "latency", "--override", "findings", "--wait", "1h")
         eventually("a replica's pod is deleted", lambda: self.cluster.deleted, 30)
         fault()
