@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include <array>
 #include <utility>
 
 namespace redisctl::kube {
@@ -17,6 +18,23 @@ using nlohmann::json;
 
 // 0 would not wait for the kubelet's word: two processes could share the pod's name.
 constexpr int64_t shortest_grace = 1;
+
+// A "test" compares two strings as JSON text (evanphx/json-patch v4, lazyNode.equal), so ours need the escapes that
+// Go's encoding/json gives the stored ones.
+std::string with_go_escapes(std::string_view text) {
+    using Escape = std::pair<std::string_view, std::string_view>;
+    constexpr auto escapes = std::to_array<Escape>(
+        {{"&", R"(\u0026)"}, {"<", R"(\u003c)"}, {">", R"(\u003e)"}, {"\u2028", R"(\u2028)"}, {"\u2029", R"(\u2029)"}});
+    std::string escaped;
+    while (!text.empty()) {
+        Escape next{text.substr(0, 1), text.substr(0, 1)};
+        for (const Escape& escape : escapes)
+            if (text.starts_with(escape.first)) next = escape;
+        escaped += next.second;
+        text.remove_prefix(next.first.size());
+    }
+    return escaped;
+}
 
 Result<std::string> patch_body(const std::vector<PatchOp>& ops) {
     json body = json::array();
@@ -32,7 +50,7 @@ Result<std::string> patch_body(const std::vector<PatchOp>& ops) {
         }
         body.push_back(std::move(one));
     }
-    return dumped(body);
+    return with_go_escapes(dumped(body));
 }
 
 }  // namespace

@@ -24,7 +24,8 @@ data:
   ping_liveness_master.sh: |
     #!/bin/sh
     . /health/ping.sh
-    ping_server "$1" "$REDIS_MASTER_HOST" 6379 'PONG|LOADING'
+    # The chart's scripts contain &, < and > too, which the API server escapes.
+    ping_server "$1" "$REDIS_MASTER_HOST" 6379 'PONG|LOADING' </dev/null 2>&1
   ping_readiness_master.sh: |
     #!/bin/sh
     . /health/ping.sh
