@@ -317,12 +317,12 @@ void SwitchSteps::lower_minimum() {
                     cast_.target.name, cast_.target.min_replicas, left));
 }
 
-void SwitchSteps::notify_sentinels() {
+void SwitchSteps::notify_sentinels(const std::string& suffix) {
     if (!cast_.watch) return;
     NotifySentinels tell = sentinel_notice(*cast_.watch, cast_.target);
     // Where they refuse the hello, the Sentinel that promoted has to finish its failover first.
     if (sentinel_failover_of(plan_) != nullptr) tell.timeout_ms *= 3;
-    add_step(plan_, "tell-sentinels",
+    add_step(plan_, "tell-sentinels" + suffix,
              fmt::format("Notify each Sentinel with a hello message that {} is the master; their settings are kept.",
                          cast_.target.name),
              "", std::move(tell))
@@ -359,13 +359,15 @@ void SwitchSteps::redirect_clients() {
             step.already.push_back(FollowsAddress{to.node, cast_.target.host, cast_.target.port});
         step.essential = false;
     }
+    // An operator may have pointed the Sentinels back meanwhile. A precondition would only see that, and skip the step.
+    if (cast_.has_operator) notify_sentinels("-check");
     const bool paused = plan_.engine == engines::fenced
                             ? fenced_engine_pauses()
                             : cast_.old.can_pause || options_.hold || plan_.engine != engines::sentinel;
     Step& step = add_step(plan_, "move-clients",
                           "Disconnect clients from the old master, so that they reconnect to the new one.",
                           cast_.old.name, send_to(cast_.old.name, paused ? release_clients() : close_clients()));
-    if (cast_.watch) step.before = {sentinels_name(cast_.target.name, false)};
+    if (cast_.watch && !cast_.has_operator) step.before = {sentinels_name(cast_.target.name, false)};
     step.essential = false;
 }
 

@@ -81,7 +81,7 @@ class SwitchSteps {
 
     // After the switch.
     Condition sentinels_name(const std::string& node, bool all) const;
-    void notify_sentinels();
+    void notify_sentinels(const std::string& suffix = {});
     void move_labels();
     void move_label(const MovedLabel& label, const std::string& id_suffix = {});
     // The closing steps of every planned switch: Sentinels and labels first, and only then the clients are closed.

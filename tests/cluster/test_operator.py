@@ -14,7 +14,6 @@ import time
 import unittest
 from typing import NamedTuple
 
-from failures import known_fault
 from onenode.places import LOG, SOURCE
 from world import looking, systems
 from world.charts import Switching
@@ -192,7 +191,6 @@ class Operated(OperatedCase):
         self.assertEqual({self.redis.ask(pod, "CONFIG", "GET", "replica-priority")[1] for pod in MEMBERS}, {b"100"})
         self.status(0)
 
-    @known_fault("the operator points the Sentinels back at the old master, and redisctl follows its plan", r"move-clients: rfs-\S+ reports", sometimes=True)
     def test_row_46_it_reconciles_during_the_switch(self):
         """Each change of its RedisFailover makes it look at once: it looks again and again while the master is moved, and undoes nothing."""
         target, ended, looks = next(name for name in MEMBERS if name != self.master), threading.Event(), []
@@ -217,7 +215,6 @@ class Operated(OperatedCase):
             eventually("all is calm", self.calm, 90, 1)
             self.assertEqual((self.redis.roles(), self.seen().labels), (self.redis.settled(target), self.labelled(target)))
             written = writer.stop(f"{self.redis.ip(target)}:6379")
-        # First, so that the known fault cannot hide lost writes.
         self.assertEqual(written.lost, 0, written)
         self.check_lossless(done, self.master, target)
         self.assertGreater(written.acked, 500, written)
