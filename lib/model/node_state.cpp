@@ -30,13 +30,14 @@ const std::string* ProcessState::find_setting(std::string_view key) const {
     return found == settings->end() ? nullptr : &found->second;
 }
 
-std::string ProcessState::setting(std::string_view key) const {
-    const std::string* value = find_setting(key);
-    return value == nullptr ? std::string() : *value;
+std::optional<std::string> ProcessState::setting(std::string_view key) const {
+    if (const std::string* value = find_setting(key)) return *value;
+    if (!settings) return std::nullopt;
+    return std::string();
 }
 
 std::optional<int64_t> ProcessState::number(std::string_view key) const {
-    return parse_int(setting(key));
+    return parse_int(setting(key).value_or(""));
 }
 
 const redis::AclUser* ProcessState::user(std::string_view user_name) const {

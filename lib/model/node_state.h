@@ -49,9 +49,10 @@ struct ProcessState : fleet::Node {
     std::vector<std::string> log;  // recent lines of its container, if one of its links is in trouble
 
     std::string address_text() const;  // empty while its pod has no IP
-    // These give nullptr, "" and nullopt if the settings are unknown or the server has no such setting.
+    // nullopt if it is unknown; empty if the server has no such setting. Without CONFIG GET, INFO still shows a few.
+    std::optional<std::string> setting(std::string_view key) const;
+    // These give nullptr and nullopt in both cases, which why_no_setting() tells apart.
     const std::string* find_setting(std::string_view key) const;
-    std::string setting(std::string_view key) const;
     std::optional<int64_t> number(std::string_view key) const;
     std::optional<int64_t> counter(std::string_view field) const { return redis::count_of(info, field); }
     const redis::AclUser* user(std::string_view user_name) const;  // nullptr: missing, or the users are unknown

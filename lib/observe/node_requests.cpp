@@ -165,7 +165,8 @@ void read_settings(const std::vector<Value>& replies, ProcessState& process) {
     process.settings = redis::read_pairs(replies[reply_to::config], "CONFIG GET");
     if (!process.settings) return;
     if (auto hidden = redis::read_pairs(replies[reply_to::save_delay], "CONFIG GET")) process.settings->merge(*hidden);
-    process.link_password = Secret(process.setting("masterauth") + process.setting("sentinel-pass"));
+    process.link_password =
+        Secret(process.setting("masterauth").value_or("") + process.setting("sentinel-pass").value_or(""));
     std::erase_if(*process.settings, [](const auto& setting) { return redis::is_secret_parameter(setting.first); });
 }
 

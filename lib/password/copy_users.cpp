@@ -16,15 +16,18 @@ namespace redisctl::password {
 
 namespace {
 
-// Kubernetes creates the files anew with each pod.
+// Kubernetes recreates the files with each pod.
 changes::Send save_users(const InstanceState& state, const std::vector<std::string>& nodes) {
     changes::Send send;
     for (const std::string& node : nodes) {
         const ProcessState& inspection = *state.inspected(node);
         if (!state.ns.empty() || redis::text_of(inspection.info, "config_file").empty()) continue;
+        const std::optional<std::string> acl_file = inspection.setting("aclfile");
         if (!state.index_of(node))
             send.to.push_back({node, {{"ACL", "SAVE"}, {"SENTINEL", "FLUSHCONFIG"}}});
-        else if (inspection.setting("aclfile").empty())
+        else if (!acl_file)
+            send.to.push_back({node, {{"ACL", "SAVE"}, {"CONFIG", "REWRITE"}}});
+        else if (acl_file->empty())
             send.to.push_back({node, {{"CONFIG", "REWRITE"}}});
         else
             send.to.push_back({node, {{"ACL", "SAVE"}}});

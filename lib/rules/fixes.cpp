@@ -71,7 +71,7 @@ Hint load_certificate(const InstanceState& state, const fleet::Node& node, const
 }
 
 std::string reload_certificate(const Findings& hints, const fleet::Node& node, const ProcessState& inspection) {
-    const std::string path = inspection.setting("tls-cert-file");
+    const std::string path = inspection.setting("tls-cert-file").value_or("");
     if (path.empty()) return fmt::format("renew the tls-cert-file of {}, and restart it", node.name);
     Hint load = hints.command("config set", "tls-cert-file", path, "--node", node.name);
     if (inspection.certificate && inspection.certificate->not_after < std::time(nullptr))

@@ -329,6 +329,14 @@ class Refused(Rotating):
             self.assertEqual(check["verdict"], "warn", check)
             self.assertRegex(check["value"], rf"^before 20.*: old-app at {nodes[0].address}$")
 
+    def test_a_copied_user_is_saved_although_settings_are_unreadable(self):
+        users = self.state / "users.acl"
+        users.write_text("user default on nopass ~* &* +@all -config|get\n")
+        master = self.enterContext(Server("user app on >of-app ~* &* +@all"))
+        replica = self.enterContext(Server(f"aclfile {users}", replica_of=master)).wait_linked()
+        self.change("password sync", "--copy-user", "app", "--yes", nodes=[master, replica])
+        self.assertIn("user app on", users.read_text())
+
     def test_one_that_differs(self):
         nodes = self.protected()
         odd, other = nodes[1], "pa55-of-one"

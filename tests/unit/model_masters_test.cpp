@@ -32,6 +32,7 @@ TEST_CASE("Nothing that was derived from a view outlives it") {
     CHECK_FALSE(state.has_master());
     CHECK(state.masters.current == "redis-0");
     CHECK(state.nodes[0].find_setting("save") == nullptr);
+    CHECK_FALSE(state.nodes[0].setting("save").has_value());
     CHECK_FALSE(state.nodes[1].lag_bytes);
 }
 

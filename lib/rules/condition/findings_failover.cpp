@@ -40,7 +40,7 @@ void about_different_settings(Findings& out, const InstanceState& state) {
         for (const NodeState& node : state.nodes)
             if (const ProcessState* found = state.inspected(node.name);
                 found != nullptr && found->find_setting(setting))
-                values[found->setting(setting)].push_back(node.name);
+                values[*found->find_setting(setting)].push_back(node.name);
         if (values.size() < 2) continue;
         const std::string preferred = preferred_value(setting, values, state.masters.current);
         const std::string& odd_node =
@@ -94,7 +94,7 @@ void about_certificate(Findings& out, const fleet::Node& node, const ProcessStat
 void about_client_certificate(Findings& out, const InstanceState& state, const fleet::Node& node,
                               const ProcessState& found) {
     const std::string setting = "tls-client-cert-file";
-    if (found.setting(setting).empty() || usual_value(state, setting) != "") return;
+    if (found.setting(setting).value_or("").empty() || usual_value(state, setting) != "") return;
     out.add(Severity::warning, "SETTINGS_DIFFER", node.name,
             fmt::format("unlike the other nodes, {} has a {}, and redisctl cannot check that certificate remotely",
                         node.name, setting),

@@ -20,8 +20,10 @@ const std::vector<std::string_view> monitoring_commands{
 const std::vector<std::string_view> peer_commands{"ping", "publish", "sentinel|is-master-down-by-addr"};
 constexpr const char* hello_channel_rule = "&__sentinel__:hello";
 
-std::string or_default(const std::string& user) {
-    return user.empty() ? "default" : user;
+// Empty if the user is unknown.
+std::string or_default(const std::optional<std::string>& user) {
+    if (!user) return {};
+    return user->empty() ? "default" : *user;
 }
 
 // A Sentinel names its connections after its id. It can do so only when it has logged in.
@@ -48,7 +50,7 @@ std::optional<WorkingLogin> working_login(const InstanceState& state, const Sent
 
 // Empty if it is not known.
 std::string user_of(const InspectedLink& at) {
-    if (at.link.is_replication()) return !at.from.settings ? "" : or_default(at.from.setting("masteruser"));
+    if (at.link.is_replication()) return or_default(at.from.setting("masteruser"));
     if (const redis::ConnectedClient* connection = connection_of(*at.link.from.sentinel, at.to))
         return or_default(connection->user);
     if (at.link.to.sentinel != nullptr)
@@ -95,7 +97,7 @@ std::optional<LinkFault> replica_login_fault(const InspectedLink& at) {
     const redis::AclUser* user = at.to.user(name);
     // AUTH with a password alone is an error if the default user has none.
     if (user != nullptr && user->enabled && user->no_password && !password.empty() &&
-        at.from.setting("masteruser").empty())
+        at.from.setting("masteruser") == "")
         return LinkFault{
             Layer::login, link.from.name(), "masterauth",
             fmt::format("{} has a masterauth, but {} has no requirepass", link.from.name(), link.to.name()),
@@ -119,7 +121,7 @@ std::optional<LinkFault> replica_login_fault(const InspectedLink& at) {
                              set_on(at.hints, *link.from.node, "masteruser", "NAME")};
     }
     // `password sync` knows only the default user's password.
-    const bool only_default_user = !at.to.users || (at.to.users->size() == 1 && at.from.setting("masteruser").empty());
+    const bool only_default_user = !at.to.users || (at.to.users->size() == 1 && at.from.setting("masteruser") == "");
     return LinkFault{
         Layer::login, link.from.name(), "masterauth",
         password.empty()
@@ -236,7 +238,7 @@ std::optional<LinkFault> peer_login_fault(const InspectedLink& at) {
     };
     if (name != "default" && at.to.users && std::ranges::none_of(at.state.sentinels, logs_in))
         return shared_login_fault(at, name, user);
-    const bool needs_user = (user == nullptr || !user->enabled) && at.from.setting("sentinel-user").empty();
+    const bool needs_user = (user == nullptr || !user->enabled) && at.from.setting("sentinel-user") == "";
     return LinkFault{Layer::login, link.from.name(), "sentinel-pass",
                      fmt::format("{} logs in to other Sentinels as {} (sentinel-user, sentinel-pass), but that user {} "
                                  "on the receiving side",

@@ -82,7 +82,8 @@ constexpr std::array link_settings{
 // src/replication.c syncWithMaster). Its own statistics do not count that, so only the hint mentions it.
 void add_directory_lead(const InspectedLink& at, LinkFault& fault) {
     const redis::NodeView& replica = *at.link.from.redis->view;
-    const std::string mode = at.from.setting("repl-diskless-load"), directory = printable(at.from.setting("dir"));
+    const std::optional<std::string> mode = at.from.setting("repl-diskless-load");
+    const std::string directory = printable(at.from.setting("dir").value_or(""));
     const bool uses_disk = mode == "disabled" || (mode == "on-empty-db" && redis::count_keys(at.from.info) > 0);
     if (!uses_disk || directory.empty() || replica.sync_in_progress == true || replica.loading == true) return;
     fault.fix += fmt::format("\nif the log shows \"Opening the temp file\": make {} writable on {}", directory,
@@ -95,7 +96,7 @@ LinkFault unknown_fault(const InspectedLink& at) {
                     link.from.name(),
                     {},
                     "settings and statistics do not show the cause",
-                    at.hints.read_log(*link.from.node, at.from.setting("logfile"))};
+                    at.hints.read_log(*link.from.node, at.from.setting("logfile").value_or(""))};
     if (link.is_replication() && repeats_full_resyncs(at)) {
         fault.why += fmt::format("; {} has started {} full resyncs", link.to.name(), *at.to.counter("sync_full"));
         add_directory_lead(at, fault);

@@ -66,7 +66,7 @@ std::string log_to_read(const InstanceState& state, const Finding& finding) {
     const ProcessState* process = state.process(finding.node);
     if (finding.node.empty() && !state.nodes.empty()) process = &state.nodes.front();
     if (finding.node.empty() && !state.sentinels.empty()) process = &state.sentinels.front();
-    if (process != nullptr) return hints.read_log(*process, process->setting("logfile"));
+    if (process != nullptr) return hints.read_log(*process, process->setting("logfile").value_or(""));
     return "read the logs of the nodes";
 }
 

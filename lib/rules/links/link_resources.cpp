@@ -14,8 +14,8 @@ namespace {
 
 std::optional<LinkFault> output_buffer_fault(const InspectedLink& at) {
     if (!at.link.is_replication() || !at.link.is_in_trouble() || !repeats_full_resyncs(at)) return std::nullopt;
-    const auto limit =
-        redis::replica_buffer_limit(at.to.setting("client-output-buffer-limit")).value_or(redis::BufferLimit());
+    const std::string limits = at.to.setting("client-output-buffer-limit").value_or("");
+    const auto limit = redis::replica_buffer_limit(limits).value_or(redis::BufferLimit());
     const int64_t rate = at.to.write_rate.value_or(0);
     const int64_t seconds = std::max({int64_t{1}, at.to.counter("rdb_last_bgsave_time_sec").value_or(0),
                                       at.to.counter("rdb_current_bgsave_time_sec").value_or(0)});
@@ -89,7 +89,7 @@ std::optional<LinkFault> disk_fault(const InspectedLink& at) {
     if (!at.link.is_in_trouble()) return std::nullopt;
     const auto cannot_save = [&](const LinkEnd& end, std::string_view effect) -> std::optional<LinkFault> {
         if (redis::text_of(end.inspection->info, "rdb_last_bgsave_status") != "err") return std::nullopt;
-        const std::string directory = printable(end.inspection->setting("dir"));
+        const std::string directory = printable(end.inspection->setting("dir").value_or(""));
         // CONFIG GET dir is the result of getcwd(), which fails once the directory is deleted.
         if (directory.empty() && end.inspection->settings)
             return LinkFault{

@@ -53,9 +53,9 @@ std::optional<LinkFault> announce_fault(const InspectedLink& at) {
     const Link& link = at.link;
     std::string ip_setting = announce_setting(link.to, "ip");
     // Unless it announces another, a replica is listed with the address that it connects from.
-    if (at.to.setting(ip_setting).empty()) ip_setting = "bind-source-addr";
+    if (at.to.setting(ip_setting) == "") ip_setting = "bind-source-addr";
     const std::string port_setting = announce_setting(link.to, "port");
-    const std::string ip = at.to.setting(ip_setting);
+    const std::string ip = at.to.setting(ip_setting).value_or("");
     const int64_t port = at.to.number(port_setting).value_or(0);
     // A master is reached at the address in the other side's configuration.
     if (link.to.redis != nullptr && link.to.redis->is_master()) return std::nullopt;
@@ -84,7 +84,8 @@ std::optional<LinkFault> announce_fault(const InspectedLink& at) {
     const std::string& setting = other_port ? port_setting : ip_setting;
     return LinkFault{
         Layer::address, link.to.name(), setting,
-        fmt::format("{} has {} {}, and {}", link.to.name(), setting, printable(at.to.setting(setting)), effect),
+        fmt::format("{} has {} {}, and {}", link.to.name(), setting, printable(at.to.setting(setting).value_or("")),
+                    effect),
         stop_announcing(at, setting) + forget_master_as_replica(at, other_ip ? ip : link.to.node->address.host,
                                                                 other_port ? port : link.to.node->address.port)};
 }
@@ -94,11 +95,11 @@ std::optional<LinkFault> local_only_fault(const InspectedLink& at) {
     const Link& link = at.link;
     const std::string& host = link.host.empty() ? link.to.node->address.host : link.host;
     if (model::is_loopback(host) || (!link.is_broken() && link.state != LinkState::standby)) return std::nullopt;
-    const std::string bind = at.to.setting("bind");
     if (auto fault = loopback_bind_fault(at.state, link.to.name(), at.to, "* -::*")) return fault;
     // Before 7.0, any bind directive turns protected mode off.
     const redis::AclUser* anybody = at.to.user("default");
-    const bool applies = bind.empty() || model::at_least(redis::text_of(at.to.info, "redis_version"), "7.0") == true;
+    const bool applies =
+        at.to.setting("bind") == "" || model::at_least(redis::text_of(at.to.info, "redis_version"), "7.0") == true;
     if (at.to.setting("protected-mode") == "yes" && applies && anybody != nullptr && anybody->no_password)
         return LinkFault{
             Layer::address, link.to.name(), "protected-mode",
@@ -122,7 +123,7 @@ std::optional<LinkFault> certificate_fault(const InspectedLink& at, const LinkEn
 }
 
 std::vector<std::string> tls_protocols(const ProcessState& inspection) {
-    const std::string text = lower(inspection.setting("tls-protocols"));
+    const std::string text = lower(inspection.setting("tls-protocols").value_or(""));
     const std::vector<std::string_view> names = split(text.empty() ? "tlsv1.2 tlsv1.3" : std::string_view(text), ' ');
     return {names.begin(), names.end()};
 }
@@ -131,7 +132,7 @@ std::vector<std::string> tls_protocols(const ProcessState& inspection) {
 
 std::optional<LinkFault> loopback_bind_fault(const InstanceState& state, const std::string& node,
                                              const ProcessState& inspection, const std::string& addresses) {
-    const std::string bind = inspection.setting("bind");
+    const std::string bind = inspection.setting("bind").value_or("");
     const auto is_local = [](std::string_view address) {
         return model::is_loopback(address.substr(address.starts_with('-')));
     };
@@ -174,7 +175,7 @@ std::optional<LinkFault> tls_fault(const InspectedLink& at) {
     }
     if (!uses_tls) return std::nullopt;
     if (auto fault = certificate_fault(at, link.to)) return fault;
-    const bool presents_server_certificate = link.is_replication() && at.from.setting("tls-client-cert-file").empty();
+    const bool presents_server_certificate = link.is_replication() && at.from.setting("tls-client-cert-file") == "";
     if (!presents_server_certificate || at.to.setting("tls-auth-clients") == "no") return std::nullopt;
     if (!at.from.certificate || at.from.certificate->for_clients) return certificate_fault(at, link.from);
     return LinkFault{

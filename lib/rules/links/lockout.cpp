@@ -95,7 +95,7 @@ std::optional<LinkFault> user_lockout(const Refusal& at) {
     // A rewritten file has a line for the default user too, which overrides requirepass.
     std::vector<std::string> lines{fmt::format("user {} {} >PASSWORD", name, user->rules)};
     if (name == "default") lines.emplace_back("requirepass PASSWORD");
-    const std::string acl_file = at.peer->setting("aclfile");
+    const std::string acl_file = at.peer->setting("aclfile").value_or("");
     return at.fault(Layer::login, "redisctl logs in as " + printable(name),
                     acl_file.empty() ? at.set(lines)
                                      : printable(fmt::format(R"(set "{}" in {} on {}, and restart it)", lines.front(),
