@@ -255,7 +255,7 @@ Result<Observation> observe_sentinels(Context& context) {
 
 // The document; `answered` counts the Sentinels.
 output::Document document_of(const Context& context, const Observation& seen, Answered& answered,
-                             std::string_view own_hint = {}) {
+                             std::string_view own_command = {}) {
     output::Document document("SentinelView", context.kube_context());
     for (const InstanceState& state : seen.instances) {
         document.add_item(fields_of(sentinel_group_fields, state).json);
@@ -266,7 +266,7 @@ output::Document document_of(const Context& context, const Observation& seen, An
             document.add_name(sentinel.name);
         }
         for (Finding finding : state.sentinel_group.findings) {
-            if (!own_hint.empty() && finding.hint.starts_with(own_hint)) finding.hint.clear();
+            if (!own_command.empty() && finding.hint_command == own_command) finding.hint.clear();
             document.add_finding(std::move(finding));
         }
     }
@@ -291,9 +291,8 @@ Result<ExitCode> run_check(Context& context) {
     for (InstanceState& state : seen.instances)
         rules::explain_link_findings(state, rules::faulty_links(state), state.sentinel_group.findings);
     Answered answered;
-    // A finding must not recommend the running command, whatever flags follow its name.
-    const std::string own = Hint("sentinel check");
-    output::Document document = document_of(context, seen, answered, own.substr(0, own.find(" --")));
+    // A finding must not recommend the running command.
+    output::Document document = document_of(context, seen, answered, "sentinel check");
     for (const InstanceState& state : seen.instances) document.add_table(check_table(state));
     TRY(context.output().print(document));
     return judged(answered, document.findings(), context.globals());

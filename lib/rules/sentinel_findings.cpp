@@ -330,7 +330,7 @@ class Judgement {
     }
 
     // In the middle of a failover they differ, and sync is refused; it is over soon.
-    std::string sync() const {
+    Hint sync() const {
         bool failing_over = false;
         each([&](const auto&, const SentinelMaster& master, const model::GroupMember&) {
             for (const char* flag : {"o_down", "failover_in_progress"})
