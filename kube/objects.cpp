@@ -112,4 +112,11 @@ const Pod* pod_named(const std::vector<const Pod*>& pods, std::string_view name)
     return nullptr;
 }
 
+// The reasons are those of kubernetes pkg/kubelet/images/types.go.
+bool cannot_pull_image(const ContainerStatus& status) {
+    const std::string& reason = status.waiting_reason;
+    return reason == "ErrImagePull" || reason == "ImagePullBackOff" || reason == "InvalidImageName" ||
+           reason == "ErrImageNeverPull";
+}
+
 }  // namespace redisctl::kube

@@ -94,6 +94,8 @@ struct ContainerStatus {
     int64_t restarts = 0;
 };
 
+bool cannot_pull_image(const ContainerStatus& status);
+
 // Why a pod does not come up; all empty when nothing keeps it.
 struct PodStart {
     struct Init {

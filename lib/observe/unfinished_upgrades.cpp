@@ -7,6 +7,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <map>
 
 namespace redisctl::observe {
@@ -15,18 +16,25 @@ namespace {
 
 constexpr Millis left_read_in{15'000};
 
-void about_rollout(rules::Findings& out, const kube::Rollout& rollout) {
+void about_rollout(rules::Findings& out, const InstanceState& state, const kube::Rollout& rollout) {
     const std::string& set = rollout.set.meta.name;
     const Result<kube::PreviousSet> before = kube::read_note(set, rollout.note);
     const kube::Container* container = before ? rollout.find(before->container) : nullptr;
     const std::string from = before ? printable(before->image) : std::string("an unknown image");
     const std::string to = container != nullptr ? printable(container->image) : std::string("another image");
     const Hint go_on = container != nullptr ? out.command("upgrade run", "--image", to) : out.command("upgrade check");
+    const Hint roll_back = out.command("upgrade rollback");
+    const auto lacks_image = [](const kube::Pod* pod) {
+        return std::ranges::any_of(pod->statuses, kube::cannot_pull_image);
+    };
+    const std::string hint = std::ranges::any_of(state.pods, lacks_image)
+                                 ? fmt::format("{}\nor, once the image can be pulled: {}", roll_back, go_on)
+                                 : fmt::format("{}, or to roll back: {}", go_on, roll_back);
     out.add(Severity::warning, "UPGRADE_UNFINISHED", "",
             fmt::format("the upgrade of StatefulSet {} from {} to {} is running or was interrupted: until it finishes, "
                         "Kubernetes does not roll out new revisions automatically",
                         set, from, to),
-            fmt::format("{}, or to roll back: {}", go_on, out.command("upgrade rollback")));
+            hint);
 }
 
 }  // namespace
@@ -43,7 +51,7 @@ std::vector<Finding> find_unfinished_upgrades(Context& context, const InstanceSt
     for (auto& [name, reading] : readings) {
         const Result<kube::Rollout> rollout = kube::await(*context.client(), reading, deadline);
         if (rollout && !rollout->note.empty())
-            about_rollout(out, *rollout);
+            about_rollout(out, state, *rollout);
         else if (!rollout && rollout.error().code != ErrorCode::not_found)
             out.add(Severity::info, "CONDITION_UNKNOWN", "",
                     fmt::format(

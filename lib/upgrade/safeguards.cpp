@@ -8,7 +8,6 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <ctime>
 #include <utility>
@@ -18,10 +17,6 @@ namespace redisctl {
 namespace {
 
 constexpr std::chrono::hours rollback_backup_age{24};
-
-// Waiting reasons of a container (kubernetes pkg/kubelet/images/types.go).
-constexpr std::array<std::string_view, 4> image_pull_reasons{"ErrImagePull", "ImagePullBackOff", "InvalidImageName",
-                                                             "ErrImageNeverPull"};
 
 redis::Release running_release(const NodeState& node) {
     return {node.view->server, node.view->version};
@@ -110,7 +105,7 @@ std::optional<Error> image_pull_failure(const RollJob& job) {
         if (set == job.sets.end() || !is_upgraded(job.sets, *pod)) continue;
         for (const kube::ContainerStatus& status : pod->statuses) {
             if (status.name != set->container) continue;
-            if (std::ranges::count(image_pull_reasons, status.waiting_reason) == 0) continue;
+            if (!kube::cannot_pull_image(status)) continue;
             return Error{ErrorCode::conflict,
                          fmt::format("pod {} cannot pull the image {}", pod->meta.name, printable(set->image)),
                          fmt::format("container {} is in {}", status.name, status.waiting_reason),

@@ -51,7 +51,7 @@ class Safeguards(Switching):
         self.assert_says(self.finished(self.upgrade("redis:typo", "--wait", "1h"), 9, "incomplete"), "IMAGE_PULL", "redis:typo", hint="upgrade rollback")
         findings = self.start("status", *self.target).finish().document["findings"]
         finding, = (one for one in findings if one["code"] == "UPGRADE_UNFINISHED")
-        self.assertIn("upgrade rollback", finding["hint"])
+        self.assertRegex(finding["hint"], r"\Aredisctl upgrade rollback")
         self.assertEqual(self.begin("upgrade rollback", *ANYWAY).finish().code, 0)
 
     def test_the_record_belongs_to_the_cluster_whatever_its_context_is_called(self):
