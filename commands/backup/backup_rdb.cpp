@@ -110,7 +110,7 @@ class BackupRdb {
             const Result<Saved> made = source ? save_rdb(context_, state, *source, settings_) : fail(source.error());
             if (!made) {
                 const bool stopped = made.error().code == ErrorCode::interrupted;
-                // What was finished before it is told of all the same.
+                // Backups that finished before the interruption are still reported.
                 if (seen.instances.size() == 1 || (stopped && done == 0)) return fail(made.error());
                 if (!first) first = made.error();
                 document.add_error({state.full_name(), source ? source->node->name : "", made.error()});

@@ -177,8 +177,8 @@ class RestoreAof {
         return warnings;
     }
 
-    // What it sends to replicas is what it was told; for its own AOF it makes it an end in time (src/aof.c of 6.2,
-    // feedAppendOnlyFile).
+    // Such a server replicates relative expiry times unchanged, and converts them only for its own AOF (src/aof.c of
+    // 6.2, feedAppendOnlyFile).
     static bool relative_times(const AofSet& set) {
         if (!set.manifest || set.manifest->server != "redis") return false;
         const std::string& version = set.manifest->server_version;

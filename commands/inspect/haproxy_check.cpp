@@ -108,7 +108,7 @@ Result<ExitCode> run(Context& context, const HaproxyCheckOptions& options) {
                               problem.hint});
     TRY(context.output().print(document));
     Answered answered = count_answers(seen);
-    // The file was read, whoever of the servers answered.
+    // The file was checked, even if no server responded.
     if (answered.yes == 0 && answered.no == 0) answered.yes = 1;
     return judged(answered, document.findings(), context.globals());
 }

@@ -181,7 +181,7 @@ Result<net::HostPort> address_of(const std::string& text) {
     return net::HostPort{std::string(host), static_cast<uint16_t>(*number)};
 }
 
-// Each scrape is a look of its own: what Prometheus gets is what is, and nothing is asked while nobody wants to know.
+// Each scrape observes again, so the metrics are current and an idle exporter sends nothing.
 Result<ExitCode> serve(Context& context, const MetricsOptions& options) {
     if (output::is_document(context.output().settings().format))
         return fail(ErrorCode::usage, "--serve cannot be used with -o",

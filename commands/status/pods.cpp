@@ -72,9 +72,9 @@ Json pod_list_item() {
 
 Result<ExitCode> run_pods(Context& context) {
     TRY_ASSIGN(fleet::Found found, context.find());
-    (void)observe::add_members(context, found);  // what was named is shown all the same
+    (void)observe::add_members(context, found);  // the named nodes are shown even if this fails
     output::Document document("PodList", context.kube_context());
-    // There can be 10,000 of them: what nobody prints is not kept.
+    // There can be 10,000 pods, so keep only what is printed.
     const bool as_document = output::is_document(context.output().settings().format);
     for (const fleet::Instance& instance : found.inventory.instances) {
         Json item{{"instance", instance.name}, {"namespace", text_or_null(instance.ns)}, {"nodes", Json::array()}};

@@ -101,7 +101,7 @@ output::Table services_table(const InstanceState& state) {
             {}};
 }
 
-// One row an endpoint; a Service without any has one row all the same.
+// One row per endpoint, and one for a Service without endpoints.
 void add_rows(output::Table& table, const ServiceState& service, const ServiceVerdict& verdict,
               const std::vector<ServiceEndpoint>& endpoints) {
     const std::string selector = fmt::format("{}", fmt::join(service.selector, ","));

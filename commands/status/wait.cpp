@@ -98,7 +98,7 @@ struct SeenState {
     std::vector<std::string> missing;  // a sentence each; empty: all conditions hold
 };
 
-// What another look can mend: pods that are not there yet, a server that restarts. The rest is wrong for good.
+// Transient errors, such as pods that do not exist yet or a restarting server. All others are permanent.
 bool may_pass(const Error& error) {
     switch (error.code) {
         case ErrorCode::unreachable:
@@ -146,7 +146,7 @@ class WaitingFor {
             // A password does not appear by waiting.
             if (now.look && shown(count_answers(*now.look)) == ExitCode::not_permitted)
                 return say(now, ExitCode::not_permitted);
-            // A look that was cut short saw less than the one before it.
+            // An observation that was cut short is less complete than the previous one.
             if (!last || !end.passed() || now.missing.empty()) last = std::move(now);
             if (last->missing.empty()) return say(*last, ExitCode::ok);
             if (end.passed()) return report_timeout(*last);

@@ -72,7 +72,7 @@ Result<redis::RdbFacts> receive_rdb(Context& context, const BackupSource& source
     manifest.offset = start.offset;
     if (start.view.role == Role::replica) manifest.lag_bytes = state.lag_bytes;
 
-    // A server that saves while it sends does not know how much is to come; it told how many keys it has.
+    // A diskless transfer has no known size, so its progress is counted in keys.
     uint64_t keys = 0;
     for (const auto& [database, count] : start.keys) keys += static_cast<uint64_t>(std::max<int64_t>(count, 0));
     TransferProgress progress(context.messages(), source.node->name, start.length, keys);

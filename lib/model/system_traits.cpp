@@ -40,7 +40,7 @@ const std::vector<SystemTraits>& known_systems() {
          .replicas_value = "replica.replicaCount",
          .sentinel_values = "sentinel",
          .labels_by = "kubectl logs -c kubectl-shared"},
-        // The file is a ConfigMap, which nobody can rewrite: a restarted process waits to be told.
+        // The file is a read-only ConfigMap, so a restarted process waits for the operator.
         {.name = "spotahome",
          .roles_by = RolesBy::an_operator,
          .config_stays = false,
@@ -50,7 +50,7 @@ const std::vector<SystemTraits>& known_systems() {
          .config_stays = false,
          .master_outside = true},
         {.name = "sb-standalone", .password_values = sb_password, .password_value = "redis.password"},
-        // An init container writes the file anew.
+        // An init container recreates the file.
         {.name = "sb-replica",
          .home = Home::first_pod,
          .config_stays = false,

@@ -31,7 +31,7 @@ struct SystemTraits {
     std::string_view password_value{};   // where Helm's values may name the password itself
     std::string_view replicas_value{};   // where Helm's values have the number of pods, and what it counts
     std::string_view sentinel_values{};  // where Helm's values have the Sentinels' settings
-    std::string_view labels_by{};        // who moves the role labels: where to read why it did not
+    std::string_view labels_by{};        // where the controller of the role labels logs
 
     bool is_cluster() const { return roles_by == RolesBy::a_cluster; }
     bool has_operator() const { return roles_by == RolesBy::an_operator; }

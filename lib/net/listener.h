@@ -1,4 +1,4 @@
-// A TCP or Unix socket that listens, and the IPs of those who connect.
+// A listening TCP or Unix socket, and its clients' IPs.
 #pragma once
 
 #include "base/fd.h"
@@ -17,7 +17,7 @@ struct Listener {
     uint16_t port = 0;  // the one that was found, where any was asked for (0)
 };
 
-// Errors: usage, for what is no address; unreachable (reason PORT_IN_USE where somebody else has it).
+// Errors: usage, for an invalid address; unreachable (reason PORT_IN_USE if the port is taken).
 // `queue`: so many may wait to be accepted.
 Result<Listener> listen_on(const HostPort& address, int queue = SOMAXCONN);
 

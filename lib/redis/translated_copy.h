@@ -42,8 +42,8 @@ class TranslatedCopy final : private RdbVisitor {
     uint64_t passed_ = 0;   // bytes of the RDB
 };
 
-// What a new replica says to its master, but for its port: Sentinels of the master would remember the replica by the
-// address of whoever stands between the two.
+// A replica's handshake without its listening port. Otherwise the master's Sentinels would remember the replica by
+// the relay's address.
 class NamelessReplica {
   public:
     // Appends what the master gets. Errors: protocol.

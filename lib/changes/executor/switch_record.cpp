@@ -15,7 +15,7 @@ namespace {
 
 constexpr int64_t record_version = 1;
 constexpr size_t largest_record = 1 << 20;
-// A week: long enough for somebody to come and heal. A record of temporary settings never expires.
+// A week: long enough for a user to run `heal`. A record of temporary settings never expires.
 constexpr const char* seconds_without_settings = "604800";
 constexpr Millis record_timeout{1'000};
 // A switch polls the nodes at least twice a second while a temporary setting is in place.
@@ -150,7 +150,7 @@ std::vector<Leftover> find_leftovers(const fleet::Node& node, std::string_view r
             recorded, [&](const SwitchRecord::Setting& one) { return one.name == name && one.node.is(node, run_id); });
         const bool is_fence =
             name == "min-replicas-to-write" && parse_int(current->second).value_or(0) >= redis::fencing_minimum;
-        // A switch changes a priority only to or from 0; any other value is somebody's own choice.
+        // A switch changes a priority only to or from 0; any other value was set by the user.
         if (known != recorded.end() && known->before != current->second &&
             (name != "replica-priority" || known->before == "0" || current->second == "0"))
             leftovers.push_back({node.name, name, current->second, known->before});

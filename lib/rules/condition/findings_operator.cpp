@@ -1,5 +1,5 @@
-// What a RedisFailover wants of the settings, and what is set. Its customConfig never stands in a file: the operator
-// gives it by CONFIG SET and SENTINEL SET at every turn (redis-operator v1.2.4 operator/redisfailover/checker.go
+// Compares a RedisFailover's customConfig with the running settings. It is never written to a file: the operator
+// sends CONFIG SET and SENTINEL SET at each reconciliation (redis-operator v1.2.4 operator/redisfailover/checker.go
 // setRedisConfig), and the redis.conf that it writes names no appendonly (service/generator.go).
 #include "base/text.h"
 #include "model/instance_state.h"
