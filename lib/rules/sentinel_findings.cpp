@@ -80,7 +80,7 @@ class Judgement {
             out_.add(Severity::critical, "SENTINEL_DEAD_ADDRESS", sentinel.name,
                      fmt::format("Sentinel {} reports {} as the master, but that address does not respond",
                                  sentinel.name, member.watches),
-                     member.on_master ? out_.command("status").text() : sync());
+                     member.on_master ? out_.command("status") : sync());
         about_crossed(sentinel, member);
     }
 
@@ -187,9 +187,8 @@ class Judgement {
         });
         if (values.size() < 2) return;
         out_.add(Severity::warning, "SENTINEL_DRIFT", "", fmt::format("{} differs: {}", name, text_of(values)),
-                 !working.empty() && broken >= working.size()
-                     ? out_.command("sentinel set", name, working.front()).text()
-                     : sync());
+                 !working.empty() && broken >= working.size() ? out_.command("sentinel set", name, working.front())
+                                                              : sync());
     }
 
     void about_settings() {
