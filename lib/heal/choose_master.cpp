@@ -36,6 +36,15 @@ std::string describe_loss(const DivergentWrites& one, const std::string& survivo
     return fmt::format("{} has {} that {} does not have", one.node, amount, survivor);
 }
 
+// Loading an RDB or an AOF counts no command. False if the statistics are unknown.
+bool has_run_no_write(const NodeState& node) {
+    const std::vector<std::string> commands = redis::commands_run(node.info);
+    return !commands.empty() && std::ranges::all_of(commands, [&](const std::string& name) {
+        const model::CommandEntry* command = node.command(name);
+        return command != nullptr && !command->writes && name != "config|resetstat";
+    });
+}
+
 class MasterChooser {
   public:
     MasterChooser(const InstanceState& state, const HealInput& input) : state_(state), input_(input) {}
@@ -60,12 +69,30 @@ class MasterChooser {
             for (const DivergentWrites& one : lost)
                 if (may_hold_writes(one)) losses.push_back(describe_loss(one, master));
         }
+        const std::string trusted = most_trusted(masters).first;
+        if (safe.empty() && others_have_only_restarted(trusted))
+            return settle(trusted,
+                          "the Services route to it, and the others have accepted no write since their restart");
         if (safe.empty())
             return block("keep", fmt::format("{}", fmt::join(losses, "; ")),
-                         "a master that has all the writes of the other masters",
-                         Hint::again("--keep", most_trusted(masters).first), input_.divergent_writes);
+                         "a master that has all the writes of the other masters", Hint::again("--keep", trusted),
+                         input_.divergent_writes);
         const auto [best, evidence] = most_trusted(safe);
         settle(best, safe.size() == 1 ? "it has all the writes of the other masters" : evidence);
+    }
+
+    // A chart restarts its initial master from the pod's volume, with a new history. That leaves nothing to choose,
+    // although its files may hold unreplicated writes: those still need consent, and are saved.
+    bool others_have_only_restarted(const std::string& master) const {
+        const NodeView& kept = *state_.view_of(master);
+        std::set<std::string> routed_to;
+        for (const model::Witness& witness : state_.witnesses)
+            if (witness.source == "service") routed_to.insert(witness.says);
+        if (routed_to != std::set{master} || redis::key_count(kept) == 0) return false;
+        return std::ranges::all_of(state_.nodes, [&](const NodeState& other) {
+            if (!other.is_master() || other.name == master) return true;
+            return other.view->uptime_seconds < kept.uptime_seconds && has_run_no_write(other);
+        });
     }
 
     void among_replicas() {

@@ -64,9 +64,10 @@ std::string discarded_text(const Json& result, const std::string& reason) {
         all_saved = all_saved && (!file.empty() || (writes != one.end() && *writes == 0));
         if (file.empty()) continue;
         const std::string ns = text_at(result, "namespace");
-        const Hint restore =
-            file.ends_with(".rdb") ? Hint("restore rdb", file, "--merge") : Hint("restore aof", file, "--replay");
-        ways_back += fmt::format("to replay them: {}\n",
+        const bool is_dataset = file.ends_with(".rdb");
+        const char* purpose = is_dataset ? "to restore those keys, overwriting newer values" : "to replay them";
+        const Hint restore = is_dataset ? Hint("restore rdb", file, "--merge") : Hint("restore aof", file, "--replay");
+        ways_back += fmt::format("{}: {}\n", purpose,
                                  ns.empty() ? restore.with("--host", text_at(result, "to"))
                                             : restore.with("-n", ns, "--instance", text_at(result, "instance")));
     }

@@ -261,7 +261,7 @@ class Split(Healing):
         self.assertEqual(answer.code, 0, answer)
         self.assertIn(f"\ndone: {other.address} is the master\n{one.address} replicates from {other.address} (full resync)\n"
                       f"discarded: an unknown number of writes that existed only on {one.address}, saved as part of that node's full dataset in ", answer.out)
-        self.assertRegex(answer.out, rf"to replay them: redisctl restore rdb \S+\.rdb --merge --host {other.address}\n")
+        self.assertRegex(answer.out, rf"to restore those keys, overwriting newer values: redisctl restore rdb \S+\.rdb --merge --host {other.address}\n")
         self.assertNotIn("writes stopped", answer.out)
         self.assert_one_master([one, other], other)
 

@@ -81,7 +81,8 @@ TEST_CASE("Writes that only a loser had are lost, unless they were saved") {
           "discarded: 3 writes\nto replay them: redisctl restore aof /ops/lost.resp --replay --host db2:6379\n");
     result["unshared"][0]["file"] = "/ops/all.rdb";
     CHECK(cost_text(result) ==
-          "discarded: 3 writes\nto replay them: redisctl restore rdb /ops/all.rdb --merge --host db2:6379\n");
+          "discarded: 3 writes\nto restore those keys, overwriting newer values: redisctl restore rdb /ops/all.rdb "
+          "--merge --host db2:6379\n");
     result["unshared"][0]["file"] = "";
     CHECK(cost_text(result) == "DATA LOST: 3 writes\n");
 }

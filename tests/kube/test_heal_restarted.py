@@ -1,0 +1,33 @@
+"""After a failover, the chart restarts its initial master from the AOF on the pod's volume."""
+from pathlib import Path
+
+from cluster import NAME
+from servers import eventually
+from switching import FIRST, SECOND, Switching
+
+
+class RestartedFromItsVolume(Switching):
+    def setUp(self):
+        super().setUp()
+        old, new = self.server(FIRST), self.server(SECOND)
+        old.command("SET", "order", "old")
+        old.command("CONFIG", "SET", "appendonly", "yes")
+        eventually("the AOF is written", lambda: old.info("persistence")["aof_rewrite_in_progress"] == "0")
+        self.done(self.begin("failover", "--promote", SECOND, "--settle", "50ms"))
+        eventually("the uptimes will differ", lambda: int(new.info("server")["uptime_in_seconds"]) > 2)
+        old.stop()
+        new.command("SET", "order", "new")
+        old.options.append("appendonly yes")
+        self.assertTrue(old.start())
+        eventually("it has loaded the AOF", lambda: old.info("persistence")["loading"] == "0")
+
+    def test_heal_keeps_the_master_of_the_services(self):
+        self.assertEqual(self.begin("heal", "--apply", "--yes").finish().code, 6)
+        change = self.finished(self.begin("heal", "--apply", "--confirm", NAME))
+        self.check_state(SECOND)
+        self.assertEqual([server.command("GET", "order") for server in self.servers], [b"new"] * 3)
+        self.assertTrue(Path(change.result["unshared"][0]["file"]).is_file(), change)
+
+    def test_the_user_chooses_once_it_has_accepted_a_write(self):
+        self.server(FIRST).command("SET", "late", "1")
+        self.assert_says(self.finished(self.begin("heal", "--apply", "--confirm", NAME), 6, "refused"), "CHECK_FAILED", "keep", hint=f"--keep {SECOND}")
