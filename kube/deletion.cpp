@@ -1,5 +1,6 @@
 #include "kube/deletion.h"
 
+#include "base/reasons.h"
 #include "kube/json_fields.h"
 #include "kube/list_reader.h"
 #include "kube/request.h"
@@ -27,6 +28,12 @@ const Belongings::Owner* taker(const std::vector<Belongings::Owner>& owners, con
     return last;
 }
 
+// For an API group that is not installed, the API server sends a 404 in plain text.
+bool is_not_served(const Error& error) {
+    return error.code == ErrorCode::not_found ||
+           (error.reason == reasons::not_kubernetes && error.cause.starts_with("404"));
+}
+
 }  // namespace
 
 void Belongings::collect() {
@@ -51,7 +58,7 @@ Result<Belongings> read_belongings(Client& client, const std::string& ns, Deadli
     Belongings found;
     for (auto& [request, name] : {std::pair(&failovers, "RedisFailover"), std::pair(&sets, "StatefulSet")}) {
         const char* const kind = name;  // clang 14 captures no structured binding
-        if (!request->result() && request->result().error().code == ErrorCode::not_found) continue;
+        if (!request->result() && is_not_served(request->result().error())) continue;
         TRY(request->result());
         TRY(read_list(request->body(), "", [&](const nlohmann::json& item) {
             found.owners.push_back({kind, meta_of(item)});

@@ -182,3 +182,14 @@ class Deleting(unittest.TestCase):
 
 if __name__ == "__main__":
     unittest.main()
+
+
+class WithoutTheOperator(unittest.TestCase):
+    def test_a_cluster_that_has_no_redisfailovers(self):
+        api = self.enterContext(RealApi())
+        for i, server in enumerate(SERVERS):
+            api.pod(f"cache-{i}", server.port, {"app": "cache"}, REDIS_PASSWORD=PASSWORD)
+        backups = self.enterContext(tempfile.TemporaryDirectory())
+        answer = redisctl("delete-check", "namespace", "--kubeconfig", api.kubeconfig, "--via", "direct", "--dir", backups, "--json")
+        self.assertEqual((answer.code, answer.document["errors"]), (1, []), answer)
+        self.assertIn("DELETE_WITHOUT_BACKUP", [finding["code"] for finding in answer.document["findings"]])
