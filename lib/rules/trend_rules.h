@@ -34,6 +34,7 @@ struct Trend {
 // rules/trend_stalls.cpp
 std::optional<Trend> logged_slow_commands(const SampledNode& at);
 std::optional<Trend> saturating_command(const SampledNode& at);
+std::optional<Trend> unlogged_slow_command(const SampledNode& at);
 std::optional<Trend> internal_stall(const SampledNode& at);
 
 }  // namespace redisctl::rules

@@ -75,13 +75,22 @@ struct LoggedStalls {
 LoggedStalls recent_stalls(const SampledNode& at) {
     const redis::Statistics& sample = at.samples.front();
     LoggedStalls stalls;
+    std::map<std::string, LoggedStalls> by_command;
     if (sample.slow_log.empty()) return stalls;
     std::map<std::string, CommandCost> costs = command_costs(sample.info);
     for (const redis::SlowCommand& entry : sample.slow_log) {
         const bool is_own = entry.client_name.starts_with("redisctl") || entry.client_name.starts_with("sentinel-");
         if (is_own || entry.command.empty() || entry.time < server_time(at) - stall_window_seconds) continue;
-        if (entry.micros >= long_stall_micros || costs[lower(entry.command.front())].is_costly()) stalls.add(entry);
+        const std::string name = lower(entry.command.front());
+        if (entry.micros < long_stall_micros && !costs[name].is_costly()) continue;
+        stalls.add(entry);
+        by_command[name].add(entry);
     }
+    // One long command that is over must not hide the one that keeps coming.
+    const auto weight = [&](const auto& entry) {
+        return std::pair(entry.second.continues(server_time(at)), entry.second.micros);
+    };
+    if (!by_command.empty()) stalls.worst = std::ranges::max_element(by_command, {}, weight)->second.worst;
     return stalls;
 }
 
@@ -113,8 +122,8 @@ std::optional<Trend> logged_slow_commands(const SampledNode& at) {
     const std::string& client = worst.client_name.empty() ? worst.client : worst.client_name;
     const int64_t now = server_time(at);
     return Trend{"SLOW_COMMANDS",
-                 fmt::format("{} kept all clients of {} waiting for {} in the last {} s; the slowest was {} from {} "
-                             "({} ms)",
+                 fmt::format("{} kept all clients of {} waiting for {} in the last {} s; the main one is {} from {} "
+                             "(up to {} ms)",
                              counted(stalls.count, "slow command"), at.node.name, stall_seconds(stalls.micros),
                              now - stalls.oldest + 1 + worst.micros / micros_per_second, printable(upper(command)),
                              printable(client), worst.micros / 1000),
@@ -138,6 +147,24 @@ std::optional<Trend> saturating_command(const SampledNode& at) {
                                  at.node.name, 100 * std::min(share, 1.0), printable(upper(name)),
                                  cost.micros / cost.calls / 1000),
                      slow_command_hint(at, name)};
+    }
+    return std::nullopt;
+}
+
+// Without a slow log, the latency monitor still records that a command was slow, and the means show which one.
+std::optional<Trend> unlogged_slow_command(const SampledNode& at) {
+    constexpr int64_t recent_seconds = 10;
+    const redis::Statistics& sample = at.samples.front();
+    const auto event = std::ranges::find(sample.latency_events, "command", &redis::LatencyEvent::name);
+    if (!sample.slow_log.empty() || event == sample.latency_events.end()) return std::nullopt;
+    if (event->millis < long_stall_micros / 1000 || server_time(at) - event->time > recent_seconds) return std::nullopt;
+    for (const auto& [name, cost] : command_costs(sample.info)) {
+        if (cost.calls < 2 || cost.micros / cost.calls < long_stall_micros / 2) continue;
+        return Trend{
+            "SLOW_COMMANDS",
+            fmt::format("a slow command has just kept all clients of {} waiting for {} ms; {} takes {} ms per call",
+                        at.node.name, event->millis, printable(upper(name)), cost.micros / cost.calls / 1000),
+            "stop or change the client; to find it: " + at.hints.command("clients", at.node.name)};
     }
     return std::nullopt;
 }

@@ -1,6 +1,7 @@
 #include "rules/trends.h"
 
 #include "base/text.h"
+#include "redis/keyspace.h"
 #include "rules/capacity.h"
 #include "rules/trend_rules.h"
 
@@ -45,7 +46,7 @@ struct Rejection {
 };
 
 std::string login_hint(const SampledNode& at) {
-    return "correct the client's user or password; to find the client: " +
+    return "correct the user or password of the client, or a replica's masterauth; to find it: " +
            at.hints.command("exec", "--node", at.node.name, "--", "ACL", "LOG");
 }
 
@@ -122,6 +123,33 @@ std::optional<Trend> rejected_requests(const SampledNode& at) {
     return std::nullopt;
 }
 
+// Such as a script that is missing or broken, or a key of the wrong type.
+std::optional<Trend> failing_command(const SampledNode& at) {
+    constexpr int64_t least_count = 10, least_step = 3;
+    // Libraries and exporters try these, and go on after an error.
+    constexpr auto optional_commands =
+        std::to_array<std::string_view>({"auth", "client", "cluster", "command", "config", "hello", "latency", "psync",
+                                         "readonly", "replconf", "xgroup"});
+    if (rejected_requests(at)) return std::nullopt;
+    for (const std::string& name : redis::commands_run(at.samples.back().info)) {
+        if (std::ranges::count(optional_commands, name.substr(0, name.find('|'))) > 0) continue;
+        const auto count = [&](const redis::Statistics& sample, std::string_view what) {
+            return redis::statistic_of(sample.info, "cmdstat_" + name, what);
+        };
+        const auto mostly_works = [&](const redis::Statistics& earlier, const redis::Statistics& later) {
+            const int64_t failed = count(later, "failed_calls") - count(earlier, "failed_calls");
+            return failed < least_step || 2 * failed < count(later, "calls") - count(earlier, "calls");
+        };
+        if (!at.is_frequent(count(at.samples.back(), "failed_calls"), least_count)) continue;
+        if (std::ranges::adjacent_find(at.samples, mostly_works) != at.samples.end()) continue;
+        return Trend{"COMMANDS_REJECTED",
+                     fmt::format("most {} commands on {} are failing", printable(upper(name)), at.node.name),
+                     "correct the client, or the script or key that it uses; to find it: " +
+                         at.hints.command("clients", at.node.name)};
+    }
+    return std::nullopt;
+}
+
 // A replica that keeps up has, one sample later, all that its master had. The bytes in flight do not matter then.
 std::optional<Trend> lasting_lag(const SampledNode& at) {
     if (at.node.view->link_up != true || at.node.lag_bytes.value_or(0) < trend_mib) return std::nullopt;
@@ -155,7 +183,14 @@ std::optional<Trend> missing_acknowledgements(const SampledNode& at) {
 std::optional<Trend> repeated_resyncs(const SampledNode& at) {
     constexpr int64_t least_per_replica = 5, longest_link_seconds = 120;
     const int64_t replicas = at.latest("connected_slaves");
-    const int64_t failed = at.latest("sync_partial_err");
+    // A replica that restarts without its data tries no partial resync, like a backup. Pods count their restarts.
+    const auto has_restarted = [&](const NodeState& node) {
+        if (!node.is_replica() || !node.pod.empty()) return false;
+        const int64_t uptime = node.view->uptime_seconds.value_or(0) + 1;
+        return uptime <= longest_link_seconds && least_per_replica * uptime < at.latest("uptime_in_seconds");
+    };
+    const int64_t failed =
+        at.latest(std::ranges::any_of(at.state.nodes, has_restarted) ? "sync_full" : "sync_partial_err");
     const int64_t resyncs = at.latest("sync_partial_ok") + failed;
     if (!at.node.is_master() || replicas == 0 || !at.is_frequent(resyncs, least_per_replica * replicas))
         return std::nullopt;
@@ -165,7 +200,7 @@ std::optional<Trend> repeated_resyncs(const SampledNode& at) {
     if (was_promoted && !keeps_rising(at.samples, "sync_partial_ok")) return std::nullopt;
     const std::string log = at.hints.kubectl("logs", at.node.pod, "--all-containers", "--tail=50");
     std::string hint = log.empty() ? "the log of " + at.node.name + " says why the link breaks" : log;
-    if (failed >= least_per_replica)
+    if (at.latest("sync_partial_err") >= least_per_replica)
         hint = "to avoid the full resyncs: " +
                at.hints.command("config set", "repl-backlog-size", larger_backlog(*at.node.view, 0)) + "\n" + hint;
     return Trend{"REPLICA_RECONNECTS",
@@ -247,8 +282,11 @@ std::optional<Trend> filling_memory(const SampledNode& at) {
     constexpr int64_t notice_seconds = 600;
     const int64_t limit = at.latest("maxmemory");
     const int64_t left = limit - at.latest(field);
-    const bool evicts = redis::text_of(at.samples.back().info, "maxmemory_policy") != "noeviction";
-    if (!at.node.is_master() || evicts || left <= 0 || left > limit / 5) return std::nullopt;
+    if (!at.node.is_master() || left <= 0 || redis::can_evict(at.samples.back().info)) return std::nullopt;
+    const std::string kilobytes = redis::text_of(at.samples.front().info, "instantaneous_input_kbps");
+    const int64_t input = 1024 * parse_int(kilobytes.substr(0, kilobytes.find('.'))).value_or(0);
+    const bool may_fill = left <= limit / 5 || (left <= limit / 2 && left <= input * notice_seconds);
+    if (!may_fill) return std::nullopt;
     if (!keeps_rising(at.samples, field, left / notice_seconds + 1)) return std::nullopt;
     // Connections, including ours, take memory too.
     if (!keeps_rising(at.samples, "rdb_changes_since_last_save")) return std::nullopt;
@@ -267,11 +305,13 @@ struct TrendRule {
 constexpr std::array trend_rules{
     TrendRule{logged_slow_commands, 1},
     TrendRule{saturating_command, 2},
+    TrendRule{unlogged_slow_command, 1},
     TrendRule{slow_fsync, max_samples},
     TrendRule{internal_stall, 1},
     TrendRule{growing_client_buffers, max_samples},
     TrendRule{repeated_restarts, 1},
     TrendRule{rejected_requests, max_samples},
+    TrendRule{failing_command, max_samples},
     TrendRule{missing_acknowledgements, 1},
     TrendRule{lasting_lag, max_samples},
     TrendRule{repeated_elections, 1},

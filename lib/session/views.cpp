@@ -2,6 +2,7 @@
 
 #include "base/reasons.h"
 #include "redis/info_fields.h"
+#include "redis/keyspace.h"
 #include "redis/node_view.h"
 #include "redis/reply_error.h"
 #include "redis/sentinel_view.h"
@@ -23,7 +24,7 @@ void see_full_memory(const redis::InfoFields& info, redis::NodeView& view) {
     const int64_t limit = redis::count_of(info, "maxmemory").value_or(0);
     const int64_t used = redis::count_of(info, "used_memory").value_or(0) -
                          redis::count_of(info, "mem_not_counted_for_evict").value_or(0);
-    if (limit <= 0 || used <= limit || redis::text_of(info, "maxmemory_policy") != "noeviction") return;
+    if (limit <= 0 || used <= limit || redis::can_evict(info)) return;
     view.refuses_writes = "OOM";
     // A quarter more, in whole MiB. While it saves it can need all its memory a second time.
     constexpr int64_t mib = 1 << 20;

@@ -108,6 +108,17 @@ TEST_CASE("Restarts count while the server is young") {
     CHECK(pods.warnings() == "POD_RESTARTS");
 }
 
+TEST_CASE("Full resyncs count if a replica has restarted, because backups cause them too") {
+    SampledPods hosts;
+    for (size_t i = 0; i < rules::max_samples; i++) hosts.sample({{"connected_slaves", "2"}, {"sync_full", "14"}});
+    hosts.state.nodes[0].view->replid2.clear();
+    hosts.state.nodes[1].pod.clear();
+    hosts.state.nodes[1].view->uptime_seconds = 3'000;
+    CHECK(hosts.warnings().empty());
+    hosts.state.nodes[1].view->uptime_seconds = 20;
+    CHECK(hosts.warnings() == "REPLICA_RECONNECTS");
+}
+
 TEST_CASE("Repeated elections need both the Sentinels' epoch and their commands") {
     SampledPods pods;
     pods.state.sentinels.emplace_back().master.emplace().config_epoch = 9;

@@ -56,7 +56,7 @@ std::vector<FindingCode> condition_finding_codes() {
          {"redisctl memory"}},
         {"MEMORY_NEARLY_FULL",
          warning,
-         "over 90 % of `maxmemory` is in use, or it will be full within ten minutes, and the policy is `noeviction`: "
+         "over 90 % of `maxmemory` is in use, or it will be full within ten minutes, and no key can be evicted: "
          "at the limit, writes are refused (OOM)",
          "add memory, or delete keys",
          {"redisctl config set maxmemory SIZE", "redisctl bigkeys"}},
@@ -176,7 +176,8 @@ std::vector<FindingCode> condition_finding_codes() {
          {"redisctl exec -- LATENCY DOCTOR"}},
         {"COMMANDS_REJECTED",
          warning,
-         "the server is refusing several logins or commands per second (WRONGPASS, NOAUTH or NOPERM), or keeps "
+         "the server is refusing several logins or commands per second (WRONGPASS, NOAUTH or NOPERM), fails most calls "
+         "of one command, or keeps "
          "disconnecting clients for the size of their buffers",
          "correct the client's password, the permissions of its user, or the buffer limit",
          {"redisctl exec -- ACL LOG"}},
