@@ -28,7 +28,11 @@ std::string sentence(const InstanceState& state) {
         linked += node.is_replica() && node.view->link_up.value_or(false);
     }
     if (state.nodes.empty()) return "only Sentinels were found or selected";
-    if (silent == state.nodes.size()) return "no node answered";
+    if (silent == state.nodes.size()) {
+        for (const NodeState& node : state.nodes)
+            if (!model::is_gone(*node.error())) return fmt::format("{}: {}", node.name, model::shown(*node.error()));
+        return "no node answered";
+    }
     const std::vector<Finding> findings = rules::summarize_findings(state);
     const auto worst = findings.begin();
     std::string followers =

@@ -144,6 +144,10 @@ Error reply_error(const Value& reply, std::string_view command) {
         if (!situation.about.empty() && !denies_access_to(reply.text, situation.about)) continue;
         auto rule = small;  // how ACL rules spell a subcommand
         std::ranges::replace(rule, ' ', '|');
+        // A rule for the whole command would also grant its other subcommands.
+        if (const size_t at = reply.text.find("'" + rule + "|"); at != std::string::npos)
+            rule = printable(reply.text.substr(at + 1, reply.text.find('\'', at + 1) - at - 1));
+        if (rule == "config|get") rule += " (which reveals the passwords)";
         const std::string next = situation.next != nullptr ? situation.next().text() : "";
         return Error{situation.code, fmt::format(fmt::runtime(situation.message), command), quotable(reply.text),
                      fmt::format(fmt::runtime(situation.hint), rule, next), std::string(situation.reason)};

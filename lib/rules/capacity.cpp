@@ -37,7 +37,11 @@ std::string more_memory_hint(const Findings& hints, const InstanceState& state, 
 
 std::string larger_backlog(const redis::NodeView& master, int64_t bytes_per_second) {
     constexpr int64_t seconds = 120;
-    const int64_t bytes = std::max(4 * master.backlog_size.value_or(capacity_mib), seconds * bytes_per_second);
+    const int64_t size = master.backlog_size.value_or(capacity_mib);
+    int64_t bytes = std::max(4 * size, seconds * bytes_per_second);
+    // The backlog counts towards maxmemory, so it displaces keys.
+    const int64_t limit = master.statistics ? redis::count_of(master.statistics->info, "maxmemory").value_or(0) : 0;
+    if (limit > 0) bytes = std::min(bytes, std::max(limit / 4, 2 * size));
     return fmt::format("{}mb", (bytes + capacity_mib - 1) / capacity_mib);
 }
 

@@ -71,7 +71,7 @@ const std::vector<Causation>& causations() {
     return table;
 }
 
-// Replaces the finding's node and its durations, which differ from node to node for the same fact.
+// Replaces the finding's node, durations and log times, which differ from node to node for the same fact.
 std::string message_pattern(const Finding& finding) {
     std::string message = finding.message;
     for (size_t at = 0; (at = message.find(finding.node, at)) != std::string::npos;) {
@@ -83,6 +83,9 @@ std::string message_pattern(const Finding& finding) {
     std::vector<std::string_view> words = split(message, ' ');
     for (size_t i = 0; i + 1 < words.size(); i++)
         if (words[i + 1].substr(0, words[i + 1].find_first_of("),:;")) == "s") words[i] = {};
+    std::erase_if(words, [](std::string_view word) {
+        return std::ranges::count(word, ':') == 2 && word.find_first_not_of("0123456789:.") == std::string_view::npos;
+    });
     return fmt::to_string(fmt::join(words, " "));
 }
 

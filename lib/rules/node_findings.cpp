@@ -109,7 +109,7 @@ void about_writes(Findings& out, const fleet::Node& asked, const NodeState& node
         fix = out.command("heal");
     } else {
         const int64_t follow = node.view->good_replicas.value_or(0);
-        why = fmt::format("min-replicas-to-write needs {1} replicas, but only {0} are within min-replicas-max-lag",
+        why = fmt::format("min-replicas-to-write is {1}, but only {0} of the replicas are within min-replicas-max-lag",
                           follow, node.view->wanted_replicas);
         // The setting is the cause only if no replica is missing.
         const auto missing = std::ranges::find_if(state.nodes, [&](const NodeState& other) {

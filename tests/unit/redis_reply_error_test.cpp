@@ -50,7 +50,10 @@ TEST_CASE("permissions: the command is named, and the rule that would allow it")
     CHECK(show("NOPERM User u has no permissions to access the 'x' channel", "PUBLISH").ends_with("NAME &CHANNEL"));
     CHECK(show("NOPERM User u has no permissions to run the 'config|get' command", "CONFIG GET") ==
           "FORBIDDEN NOPERM: the node does not allow this user to run CONFIG GET | NOPERM User u has no permissions to "
-          "run the 'config|get' command | ask an administrator to run: ACL SETUSER NAME +config|get");
+          "run the 'config|get' command | ask an administrator to run: ACL SETUSER NAME +config|get "
+          "(which reveals the passwords)");
+    CHECK(
+        show("NOPERM User u has no permissions to run the 'client|list' command", "CLIENT").ends_with("+client|list"));
     CHECK(show("DENIED Redis is running in protected mode because protected mode is enabled and no password is set for "
                "the default user. In this mode …") ==
           "FORBIDDEN DENIED: the node is in protected mode and accepts only local connections | DENIED Redis is "

@@ -33,7 +33,9 @@ void about_volume(Findings& out, const InstanceState& state, size_t i, const kub
         Severity::warning, "DATA_WITHOUT_VOLUME", state.nodes[i].name,
         fmt::format("{} saves to {}, which is not on a PersistentVolume ({}): its data is lost when the pod is deleted",
                     state.nodes[i].name, printable(*folder), kind),
-        out.kubectl("describe pod", pod.name));
+        fmt::format("mount a PersistentVolumeClaim at {}, for example with the chart's persistence values; for a "
+                    "cache, turn persistence off",
+                    printable(*folder)));
 }
 
 void about_pod(Findings& out, const InstanceState& state, const std::string& pod_name,
