@@ -218,9 +218,15 @@ class Viewer {
         const NodeState& node = state_.nodes[*sole];
         const bool is_followed = std::ranges::count(state_.nodes, node.name, &NodeState::master_node) > 0;
         if (!is_followed || node.is_replica()) return false;
-        // While redisctl has pinned a Service, the master is a pod that the replicas' Service selects.
-        const auto is_moved = [](const kube::Service& other) { return !original_selector(other).empty(); };
-        return std::ranges::none_of(state_.services, is_moved) && !is_address_of_node(service, state_.nodes[*sole]);
+        if (is_address_of_node(service, node)) return false;
+        // While redisctl has pinned a Service, the master is a pod that the replicas' Service selects. That Service
+        // selects by a fixed label, unlike one whose label has moved with the master.
+        const auto is_pinned = [](const kube::Service& other) { return !original_selector(other).empty(); };
+        if (std::ranges::none_of(state_.services, is_pinned)) return true;
+        for (const NodeState& other : state_.nodes)
+            for (const std::string& key : unmatched_keys(service.selector, other.labels))
+                if (!may_change_label(state_, key)) return false;
+        return true;
     }
 
     // The master's pod is gone, and the replicas still replicate through this Service.

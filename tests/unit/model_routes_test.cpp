@@ -66,6 +66,18 @@ TEST_CASE("A Service that selects only the master is the master's, whatever it i
     }
 }
 
+TEST_CASE("A label that has moved with the master still counts while another Service is pinned") {
+    World world(with_front_service(bitnami_replication(2)));
+    kube::Service pinned = front_of(world);
+    pinned.meta.name = "pinned";
+    pinned.selector = {{by_name, "redis-master-0"}};
+    pinned.meta.annotations[original_selector_annotation] = "index=0";
+    world.instance().services.push_back(pinned);
+    CHECK(type_of_front(world) == "other");
+    world.instance().owner_selectors["redis-master"] = {};
+    CHECK(type_of_front(world) == "master");
+}
+
 TEST_CASE("A Service through which the Sentinels reach a node never moves") {
     fleet::Listed listed = with_front_service(bitnami_sentinel(3));
     listed.pods[0].meta.labels["role"] = listed.services.back().selector["role"] = "master";
