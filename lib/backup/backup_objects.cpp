@@ -180,7 +180,7 @@ class Adding {
                                             [](const kube::Service& one) { return one.meta.name; });
         if (live == state_.services.end()) return;
         if (model::pinned_pod(*live).empty() || model::is_per_pod(*live, state_)) return;
-        kube::Labels selector = model::original_selector(*live);
+        kube::Labels selector = fleet::original_selector(*live);
         const std::string home = model::home_pod(state_, seen_.state().system);
         if (selector.empty() && !home.empty()) {
             // The initial master's pod may be away.

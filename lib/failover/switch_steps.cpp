@@ -2,9 +2,9 @@
 
 #include "changes/plan/engines.h"
 #include "changes/plan/steps.h"
+#include "fleet/grouping.h"
 #include "model/instance_state.h"
 #include "model/replication.h"
-#include "model/routes.h"
 #include "model/system_traits.h"
 
 #include <fmt/core.h>
@@ -449,7 +449,7 @@ void SwitchSteps::probe_after() {
 void SwitchSteps::annotate() {
     for (const std::string& service : cast_.restored)
         add_step(plan_, "forget-" + service, "Remove the record of the Service's selector, which is restored.", "",
-                 Annotate{service, {{model::original_selector_annotation, ""}}})
+                 Annotate{service, {{fleet::original_selector_annotation, ""}}})
             .essential = false;
     const bool at_home = cast_.home.empty() || cast_.home == cast_.target.pod;
     const size_t first = plan_.steps.size();

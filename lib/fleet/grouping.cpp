@@ -182,12 +182,13 @@ class Assembly {
     }
 
     std::string pod_behind(const std::string& service, const std::vector<const kube::Service*>& services) {
-        for (const auto* candidate : services)
-            if (candidate->meta.name == service)
-                for (const auto& draft : drafts_)
-                    for (auto member : draft.members)
-                        if (selects(candidate->selector, members_[member].pod->meta.labels))
-                            return members_[member].pod->meta.name;
+        const auto found = std::ranges::find(services, service, [](const auto* one) { return one->meta.name; });
+        if (found == services.end()) return {};
+        // After a failover, only the original selector still leads to the initial master's group.
+        for (const kube::Labels& selector : {original_selector(**found), (*found)->selector})
+            for (const auto& draft : drafts_)
+                for (auto member : draft.members)
+                    if (selects(selector, members_[member].pod->meta.labels)) return members_[member].pod->meta.name;
         return {};
     }
 
@@ -295,6 +296,18 @@ std::vector<Group> group_members(std::vector<Member> members, const std::vector<
         return a.ns != b.ns ? natural_less(a.ns, b.ns) : natural_less(a.name, b.name);
     });
     return groups;
+}
+
+kube::Labels original_selector(const kube::Service& service) {
+    const auto recorded = service.meta.annotations.find(original_selector_annotation);
+    if (recorded == service.meta.annotations.end() || !service.selector.contains(kube::pod_name_label)) return {};
+    kube::Labels selector;
+    for (const std::string_view pair : split(recorded->second, ',')) {
+        const size_t equals = pair.find('=');
+        if (equals == std::string_view::npos) return {};
+        selector.emplace(pair.substr(0, equals), pair.substr(equals + 1));
+    }
+    return selector;
 }
 
 }  // namespace redisctl::fleet

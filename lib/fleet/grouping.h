@@ -49,6 +49,11 @@ std::string family(std::string_view workload);
 // Is every key of the selector a label with that value? An empty selector selects nothing.
 bool selects(const kube::Labels& selector, const kube::Labels& labels);
 
+// On a Service that redisctl has pinned to one pod: the selector that it had before, as "key=value,key=value".
+inline constexpr const char* original_selector_annotation = "redisctl.io/original-selector";
+// Empty if the Service is not pinned, or nothing is recorded.
+kube::Labels original_selector(const kube::Service& service);
+
 // Whether a Helm chart called redis or valkey made the pod.
 bool is_chart(const kube::Pod& pod);
 

@@ -1,7 +1,6 @@
 #include "model/home.h"
 
 #include "fleet/grouping.h"
-#include "model/routes.h"
 #include "model/system_traits.h"
 
 #include <algorithm>
@@ -17,7 +16,7 @@ std::string home_pod(const InstanceState& state, std::string_view system) {
     const Home home = state.sentinels.empty() ? traits_of(system).home : Home::none;
     // A Service that redisctl has pinned shows which pod it was written for.
     for (const kube::Service& service : state.services) {
-        const kube::Labels original = original_selector(service);
+        const kube::Labels original = fleet::original_selector(service);
         if (home != Home::first_pod || original.empty()) continue;
         const auto node = std::ranges::find_if(
             state.nodes, [&](const fleet::Node& one) { return fleet::selects(original, one.labels); });

@@ -66,18 +66,6 @@ std::vector<std::string> unmatched_keys(const kube::Labels& selector, const kube
     return keys;
 }
 
-kube::Labels original_selector(const kube::Service& service) {
-    const auto recorded = service.meta.annotations.find(original_selector_annotation);
-    if (recorded == service.meta.annotations.end() || pinned_pod(service).empty()) return {};
-    kube::Labels selector;
-    for (const std::string_view pair : split(recorded->second, ',')) {
-        const size_t equals = pair.find('=');
-        if (equals == std::string_view::npos) return {};
-        selector.emplace(pair.substr(0, equals), pair.substr(equals + 1));
-    }
-    return selector;
-}
-
 std::string selector_text(const kube::Labels& selector) {
     std::string text;
     for (const auto& [key, value] : selector) text += fmt::format("{}{}={}", text.empty() ? "" : ",", key, value);
@@ -90,7 +78,7 @@ kube::Labels selector_for(const InstanceState& state, const kube::Service& servi
     if (pinned_pod(service).empty()) {
         if (std::ranges::all_of(unmatched, is_movable)) return service.selector;
     } else {
-        kube::Labels original = original_selector(service);
+        kube::Labels original = fleet::original_selector(service);
         if (original.empty()) original = unrecorded_selector(state, service, node);
         if (!original.empty() && selects_only(state, original, node)) return original;
     }

@@ -11,9 +11,6 @@
 
 namespace redisctl::model {
 
-// On a Service that redisctl has pinned to one pod: the selector that it had before, as "key=value,key=value".
-inline constexpr const char* original_selector_annotation = "redisctl.io/original-selector";
-
 // False if an owner of the pods selects by this label, or might. A pod that loses such a label leaves its owner, which
 // then starts an empty one. Where the selector was not read, a label is free only if the owner's pods differ in it.
 bool may_change_label(const InstanceState& state, std::string_view key);
@@ -21,8 +18,7 @@ bool may_change_label(const InstanceState& state, std::string_view key);
 // The keys of the selector that the labels do not match.
 std::vector<std::string> unmatched_keys(const kube::Labels& selector, const kube::Labels& labels);
 
-// The selector that a pinned Service had before; empty if it is not pinned, or nothing is recorded.
-kube::Labels original_selector(const kube::Service& service);
+// In the form of fleet::original_selector_annotation.
 std::string selector_text(const kube::Labels& selector);
 
 // The selector with which the Service leads to this node alone. It is the present one if moving labels is enough.

@@ -221,7 +221,7 @@ class Viewer {
         if (is_address_of_node(service, node)) return false;
         // While redisctl has pinned a Service, the master is a pod that the replicas' Service selects. That Service
         // selects by a fixed label, unlike one whose label has moved with the master.
-        const auto is_pinned = [](const kube::Service& other) { return !original_selector(other).empty(); };
+        const auto is_pinned = [](const kube::Service& other) { return !fleet::original_selector(other).empty(); };
         if (std::ranges::none_of(state_.services, is_pinned)) return true;
         for (const NodeState& other : state_.nodes)
             for (const std::string& key : unmatched_keys(service.selector, other.labels))
@@ -290,7 +290,7 @@ std::string_view pinned_pod(const kube::Service& service) {
 
 bool is_per_pod(const kube::Service& service, const InstanceState& state) {
     const std::string_view pod = pinned_pod(service);
-    if (pod.empty() || !original_selector(service).empty()) return false;
+    if (pod.empty() || !fleet::original_selector(service).empty()) return false;
     std::multiset<std::string_view> pins;  // of the Services with the same ports
     for (const kube::Service& other : state.services)
         if (!pinned_pod(other).empty() &&

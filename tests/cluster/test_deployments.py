@@ -33,3 +33,6 @@ class TwoDeployments(Switching):
 
     def test_leader_and_follower(self):
         self.there_and_back("leader", "follower")
+
+    def test_names_that_say_nothing_about_roles(self):
+        self.there_and_back("gold", "tin")

@@ -1,3 +1,4 @@
+#include "fleet/grouping.h"
 #include "model/routes.h"
 #include "tests/support/world.h"
 
@@ -53,7 +54,7 @@ TEST_CASE("A Service whose label cannot move is pinned to a pod, and gets its se
     front.selector = selector_for(world.unread(), front, world.node("redis-replicas-0"));
     CHECK(front.selector == kube::Labels{{by_name, "redis-replicas-0"}});
 
-    front.meta.annotations[original_selector_annotation] = selector_text(original);
+    front.meta.annotations[fleet::original_selector_annotation] = selector_text(original);
     CHECK(selector_for(world.unread(), front, world.node("redis-replicas-1")) ==
           kube::Labels{{by_name, "redis-replicas-1"}});
     CHECK(selector_for(world.unread(), front, world.node("redis-master-0")) == original);
@@ -71,7 +72,7 @@ TEST_CASE("A label that has moved with the master still counts while another Ser
     kube::Service pinned = front_of(world);
     pinned.meta.name = "pinned";
     pinned.selector = {{by_name, "redis-master-0"}};
-    pinned.meta.annotations[original_selector_annotation] = "index=0";
+    pinned.meta.annotations[fleet::original_selector_annotation] = "index=0";
     world.instance().services.push_back(pinned);
     CHECK(type_of_front(world) == "other");
     world.instance().owner_selectors["redis-master"] = {};

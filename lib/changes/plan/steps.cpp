@@ -1,7 +1,7 @@
 #include "changes/plan/steps.h"
 
 #include "base/text.h"
-#include "model/routes.h"
+#include "fleet/grouping.h"
 
 #include <fmt/core.h>
 
@@ -141,7 +141,7 @@ Step& add_route(Plan& plan, const MovedService& service, const std::string& targ
                        fmt::format("Label pod {} with its name, so that a Service can select it.", pod),
                        {pod, std::string(kube::pod_name_label), "", pod}, true);
     if (!service.original.empty()) {
-        const std::string key = model::original_selector_annotation;
+        const std::string key = fleet::original_selector_annotation;
         Step& record = add_step(plan, "record-" + service.name, "Record the Service's selector, to restore it later.",
                                 "", Annotate{service.name, {{key, service.original}}});
         record.already = record.after = {AnnotationIs{service.name, key, service.original}};

@@ -16,7 +16,7 @@ metadata: {name: store-@FIRST@, namespace: @NAMESPACE@}
 spec:
   selector: {matchLabels: {app: store, role: @FIRST@}}
   template:
-    metadata: {labels: {app: store, role: @FIRST@}}
+    metadata: {labels: {app: store, role: @FIRST@, tier: @FIRST@}}
     spec:
       terminationGracePeriodSeconds: 0
       containers:
@@ -32,7 +32,7 @@ metadata: {name: store-@SECOND@, namespace: @NAMESPACE@}
 spec:
   selector: {matchLabels: {app: store, role: @SECOND@}}
   template:
-    metadata: {labels: {app: store, role: @SECOND@}}
+    metadata: {labels: {app: store, role: @SECOND@, tier: @SECOND@}}
     spec:
       terminationGracePeriodSeconds: 0
       containers:
