@@ -177,6 +177,10 @@ void check_probes(const Pair& pair, Checks& out) {
     const InstanceState& state = pair.state;
     const kube::Pod* pod = pod_of_node(state, pair.target_name);
     if (pod == nullptr) return;
+    if (const std::string kind = rules::replica_only_probe(state, *pod); !kind.empty())
+        return Verdicts(out, check_names::probes, pair.target_name, "probes that a master passes",
+                        "make the probe in the pod template accept role:master too")
+            .block(fmt::format("its {} probe requires master_link_status:up, which a master never reports", kind));
     const std::vector<DependentProbe> probes = rules::dependent_probes(state, *pod);
     if (probes.empty()) return;
     Verdicts verdict(out, check_names::probes, pair.target_name, "no probe that fails while another pod is away");

@@ -123,22 +123,13 @@ std::optional<SentinelWatch> watch_of(const InstanceState& state, size_t target)
     return watch;
 }
 
-std::vector<const kube::Service*> master_services(const InstanceState& state) {
-    std::vector<const kube::Service*> services;
-    for (const kube::Service& service : state.services) {
-        const auto seen = std::ranges::find(state.routes, service.meta.name, &ServiceState::name);
-        if (seen != state.routes.end() && seen->type == "master") services.push_back(&service);
-    }
-    return services;
-}
-
 // The role label, and whatever else the master's Services select the old master by.
 kube::Labels labels_of_master(const InstanceState& state, size_t old, size_t target) {
     const std::vector<NodeState>& nodes = state.nodes;
     kube::Labels labels;
     if (const std::string& says = state.nodes[old].role_label; model::says_master(says) == true)
         labels.emplace(says.substr(0, says.find('=')), says.substr(says.find('=') + 1));
-    for (const kube::Service* service : master_services(state)) {
+    for (const kube::Service* service : model::master_services(state)) {
         const bool keeps_selector = model::selector_for(state, *service, nodes[target]) == service->selector;
         if (!keeps_selector || !fleet::selects(service->selector, nodes[old].labels)) continue;
         for (const std::string& key : model::unmatched_keys(service->selector, nodes[target].labels))
@@ -247,7 +238,7 @@ std::vector<MovedService> services_to_move(const InstanceState& state, const std
     std::vector<MovedService> moved;
     const auto node = std::ranges::find(state.nodes, new_pod, &fleet::Node::pod);
     if (node == state.nodes.end()) return moved;
-    for (const kube::Service* service : master_services(state)) {
+    for (const kube::Service* service : model::master_services(state)) {
         const std::string& name = service->meta.name;
         const kube::Labels to = model::selector_for(state, *service, *node);
         if (to == service->selector) continue;

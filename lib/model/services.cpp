@@ -313,4 +313,23 @@ std::vector<ServiceState> see_services(const InstanceState& state, const Address
     return out;
 }
 
+std::vector<const kube::Service*> master_services(const InstanceState& state) {
+    std::vector<const kube::Service*> services;
+    for (const kube::Service& service : state.services) {
+        const auto seen = std::ranges::find(state.routes, service.meta.name, &ServiceState::name);
+        if (seen != state.routes.end() && seen->type == "master") services.push_back(&service);
+    }
+    return services;
+}
+
+std::set<std::string> replicas_behind_master_services(const InstanceState& state) {
+    std::set<std::string> replicas;
+    for (const ServiceState& service : state.routes) {
+        if (service.type != "master") continue;
+        for (const std::string& name : service.ready)
+            if (const NodeState* node = state.node(name); node != nullptr && node->is_replica()) replicas.insert(name);
+    }
+    return replicas;
+}
+
 }  // namespace redisctl::model

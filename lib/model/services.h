@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -47,5 +48,10 @@ struct ProxyAnswer {
 //  other     anything else
 std::vector<ServiceState> see_services(const InstanceState& state, const AddressBook& book,
                                        const std::vector<ProxyAnswer>& proxies);
+
+// The Services of type master. These two need state.routes.
+std::vector<const kube::Service*> master_services(const InstanceState& state);
+// The replicas that those Services route to.
+std::set<std::string> replicas_behind_master_services(const InstanceState& state);
 
 }  // namespace redisctl::model

@@ -198,6 +198,21 @@ std::vector<DependentProbe> dependent_probes(const InstanceState& state, const k
     return found;
 }
 
+std::string replica_only_probe(const InstanceState& state, const kube::Pod& pod) {
+    if (pod.meta.name == home_pod(state, state.system)) return {};
+    for (const kube::Container& container : pod.containers)
+        for (const kube::Probe& probe : container.probes) {
+            std::string code = probe.command;
+            for (const MountedScript& script : ContainerScripts(state, pod, container).run_by(probe.command))
+                code += "\n" + script_code(script.text);
+            const auto words = script_words(lower(code), "_-");
+            const bool has_exception = words.contains("role") || words.contains(pod.meta.name);
+            const bool needs_link = code.find("master_link_status:up") != std::string::npos;
+            if (probe.kind != "startup" && needs_link && !has_exception) return probe.kind;
+        }
+    return {};
+}
+
 std::vector<StartScript> start_scripts(const InstanceState& state, const kube::Pod& pod) {
     std::vector<StartScript> found;
     for (const kube::Container& container : pod.containers) {

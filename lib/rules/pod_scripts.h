@@ -39,6 +39,9 @@ struct DependentProbe {
 };
 std::vector<DependentProbe> dependent_probes(const InstanceState& state, const kube::Pod& pod);
 
+// The kind of a liveness or readiness probe that only a connected replica passes; empty if there is none.
+std::string replica_only_probe(const InstanceState& state, const kube::Pod& pod);
+
 // A start script that takes its master from a variable which names another pod.
 struct StartScript {
     ScriptFile script;

@@ -84,6 +84,14 @@ TEST_CASE("A probe that cannot be suspended says why") {
     CHECK_FALSE(unreadable.probes().at(0).obstacle.empty());
 }
 
+TEST_CASE("A probe that requires a link fails on a master, unless it asks for the role") {
+    Probed world;
+    world.remote_script() = "redis-cli info | grep -e master_link_status:up";
+    CHECK(replica_only_probe(world.unread(), world.replica()) == "liveness");
+    world.remote_script() += " -e role:master";
+    CHECK(replica_only_probe(world.unread(), world.replica()).empty());
+}
+
 TEST_CASE("A start script takes its master from a variable") {
     Probed world;
     const std::vector<StartScript> starts = start_scripts(world.unread(), world.replica());

@@ -2,8 +2,10 @@
 #include "changes/plan/steps.h"
 #include "failover/checks/check_names.h"
 #include "failover/checks/pre_checks_parts.h"
+#include "fleet/grouping.h"
 #include "kube/api_error.h"
 #include "model/home.h"
+#include "model/services.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -84,6 +86,23 @@ void check_drift(const Pair& pair, Checks& out) {
         drift.good_if(is_home(pair.target_name), fmt::format("{}", fmt::join(away, "; ")));
 }
 
+// A named targetPort leads nowhere on a pod that calls its port otherwise, although the endpoint is ready.
+void check_target_ports(const Pair& pair, Checks& out) {
+    const InstanceState& state = pair.state;
+    const kube::Pod* pod = kube::pod_named(state.pods, pair.target.pod);
+    if (pod == nullptr) return;
+    for (const kube::Service* service : model::master_services(state))
+        for (const kube::ServicePort& port : service->ports) {
+            if (port.port != model::redis_port(*service, state) || fleet::target_port(port, *pod) != 0) continue;
+            const std::string hint = fmt::format("set its targetPort to {}: {}", pair.target.address.port,
+                                                 Hint::kubectl("edit service", service->meta.name, "-n", state.ns));
+            return Verdicts(out, check_names::services, pair.target_name, "a port for each of the master's Services",
+                            hint)
+                .block(fmt::format("it has no port named {}, which Service {} needs", port.target_port,
+                                   service->meta.name));
+        }
+}
+
 }  // namespace
 
 void check_permissions(const std::vector<kube::Review>& reviews, Checks& out) {
@@ -109,7 +128,8 @@ void check_permissions(const std::vector<kube::Review>& reviews, Checks& out) {
 
 void check_services(const Pair& pair, Checks& out) {
     const std::optional<Error>& error = pair.state.kubernetes->services_error;
-    if (!error || !pair.options.move_services) return;
+    if (!pair.options.move_services) return;
+    if (!error) return check_target_ports(pair, out);
     Verdicts(out, check_names::services, {}, "readable, so that they can be routed to the new master", error->hint)
         .unknown(*error);
 }

@@ -24,7 +24,7 @@ spec:
         image: @IMAGE@
         imagePullPolicy: @PULL@
         command: [redis-server, --protected-mode, "no", --repl-diskless-sync-delay, "0"]
-        ports: [{containerPort: 6379}]
+        ports: [{containerPort: 6379, name: first}]
 ---
 apiVersion: apps/v1
 kind: Deployment
