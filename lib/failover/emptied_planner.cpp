@@ -40,6 +40,7 @@ class EmptiedMasterPlanner : SwitchSteps {
         await_others();
         probe_after();
         await_endpoints(0);
+        add_misrouted_clients(plan_, cast_.misrouted);
         confirm_redirection();
         annotate();
         std::vector<SwitchNode> replicas = cast_.others;

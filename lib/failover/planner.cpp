@@ -87,6 +87,7 @@ class Planner : SwitchSteps {
         probe_after();
         // The proxies learn it while the new master takes writes already: there is no old one to keep clients from.
         await_endpoints(0);
+        add_misrouted_clients(plan_, cast_.misrouted);
         annotate();
         persist();
         return std::move(plan_);

@@ -11,6 +11,7 @@
 #include "model/home.h"
 #include "model/replication.h"
 #include "model/role_labels.h"
+#include "model/services.h"
 #include "model/system_traits.h"
 
 #include <fmt/format.h>
@@ -52,7 +53,7 @@ class HealPlanner {
         master_ = address_to_follow(state_, plan_.to);
         const ScriptPatches scripts = script_patches(state_, plan_.to);
         add_probe_suspension(plan_, scripts);
-        route_services();
+        const bool moves_services = route_services();
         enable_tls_replication();
         fence();
         save();
@@ -64,6 +65,7 @@ class HealPlanner {
         repoint();
         restore_settings();
         add_script_updates(plan_, scripts);
+        if (moves_services) add_misrouted_clients(plan_, model::replicas_behind_master_services(state_));
         await_links();
         probe();
         annotate_drift();
@@ -82,9 +84,10 @@ class HealPlanner {
     }
 
     // Route the Services to the survivor first, so that clients have moved before the losers are fenced.
-    void route_services() {
+    // Returns whether any Service moves.
+    bool route_services() {
         const std::string& pod = nodes_.at(plan_.to).pod;
-        if (pod.empty()) return;
+        if (pod.empty()) return false;
         std::vector<std::string> moved;
         for (const MovedService& service : services_to_move(state_, pod, plan_.notes)) {
             const auto is_wrong_target = [&](const auto& entry) {
@@ -98,6 +101,7 @@ class HealPlanner {
             add_route(plan_, service, plan_.to);
         }
         for (const std::string& service : moved) add_endpoints(plan_, service, pod, 0);
+        return !moved.empty();
     }
 
     // True if the selector names the node's pod, or the endpoints include the node but not the survivor.

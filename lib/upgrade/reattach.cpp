@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <set>
 #include <span>
 #include <utility>
 #include <vector>
@@ -33,6 +34,10 @@ Result<void> change_replaced_node(fleet::Fleet& fleet, const fleet::Node& node,
 }  // namespace
 
 bool may_have_master(const InstanceState& state) {
+    std::set<std::string> routed_to;
+    for (const ServiceState& service : state.routes)
+        if (service.type == "master") routed_to.insert(service.routes_to);
+    if (routed_to == std::set<std::string>{"replica"}) return false;
     const auto shows_master = [&](const NodeState& node) {
         if (!node.is_replica()) return node.is_master();
         const NodeState* followed = state.node(node.master_node);

@@ -16,7 +16,8 @@
 
 namespace redisctl {
 
-// False if every node that answers is a replica, and none of them is connected to a master that does not answer.
+// False if every node that answers is a replica, and none of them is connected to a master that does not answer. Also
+// false if the master's Services all route to replicas, which is the same outage for their clients.
 bool may_have_master(const InstanceState& state);
 
 // How long a rollout waits without a master: Sentinels and operators need time to elect one.

@@ -41,6 +41,15 @@ class LostMaster(Switching):
         self.check_state(FIRST)
         self.assertEqual([server.command("GET", "order") for server in self.servers], [b"1"] * 3)
 
+    def test_services_that_route_to_a_replica_are_repaired(self):
+        first, second = self.server(FIRST), self.server(SECOND)
+        pooled = self.enterContext(first.client())
+        pooled.command("GET", "order")
+        error = self.restart_with(lambda: first.command("FAILOVER", "TO", second.host, second.port))
+        self.assertEqual(error["code"], "MASTER_REPLACED", error)
+        self.check_state(SECOND)
+        self.assertRaises(OSError, pooled.command, "SET", "order", "2")
+
     def test_a_dead_master_is_left_to_the_suggested_failover(self):
         error = self.restart_with(lambda: self.server(FIRST).stop())
         self.assertEqual(error["code"], "NO_MASTER", error)

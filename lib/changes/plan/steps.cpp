@@ -180,4 +180,14 @@ void add_endpoints(Plan& plan, const std::string& service, const std::string& po
     step.timeout_ms = api_step_timeout_ms;
 }
 
+void add_misrouted_clients(Plan& plan, const std::set<std::string>& replicas) {
+    constexpr int64_t proxy_delay_ms = 1'200;  // kube-proxy's default minSyncPeriod is 1 s
+    for (const std::string& replica : replicas) {
+        if (replica == plan.to) continue;
+        add_step(plan, "move-clients-" + replica, "Disconnect applications that a Service had routed to this replica.",
+                 replica, CloseClients{replica, proxy_delay_ms})
+            .essential = false;
+    }
+}
+
 }  // namespace redisctl::changes

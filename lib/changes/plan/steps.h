@@ -6,6 +6,7 @@
 #include "redis/node_view.h"
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -99,5 +100,8 @@ std::string drift_text(const std::string& pod, const std::string& home, const st
 
 // Waits until the Service routes only to this pod, then `settle_ms` for the proxies on other machines.
 void add_endpoints(Plan& plan, const std::string& service, const std::string& pod, int64_t settle_ms);
+
+// For replicas that a master's Service has routed to. A pool would keep those connections, and get READONLY.
+void add_misrouted_clients(Plan& plan, const std::set<std::string>& replicas);
 
 }  // namespace redisctl::changes
