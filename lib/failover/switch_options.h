@@ -4,6 +4,7 @@
 #include "base/time.h"
 #include "changes/plan/check.h"
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -26,6 +27,7 @@ struct SwitchOptions {
     bool delete_old_pod = false;         // an emergency: the dead master's pod is deleted before the promotion
     // An emergency: who lost its master before this has old data, and is not promoted; nullopt: however old.
     std::optional<TimePoint> linked_since;
+    std::map<std::string, TimePoint> linked_at;  // when the caller last saw each replica connected
     bool planned_only = false;           // switchover: refuse when the master is dead
     bool emergency_only = false;         // a guard: nothing is done when the master answers
     bool to_home = false;                // return-home: `promote` is the pod that the chart makes the master

@@ -150,6 +150,8 @@ std::optional<GuardFailover::Change> GuardFailover::end_unfinished() {
 
 std::optional<GuardFailover::Change> GuardFailover::on_poll(const InstanceState& state) {
     outage_.observe(state, SteadyClock::now());
+    for (const NodeState& node : state.nodes)
+        if (node.is_connected_replica()) linked_at_[node.name] = SteadyClock::now();
     const Millis lasted = outage_.lasted(SteadyClock::now());
     const Outage::Remedy remedy = outage_.remedy();
     if (remedy == Outage::Remedy::none) last_error_.reset();
@@ -161,7 +163,8 @@ std::optional<GuardFailover::Change> GuardFailover::on_poll(const InstanceState&
         change = heal_to({}).value_or(Change{});
     } else {
         failover::SwitchOptions options = unattended_options();
-        options.linked_since = SteadyClock::now() - lasted - link_margin;
+        options.linked_since = linked_since();
+        options.linked_at = linked_at_;
         change = change_of(switch_master(context_, own_command, std::move(options), observer));
     }
     last_error_ = change.error;
@@ -174,9 +177,18 @@ std::optional<GuardFailover::Change> GuardFailover::heal_to(const std::string& k
     retry_at_ = Deadline::after(retry_interval);
     heal::HealRequest request;
     request.keep = keep;
+    request.linked_since = linked_since();
     StepsOnly observer(observer_);
     const Result<heal::Healed> healed = heal::heal(context_, request, observer);
-    return change_of(healed ? Result<changes::Ended>(healed->change) : fail(healed.error()));
+    Change change = change_of(healed ? Result<changes::Ended>(healed->change) : fail(healed.error()));
+    // The hint of a refusal adds a flag that the guard does not have.
+    if (change.error && change.error->code == ErrorCode::refused) change.error->hint = Hint("heal");
+    return change;
+}
+
+TimePoint GuardFailover::linked_since() const {
+    const TimePoint now = SteadyClock::now();
+    return now - outage_.lasted(now) - link_margin;
 }
 
 }  // namespace redisctl::guard

@@ -12,6 +12,7 @@
 #include "observe/observe.h"
 #include "session/context.h"
 
+#include <map>
 #include <optional>
 #include <string>
 
@@ -49,12 +50,14 @@ class GuardFailover {
     std::optional<changes::LockNote> find_unfinished();
     Result<changes::Continue> resume_direction(const changes::Plan& plan);
     Change change_of(const Result<changes::Ended>& ended);
+    TimePoint linked_since() const;
 
     Context& context_;
     const Millis after_;
     const std::string ns_, instance_;
     changes::ChangeObserver& observer_;
     Outage outage_;
+    std::map<std::string, TimePoint> linked_at_;  // when each node was last seen as a connected replica
     Deadline retry_at_ = Deadline::after(Millis(0));
     bool may_be_unfinished_ = true;
     std::optional<Error> last_error_;  // why the last attempt failed; repeated until the next one

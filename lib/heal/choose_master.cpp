@@ -116,8 +116,22 @@ class MasterChooser {
         const std::vector<DivergentWrites> lost = lost_without(best);
         const auto other = std::ranges::find_if(lost, may_hold_writes);
         if (other == lost.end()) return settle(best, "no other node has more data");
+        if (lacks_only_last_writes(best, lost))
+            return settle(best, "it replicated from the master until that restarted");
         block("keep", describe_loss(*other, best), "a replica that has all the writes of the other nodes",
               Hint::again("--keep", best), lost);
+    }
+
+    // The same loss as in an emergency failover. The restarted nodes' data is saved.
+    bool lacks_only_last_writes(const std::string& replica, const std::vector<DivergentWrites>& lost) const {
+        const NodeView& view = *state_.view_of(replica);
+        const std::chrono::seconds down(view.link_down_seconds.value_or(-1));
+        if (!input_.longest_link_age || down.count() < 0 || down > *input_.longest_link_age) return false;
+        const auto has_diverged = [&](const DivergentWrites& one) {
+            return may_hold_writes(one) && model::has_replication_history(*state_.view_of(one.node));
+        };
+        return model::has_replication_history(view) && redis::key_count(view) > 0 &&
+               std::ranges::none_of(lost, has_diverged);
     }
 
     void block(std::string name, std::string value, std::string limit, std::string hint,

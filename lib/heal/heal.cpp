@@ -91,6 +91,8 @@ class Heal {
     Result<HealInput> gather_input(InstanceClient& client, const InstanceState& state) {
         HealInput input;
         input.keep = request_.keep;
+        if (request_.linked_since)
+            input.longest_link_age = std::chrono::floor<Millis>(SteadyClock::now() - *request_.linked_since);
         const std::vector<std::string> masters = state.masters.claimed;
         for (const fleet::Stranger& stranger : state.strangers)
             if (stranger.node.name == request_.keep)

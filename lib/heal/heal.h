@@ -2,11 +2,13 @@
 #pragma once
 
 #include "base/result.h"
+#include "base/time.h"
 #include "changes/runner/change.h"
 #include "changes/runner/observer.h"
 #include "heal/heal_planner.h"
 #include "session/context.h"
 
+#include <optional>
 #include <string>
 
 namespace redisctl::heal {
@@ -14,6 +16,8 @@ namespace redisctl::heal {
 struct HealRequest {
     HealOptions options;  // heal() sets its operation and directory
     std::string keep;     // the node that must be the master; empty: heal chooses
+    // Without a master, choose a replica that was linked since then, although a restarted node may have later writes.
+    std::optional<TimePoint> linked_since;
 };
 
 struct Healed {

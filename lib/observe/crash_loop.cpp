@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "kube/pod_log.h"
+#include "model/home.h"
 #include "rules/findings.h"
 #include "session/node_container.h"
 
@@ -21,6 +22,13 @@ const kube::ContainerStatus* container_status_of(const InstanceState& state, con
     if (pod == nullptr) return nullptr;
     const auto status = std::ranges::find(pod->statuses, container_of(*pod, node), &kube::ContainerStatus::name);
     return status == pod->statuses.end() ? nullptr : &*status;
+}
+
+// Without a responding node, no other rule can see that the master is gone.
+bool has_lost_probed_pod(const InstanceState& state) {
+    const auto responds = [](const NodeState& node) { return node.view.has_value(); };
+    return state.traits().home == model::Home::master_component && model::home_pod(state, state.system).empty() &&
+           std::ranges::none_of(state.nodes, responds);
 }
 
 }  // namespace
@@ -52,6 +60,9 @@ void explain_crash_loops(Context& context, InstanceState& state) {
         if (finding.code != "NODE_NOT_RUNNING" && finding.code != "NODE_UNREACHABLE") continue;
         const fleet::Node* node = state.process(finding.node);
         if (node == nullptr || !is_crashing(state, *node)) continue;
+        if (has_lost_probed_pod(state))
+            finding.hint = fmt::format("its liveness probe fails while the master's pod is missing: {}\n{}",
+                                       hints.command("failover", "--accept-data-loss"), finding.hint);
         const Result<redis::FatalLine> fatal = read_fatal_line(context, state, *node);
         // The other logs would fail in the same way, each after its timeout.
         if (!fatal && fatal.error().code != ErrorCode::not_found) return;

@@ -149,6 +149,35 @@ class Promoted(Shop):
         self.assertEqual((self.restarts(new), self.shop.leads_to(SHOP_SERVICE)), (restarts, [new]))
         self.assertEqual(self.shop.ask(MASTER, "MGET", "kept", "later"), [b"1", b"1"])
 
+    def test_the_guard_promotes_a_replica_that_has_restarted(self):
+        self.shop.fresh(MASTER)
+        with self.shop.begin("guard", "--failover-after", "20s", XDG_STATE_HOME=self.state) as guard:
+            guard.until_event("watch", "started", MASTER)
+            self.remove_master()
+            for pod in REPLICAS:
+                self.shop.kill(pod)
+            self.check_promoted_by_guard()
+
+    def test_the_guard_replaces_a_promoted_pod_that_restarts(self):
+        self.shop.fresh(MASTER)
+        self.addCleanup(self.restore)
+        self.shop.ask(MASTER, "SET", "kept", "1")
+        self.check_lossless(self.change("failover", "--promote", REPLICAS[0]), MASTER, REPLICAS[0])
+        script = ["exec", "-n", self.shop.namespace, REPLICAS[0], "--", "cat", "/opt/bitnami/scripts/start-scripts/start-replica.sh"]
+        eventually("the pod has the patched script", lambda: PATCH_MARK in kubectl(*script), 90, 1)
+        with self.shop.begin("guard", "--failover-after", "20s", XDG_STATE_HOME=self.state) as guard:
+            guard.until_event("watch", "started", REPLICAS[0])
+            self.shop.kill(REPLICAS[0])
+            self.check_promoted_by_guard()
+
+    def check_promoted_by_guard(self) -> None:
+        def routed_master() -> str | None:
+            return next((pod for pod in self.shop.leads_to(SHOP_SERVICE) if self.shop.roles()[pod] == "master"), None)
+
+        new = eventually("the Service routes to a master", routed_master, 180, 1)
+        self.assertEqual(self.shop.ask(new, "GET", "kept"), b"1")
+        eventually("the change has ended", lambda: not self.shop.lease()["holder"], 120, 1)
+
     def test_its_writes_survive_its_own_restart(self):
         """It must not resync from master-0, which has returned empty."""
         new = REPLICAS[0]

@@ -219,7 +219,7 @@ void check_history(const InstanceState& state, const SwitchOptions& options, con
     history.hint("its data replaces that of all other nodes").warn(model::describe_data(*view));
 }
 
-// A replica that has restarted since no longer knows the link's age, and has only its last saved data.
+// A replica that has restarted since no longer knows the link's age. An AOF has what it had then, but an RDB is older.
 void check_link_age(const Pair& pair, Checks& out) {
     const SwitchOptions& options = pair.options;
     const NodeState& node = pair.target;
@@ -232,8 +232,12 @@ void check_link_age(const Pair& pair, Checks& out) {
                      Hint("failover", rules::replace_master_arguments(pair.master_name())));
     if (node.view->link_up == true) return age.good_if(true, "up");
     const std::optional<int64_t> down = node.view->link_down_seconds;
-    if (!down || *down < 0) return age.unknown("it has not connected to the master since it started");
-    age.good_if(*down <= limit, fmt::format("down for {} s", *down));
+    if (down >= 0) return age.good_if(*down <= limit, fmt::format("down for {} s", *down));
+    const auto seen = options.linked_at.find(node.name);
+    const bool has_loaded_aof = redis::flag_of(node.info, "aof_enabled") == true && redis::key_count(*node.view) > 0;
+    if (seen == options.linked_at.end() || seen->second < *options.linked_since || !has_loaded_aof)
+        return age.unknown("it has not connected to the master since it started");
+    age.good_if(true, "connected before it restarted from its AOF");
 }
 
 // Without the master, its other replicas cannot be discovered, and one of them may have more data.
@@ -261,7 +265,10 @@ void check_majority(const InstanceState& state, Checks& out) {
         const int64_t all = sentinel.details ? sentinel.details->master.known_sentinels.value_or(0) + 1 : 0;
         return all >= 3 && 2 * reached > all;
     });
-    if (2 * answering >= known || has_sentinel_majority) return;
+    // A replica whose container is not running cannot be on the other side.
+    const auto stopped = static_cast<size_t>(std::ranges::count_if(
+        state.nodes, [&](const NodeState& node) { return node.not_running && node.name != state.masters.current; }));
+    if (2 * answering + stopped >= known || has_sentinel_majority) return;
     Verdicts(out, "other-nodes", {}, "at least half of the nodes respond",
              "this machine may be partitioned from a running master: try from another machine")
         .block(fmt::format("{} of {} respond", answering, known));
