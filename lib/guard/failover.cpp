@@ -150,8 +150,7 @@ std::optional<GuardFailover::Change> GuardFailover::end_unfinished() {
 
 std::optional<GuardFailover::Change> GuardFailover::on_poll(const InstanceState& state) {
     outage_.observe(state, SteadyClock::now());
-    for (const NodeState& node : state.nodes)
-        if (node.is_connected_replica()) linked_at_[node.name] = SteadyClock::now();
+    remember_links(state);
     const Millis lasted = outage_.lasted(SteadyClock::now());
     const Outage::Remedy remedy = outage_.remedy();
     if (remedy == Outage::Remedy::none) last_error_.reset();
@@ -184,6 +183,11 @@ std::optional<GuardFailover::Change> GuardFailover::heal_to(const std::string& k
     // The hint of a refusal adds a flag that the guard does not have.
     if (change.error && change.error->code == ErrorCode::refused) change.error->hint = Hint("heal");
     return change;
+}
+
+void GuardFailover::remember_links(const InstanceState& state) {
+    for (const NodeState& node : state.nodes)
+        if (node.is_connected_replica()) linked_at_[node.name] = SteadyClock::now();
 }
 
 TimePoint GuardFailover::linked_since() const {

@@ -39,6 +39,8 @@ class GuardFailover {
     // once the pod is gone. nullopt: there is none.
     std::optional<Change> end_unfinished();
 
+    // For the observation before the first poll.
+    void remember_links(const InstanceState& state);
     // Call it after each poll. nullopt: there is nothing to do yet.
     std::optional<Change> on_poll(const InstanceState& state);
     void poll_failed() { outage_.forget(); }

@@ -78,6 +78,7 @@ class GuardLoop {
         if (const Result<void> taken = take_lease(); !taken) return refused(taken.error());
         if (options_.failover_after) {
             failover_.emplace(context_, *options_.failover_after, ns_, name_, observer_);
+            failover_->remember_links(state);
             // Ending the change makes the first poll stale.
             if (failover_->end_unfinished()) {
                 TRY_ASSIGN(one, observe::roles_of_one(context_));
