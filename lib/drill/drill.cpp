@@ -13,6 +13,7 @@
 #include "drill/subject.h"
 #include "drill/whereabouts.h"
 #include "fleet/dialer.h"
+#include "model/home.h"
 #include "model/services.h"
 
 #include <fmt/core.h>
@@ -91,6 +92,12 @@ class Drill {
             .consent = {fmt::format("Clients of {} will temporarily lose their master. ", state().name)},
             .about = fmt::format("{} {}", fault_name(options_.fault), master().name)};
         proposal.restarts_nodes = true;
+        const bool leaves_home =
+            options_.fault == Fault::switchover && model::home_pod(state(), state().system) == master().name;
+        if (leaves_home) {
+            proposal.expected_findings = {"HOME_DRIFT"};
+            plan.notes.push_back("afterwards, and before any restart, run: " + Hint("return-home"));
+        }
         TRY_ASSIGN(const changes::Ended ended, change_.run(std::move(plan), proposal, tasks()));
         if (!ended) return std::nullopt;
         if (!has_fault_) return fail(ended->report.errors.front());

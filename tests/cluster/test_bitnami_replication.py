@@ -178,6 +178,13 @@ class Promoted(Shop):
         self.assertEqual(self.shop.ask(new, "GET", "kept"), b"1")
         eventually("the change has ended", lambda: not self.shop.lease()["holder"], 120, 1)
 
+    def test_a_drill_that_moves_the_master(self):
+        self.shop.fresh(MASTER)
+        flags = ["-n", self.shop.namespace, "--context", "test", "--via", "direct", "--confirm", "shop"]
+        self.ask("drill", "allow", *flags, XDG_STATE_HOME=self.state)
+        self.ask("drill", "switch", "--baseline", "1s", "--settle", "3s", *flags, XDG_STATE_HOME=self.state)
+        self.assertEqual(self.codes(1), {"HOME_DRIFT", "SCRIPTS_PATCHED"})
+
     def test_its_writes_survive_its_own_restart(self):
         """It must not resync from master-0, which has returned empty."""
         new = REPLICAS[0]
