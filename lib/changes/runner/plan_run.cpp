@@ -37,7 +37,7 @@ class StepReporter final : public Observer {
                            : fmt::format("{}: {}", step.id, step.why);
         observer_.step(operation_, ++seq_, report, what);
         if (step.commits && report.status == StepStatus::done && after_commit) after_commit();
-        const bool closes_clients = std::holds_alternative<CloseClients>(step.action);
+        const bool closes_clients = step.id == "move-late-clients";
         if (closes_clients && report.status == StepStatus::started && before_closing) before_closing();
     }
 
