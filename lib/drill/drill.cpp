@@ -92,12 +92,9 @@ class Drill {
             .consent = {fmt::format("Clients of {} will temporarily lose their master. ", state().name)},
             .about = fmt::format("{} {}", fault_name(options_.fault), master().name)};
         proposal.restarts_nodes = true;
-        const bool leaves_home =
-            options_.fault == Fault::switchover && model::home_pod(state(), state().system) == master().name;
-        if (leaves_home) {
-            proposal.expected_findings = {"HOME_DRIFT"};
+        proposal.expected_findings = expected_findings();
+        if (!proposal.expected_findings.empty())
             plan.notes.push_back("afterwards, and before any restart, run: " + Hint("return-home"));
-        }
         TRY_ASSIGN(const changes::Ended ended, change_.run(std::move(plan), proposal, tasks()));
         if (!ended) return std::nullopt;
         if (!has_fault_) return fail(ended->report.errors.front());
@@ -113,6 +110,12 @@ class Drill {
   private:
     const InstanceState& state() const { return subject_.state; }
     const fleet::Node& master() const { return subject_.master; }
+
+    std::vector<std::string_view> expected_findings() const {
+        const bool is_home = model::home_pod(state(), state().system) == master().name;
+        if (options_.fault == Fault::switchover && is_home) return {"HOME_DRIFT"};
+        return {};
+    }
 
     std::vector<changes::Task> tasks() {
         using Step = Result<void> (Drill::*)(changes::TaskRun&);
@@ -241,7 +244,7 @@ class Drill {
         ticker_.reset();
         phases_.reset();
         for (const auto& client : clients_) client->end();
-        judge(context_, {state(), clients_, began_, ended}, report_);
+        judge(context_, {state(), clients_, began_, ended, expected_findings()}, report_);
         return report_.errors.empty() ? Result<void>{} : fail(report_.errors.front());
     }
 

@@ -19,25 +19,26 @@ constexpr Millis as_before_in{60'000}, look_once_more_in{500};
 constexpr int64_t keys_at_once = 500;
 
 // The problems that remain after the drill, with the hints that `status` would print.
-std::vector<Error> troubles(const InstanceState& before, const Result<Observation>& now) {
+std::vector<Error> troubles(const Suffered& drill, const Result<Observation>& now) {
+    const InstanceState& before = drill.before;
     if (!now)
         return {{ErrorCode::conflict, fmt::format("cannot determine whether {} has recovered", before.full_name()),
                  now.error().message, Hint("status"), std::string(now.error().name())}};
     const InstanceState& state = now->state();
     std::vector<Error> found;
     for (const Finding& finding : state.findings)
-        if (finding.severity != Severity::info &&
+        if (finding.severity != Severity::info && std::ranges::count(drill.expected_findings, finding.code) == 0 &&
             std::ranges::find(before.findings, finding.code, &Finding::code) == before.findings.end())
             found.push_back({ErrorCode::conflict, finding.message, {}, finding.hint, finding.code});
     if (found.empty() && master_of(*now) == nullptr) found.push_back(no_master(state));
     return found;
 }
 
-Result<Observation> await_as_before(Context& context, const InstanceState& before) {
+Result<Observation> await_as_before(Context& context, const Suffered& drill) {
     for (const Deadline end = Deadline::after(as_before_in);;) {
         if (interrupt::wanted()) return fail(ErrorCode::interrupted, "the drill was interrupted twice");
         Result<Observation> now = observe::roles_of_one(context);
-        const std::vector<Error> left = troubles(before, now);
+        const std::vector<Error> left = troubles(drill, now);
         if (left.empty() || end.passed()) return now;
         context.messages().progress("waiting for the instance to recover: " + left.front().message);
         if (!context.loop().pause(Deadline::after(look_once_more_in))) return now;
@@ -112,9 +113,9 @@ void judge(Context& context, const Suffered& suffered, Report& report) {
     const interrupt::Patience patience(2);
     for (const auto& client : suffered.clients) tell_times(suffered, *client, report);
     std::ranges::stable_sort(report.happened, {}, &Happened::after_ms);
-    const Result<Observation> now = await_as_before(context, suffered.before);
+    const Result<Observation> now = await_as_before(context, suffered);
     context.messages().progress({});
-    report.errors = troubles(suffered.before, now);
+    report.errors = troubles(suffered, now);
     const fleet::Node* master = now ? master_of(*now) : nullptr;
     if (master != nullptr) report.master = master->name;
     const std::string left =

@@ -9,6 +9,7 @@
 #include "session/context.h"
 
 #include <memory>
+#include <string_view>
 #include <vector>
 
 namespace redisctl::drill {
@@ -17,6 +18,7 @@ struct Suffered {
     const InstanceState& before;
     const std::vector<std::unique_ptr<Client>>& clients;
     TimePoint began, ended;  // start of the fault; end of the observation
+    std::vector<std::string_view> expected_findings = {};
 };
 
 // Waits up to a minute for the instance to recover, because Sentinels and operators may still be working. Then counts
