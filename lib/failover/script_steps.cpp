@@ -5,6 +5,7 @@
 #include "failover/checks/check_names.h"
 #include "failover/checks/pre_checks_parts.h"
 #include "kube/api_error.h"
+#include "model/services.h"
 #include "rules/pod_scripts.h"
 
 #include <fmt/format.h>
@@ -177,7 +178,9 @@ void check_probes(const Pair& pair, Checks& out) {
     const InstanceState& state = pair.state;
     const kube::Pod* pod = pod_of_node(state, pair.target_name);
     if (pod == nullptr) return;
-    if (const std::string kind = rules::replica_only_probe(state, *pod); !kind.empty())
+    // Readiness does not matter to clients that find the master without a Service.
+    const std::string kind = rules::replica_only_probe(state, *pod);
+    if (kind == "liveness" || (kind == "readiness" && !model::master_services(state).empty()))
         return Verdicts(out, check_names::probes, pair.target_name, "probes that a master passes",
                         "make the probe in the pod template accept role:master too")
             .block(fmt::format("its {} probe requires master_link_status:up, which a master never reports", kind));

@@ -27,6 +27,8 @@ constexpr Millis retry_interval{10'000}, api_timeout{5'000};
 // A replica that lost its link this long before the outage began has stale data. The margin is wide because a guard
 // that replaces a killed one has missed more than 30 s.
 constexpr Millis link_margin{300'000};
+// A restarted master may still have all data, so only a replica that was linked until then is preferred to it.
+constexpr Millis restart_link_margin{30'000};
 
 failover::SwitchOptions unattended_options() {
     failover::SwitchOptions options;
@@ -162,7 +164,7 @@ std::optional<GuardFailover::Change> GuardFailover::on_poll(const InstanceState&
         change = heal_to({}).value_or(Change{});
     } else {
         failover::SwitchOptions options = unattended_options();
-        options.linked_since = linked_since();
+        options.linked_since = outage_start() - link_margin;
         options.linked_at = linked_at_;
         change = change_of(switch_master(context_, own_command, std::move(options), observer));
     }
@@ -176,7 +178,7 @@ std::optional<GuardFailover::Change> GuardFailover::heal_to(const std::string& k
     retry_at_ = Deadline::after(retry_interval);
     heal::HealRequest request;
     request.keep = keep;
-    request.linked_since = linked_since();
+    request.linked_since = outage_start() - restart_link_margin;
     StepsOnly observer(observer_);
     const Result<heal::Healed> healed = heal::heal(context_, request, observer);
     Change change = change_of(healed ? Result<changes::Ended>(healed->change) : fail(healed.error()));
@@ -190,9 +192,9 @@ void GuardFailover::remember_links(const InstanceState& state) {
         if (node.is_connected_replica()) linked_at_[node.name] = SteadyClock::now();
 }
 
-TimePoint GuardFailover::linked_since() const {
+TimePoint GuardFailover::outage_start() const {
     const TimePoint now = SteadyClock::now();
-    return now - outage_.lasted(now) - link_margin;
+    return now - outage_.lasted(now);
 }
 
 }  // namespace redisctl::guard

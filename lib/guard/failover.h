@@ -52,7 +52,7 @@ class GuardFailover {
     std::optional<changes::LockNote> find_unfinished();
     Result<changes::Continue> resume_direction(const changes::Plan& plan);
     Change change_of(const Result<changes::Ended>& ended);
-    TimePoint linked_since() const;
+    TimePoint outage_start() const;
 
     Context& context_;
     const Millis after_;

@@ -91,6 +91,7 @@ class MasterChooser {
         if (routed_to != std::set{master} || redis::key_count(kept) == 0) return false;
         return std::ranges::all_of(state_.nodes, [&](const NodeState& other) {
             if (!other.is_master() || other.name == master) return true;
+            if (redis::key_count(*other.view) > redis::key_count(kept)) return false;
             return other.view->uptime_seconds < kept.uptime_seconds && has_run_no_write(other);
         });
     }

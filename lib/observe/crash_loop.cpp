@@ -61,7 +61,7 @@ void explain_crash_loops(Context& context, InstanceState& state) {
         const fleet::Node* node = state.process(finding.node);
         if (node == nullptr || !is_crashing(state, *node)) continue;
         if (has_lost_probed_pod(state))
-            finding.hint = fmt::format("its liveness probe fails while the master's pod is missing: {}\n{}",
+            finding.hint = fmt::format("if its liveness probe fails because the master's pod is missing: {}\n{}",
                                        hints.command("failover", "--accept-data-loss"), finding.hint);
         const Result<redis::FatalLine> fatal = read_fatal_line(context, state, *node);
         // The other logs would fail in the same way, each after its timeout.

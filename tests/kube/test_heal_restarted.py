@@ -10,7 +10,7 @@ class RestartedFromItsVolume(Switching):
     def setUp(self):
         super().setUp()
         old, new = self.server(FIRST), self.server(SECOND)
-        old.command("SET", "order", "old")
+        old.command("MSET", "order", "old", "customer", "old")
         old.command("CONFIG", "SET", "appendonly", "yes")
         eventually("the AOF is written", lambda: old.info("persistence")["aof_rewrite_in_progress"] == "0")
         self.done(self.begin("failover", "--promote", SECOND, "--settle", "50ms"))
@@ -29,5 +29,13 @@ class RestartedFromItsVolume(Switching):
         self.assertTrue(Path(change.result["unshared"][0]["file"]).is_file(), change)
 
     def test_the_user_chooses_once_it_has_accepted_a_write(self):
-        self.server(FIRST).command("SET", "late", "1")
+        self.server(FIRST).command("SET", "order", "late")
+        self.check_asks_for_a_choice()
+
+    def test_the_user_chooses_if_it_has_more_keys(self):
+        self.server(SECOND).command("FLUSHALL")
+        self.server(SECOND).command("SET", "order", "new")
+        self.check_asks_for_a_choice()
+
+    def check_asks_for_a_choice(self):
         self.assert_says(self.finished(self.begin("heal", "--apply", "--confirm", NAME), 6, "refused"), "CHECK_FAILED", "keep", hint=f"--keep {SECOND}")
