@@ -4,10 +4,12 @@
 #include "changes/lock/lease_lock.h"
 #include "changes/runner/resume.h"
 #include "failover/access_needed.h"
+#include "failover/candidates.h"
 #include "failover/checks/pre_checks_parts.h"
 #include "failover/switching.h"
 #include "heal/heal.h"
 #include "kube/reads.h"
+#include "model/surviving_data.h"
 #include "session/journal_directory.h"
 
 #include <fmt/core.h>
@@ -34,6 +36,13 @@ failover::SwitchOptions unattended_options() {
     failover::SwitchOptions options;
     options.accept_data_loss = options.delete_old_pod = options.emergency_only = true;
     return options;
+}
+
+// Replicas that have restarted from an AOF cannot be ranked, and no user is there to choose. Empty in any other case.
+std::string best_restarted_replica(const InstanceState& state) {
+    const std::string likeliest = failover::history_of(state).likeliest;
+    const redis::NodeView* view = state.view_of(likeliest);
+    return view != nullptr && !model::has_replication_history(*view) ? likeliest : std::string();
 }
 
 // The guard prints only the steps; the plan is in the journal.
@@ -166,6 +175,7 @@ std::optional<GuardFailover::Change> GuardFailover::on_poll(const InstanceState&
         failover::SwitchOptions options = unattended_options();
         options.linked_since = outage_start() - link_margin;
         options.linked_at = linked_at_;
+        options.promote = best_restarted_replica(state);
         change = change_of(switch_master(context_, own_command, std::move(options), observer));
     }
     last_error_ = change.error;

@@ -156,7 +156,7 @@ class Promoted(Shop):
             self.remove_master()
             for pod in REPLICAS:
                 self.shop.kill(pod)
-            self.check_promoted_by_guard()
+            self.check_promoted_by_guard(guard)
 
     def test_the_guard_replaces_a_promoted_pod_that_restarts(self):
         self.shop.fresh(MASTER)
@@ -168,9 +168,11 @@ class Promoted(Shop):
         with self.shop.begin("guard", "--failover-after", "20s", XDG_STATE_HOME=self.state) as guard:
             guard.until_event("watch", "started", REPLICAS[0])
             self.shop.kill(REPLICAS[0])
-            self.check_promoted_by_guard()
+            self.check_promoted_by_guard(guard)
 
-    def check_promoted_by_guard(self) -> None:
+    def check_promoted_by_guard(self, guard) -> None:
+        self.addCleanup(lambda: print(guard.finish()))  # shown if the test fails
+
         def routed_master() -> str | None:
             return next((pod for pod in self.shop.leads_to(SHOP_SERVICE) if self.shop.roles()[pod] == "master"), None)
 
