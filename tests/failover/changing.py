@@ -282,12 +282,7 @@ class Changing(unittest.TestCase):
 
 
 def is_master(node: Server) -> bool:
-    try:
-        return node.command("ROLE")[0] == b"master"
-    except ConnectionRefusedError:
-        raise
-    except ConnectionError:
-        return False  # Sentinels close its connections when they promote it
+    return node.command("ROLE")[0] == b"master"
 
 
 def await_master(node: Server, seconds: float = 10) -> None:

@@ -3,7 +3,7 @@ import random
 import re
 import shlex
 import time
-from contextlib import ExitStack, suppress
+from contextlib import ExitStack
 from dataclasses import dataclass, field
 from tempfile import TemporaryDirectory
 from typing import Any
@@ -119,13 +119,10 @@ def fill_cache(master: Server) -> None:
 
 
 def is_writable(node: Server) -> bool:
-    for _ in range(3):
-        with suppress(ConnectionError):  # a Sentinel closes the connections of a node that it reconfigures
-            try:
-                return node.command("SET", "written", 1) == b"OK"
-            except ReplyError:
-                return False
-    return False
+    try:
+        return node.command("SET", "written", 1) == b"OK"
+    except (ConnectionError, ReplyError):
+        return False
 
 
 def data_keys(node: Server) -> int:

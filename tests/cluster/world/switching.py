@@ -10,7 +10,7 @@ from pathlib import Path
 
 import schema
 from asking import schema_of
-from resp import Client, ReplyError
+from resp import Client, ReplyError, request
 from running import Change, RunningProcess
 from writer import Writer
 
@@ -90,8 +90,7 @@ class Switched:
             yield client
 
     def ask(self, pod: str, *words):
-        with self.client(pod) as client:
-            return client.command(*words)
+        return request(lambda: self.client(pod), *words)
 
     def field(self, pod: str, section: str, name: str) -> str:
         found = re.search(rf"^{name}:(.*?)\r?$", self.ask(pod, "INFO", section).decode(), re.MULTILINE)
