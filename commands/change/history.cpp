@@ -9,6 +9,7 @@
 #include "output/document.h"
 #include "report/result_view.h"
 #include "session/context.h"
+#include "session/identity.h"
 #include "session/journal_directory.h"
 
 #include <fmt/core.h>
@@ -49,6 +50,11 @@ Json recorded_json(const Recorded& recorded, const std::string& by = {}) {
 }
 
 bool is_change_of_target(const Globals& globals, const changes::Plan& plan) {
+    if (globals.without_kubernetes() && globals.instance.empty()) {
+        // A journal names the Sentinels only if the change involved them.
+        const bool is_unknown = globals.hosts.empty() && plan.ns.empty() && plan.sentinels.empty();
+        return is_unknown || matches_named_hosts(globals, plan);
+    }
     const bool in_namespace = globals.ns.empty() || globals.all_namespaces || plan.ns == globals.ns;
     const bool has_name = plan.instance == globals.instance || plan.full_name() == globals.instance;
     return in_namespace && (globals.instance.empty() || has_name);
@@ -131,7 +137,7 @@ Result<Recorded> recorded_one(const Context& context, const std::vector<std::str
     if (!operation.empty()) return changes::read_journal(changes::journal_path(context.environment(), operation[0]));
     for (Recorded& recorded : changes::read_journals(context.environment(), changes::all_journals))
         if (!recorded.unreadable && is_change_of_target(context.globals(), recorded.plan)) return std::move(recorded);
-    return fail(ErrorCode::not_found, "no changes have been made from this machine");
+    return fail(ErrorCode::not_found, "this machine has no journal of a matching change");
 }
 
 // Describes the operation's outcome: its effect on writes, and any errors.

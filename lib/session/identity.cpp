@@ -2,6 +2,8 @@
 
 #include "base/sha256.h"
 
+#include <algorithm>
+
 namespace redisctl {
 
 std::set<std::string> object_uids(const InstanceState& state) {
@@ -26,6 +28,21 @@ changes::SystemId identify(Context& context, const InstanceState& state) {
     id.context = context.kube_context();
     id.identity = kubernetes_identity(context, state);
     return id;
+}
+
+bool matches_named_hosts(const Globals& globals, const changes::Plan& plan) {
+    if (!plan.ns.empty()) return false;
+    const changes::SystemId system = changes::system_of(plan);
+    // A change that began with --host is named after that address, and may belong to any master of its Sentinels.
+    const auto named_host = net::parse_host_port(plan.instance, 6379);
+    const bool is_named_by_host = named_host && system.servers.contains(changes::server_key(*named_host));
+    const bool may_be_that_master =
+        is_named_by_host || globals.master_name.empty() || globals.master_name == plan.instance;
+    const auto is_member = [&](const net::HostPort& address) {
+        const std::string key = changes::server_key(address);
+        return system.servers.contains(key) || (may_be_that_master && system.sentinels.contains(key));
+    };
+    return std::ranges::any_of(globals.hosts, is_member) || std::ranges::any_of(globals.sentinels, is_member);
 }
 
 }  // namespace redisctl

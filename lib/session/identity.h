@@ -21,4 +21,7 @@ std::vector<std::string> kubernetes_identity(Context& context, const InstanceSta
 
 changes::SystemId identify(Context& context, const InstanceState& state);
 
+// Whether the plan belongs to the instance that --host or --sentinel names. Asks no server.
+bool matches_named_hosts(const Globals& globals, const changes::Plan& plan);
+
 }  // namespace redisctl

@@ -27,6 +27,17 @@ class SharedSentinels(Changing):
     def findings(self, name):
         return {finding["code"] for finding in self.start("status", *self.flags(name)).finish().document["findings"]}
 
+    def test_the_history_lists_only_changes_of_the_named_instance(self):
+        def listed(*flags):
+            return [item["operation"] for item in self.start("history", *flags).finish().document["items"]]
+
+        operation = self.change("failover", *self.flags(CACHE), "--yes").operation
+        for flags in ([], self.flags(CACHE), self.hosts(self.cache[1:])):
+            self.assertEqual(listed(*flags), [operation], flags)
+        for flags in (self.flags(NAME), self.hosts([self.instance.master])):
+            self.assertEqual(listed(*flags), [], flags)
+            self.assertEqual(self.start("report", *flags).finish().code, 3, flags)
+
     def test_an_unfinished_failover_concerns_only_its_own_master(self):
         before = self.findings(NAME)
         killed = self.change("failover", *self.flags(CACHE), "--yes", code=None, env=dying.at_intent("hand-over", "die", die_whole=1))

@@ -77,17 +77,7 @@ bool matches_target(const Globals& globals, const Plan& plan) {
     if (!globals.without_kubernetes())
         return fits(globals.context, plan.context) && fits(globals.ns, plan.ns) &&
                fits(globals.instance, plan.instance);
-    if (!plan.ns.empty()) return false;
-    const SystemId system = system_of(plan);
-    // A change that began with --host is named after that address, and may belong to any master of its Sentinels.
-    const auto named_host = net::parse_host_port(plan.instance, 6379);
-    const bool is_named_by_host = named_host && system.servers.contains(server_key(*named_host));
-    const bool may_be_that_master = is_named_by_host || fits(globals.master_name, plan.instance);
-    const auto is_member = [&](const net::HostPort& address) {
-        const std::string key = server_key(address);
-        return system.servers.contains(key) || (may_be_that_master && system.sentinels.contains(key));
-    };
-    return std::ranges::any_of(globals.hosts, is_member) || std::ranges::any_of(globals.sentinels, is_member);
+    return matches_named_hosts(globals, plan);
 }
 
 // The journal of operation `wanted`, or else of the only unfinished one of the target; nullopt if this machine has
