@@ -10,6 +10,7 @@
 #include "observe/sentinels.h"
 #include "redis/client_list.h"
 #include "redis/statistics.h"
+#include "rules/findings.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -50,9 +51,19 @@ bool may_have_sentinel(const fleet::Outcome& outcome) {
     return !subscribers.empty() && subscribers.back().as_integer().value_or(0) > 0;
 }
 
+// At a greater depth, the failover check `sentinels` reports this.
+void report_unread_sentinels(InstanceState& state, const Options& options, std::string_view why) {
+    if (options.depth != Depth::members) return;
+    rules::Findings out(state);
+    out.add(Severity::info, "CONDITION_UNKNOWN", "",
+            fmt::format("Sentinels are connected, but were not checked: {}", why),
+            Hint::again("--sentinel", "HOST:26379"));
+    rules::add_findings(state, out);
+}
+
 // On plain hosts without --sentinel, the Sentinels are found by their hello messages. Listening takes 2.5 s, so it is
 // done only if one is connected. True if the context has new Sentinels.
-Result<bool> discover_sentinels(Context& context, const Observation& seen, const Options& options) {
+Result<bool> discover_sentinels(Context& context, Observation& seen, const Options& options) {
     if (context.in_kubernetes() || !context.globals().sentinels.empty()) return false;
     const InstanceState& state = seen.state();
     std::vector<const fleet::Node*> nodes;
@@ -69,9 +80,11 @@ Result<bool> discover_sentinels(Context& context, const Observation& seen, const
     // A report keeps the name that `status` and backups use for the same flags.
     if (options.scope == Scope::all) context.aim_at_instance("", "", state.name);
     TRY_ASSIGN(const bool heard, hear_sentinels(context, nodes, seen.found.inventory.instances.front().sentinels));
-    if (heard || options.scope != Scope::with_sentinels) return heard;
-    return fail(ErrorCode::not_found, "Sentinels are connected, but their addresses are unknown",
-                "no hello message was received; your user may not be allowed to subscribe",
+    if (heard) return true;
+    const std::string why = "no hello message was received; your user may not be allowed to subscribe";
+    report_unread_sentinels(seen.state(), options, why);
+    if (options.scope != Scope::with_sentinels) return false;
+    return fail(ErrorCode::not_found, "Sentinels are connected, but their addresses are unknown", why,
                 Hint::again("--sentinel", "HOST:26379"));
 }
 
@@ -82,10 +95,11 @@ Result<Observation> read_roles_with_sentinels(Context& context, const Options& o
     TRY_ASSIGN(seen, read_roles_again(context, options, seen));
     const auto was_read = [](const SentinelState& sentinel) { return sentinel.view.has_value(); };
     if (options.scope != Scope::all || std::ranges::any_of(seen.state().sentinels, was_read)) return seen;
-    // The caller has no password or no route for them, which is no fault of the instance. The failover check
-    // `sentinels` reports that they were not read.
+    // The caller has no password or no route for them, which is no fault of the instance.
     context.add_sentinels({}, "");
-    return read_roles_again(context, options, seen);
+    TRY_ASSIGN(seen, read_roles_again(context, options, seen));
+    report_unread_sentinels(seen.state(), options, "they are unreachable from here, or need a password");
+    return seen;
 }
 
 Result<void> add_kubernetes(Context& context, const fleet::Found& found, const AccessNeeded& access,

@@ -45,13 +45,14 @@ std::vector<changes::Check> gates_of_any_time(const InstanceState& state, const 
     for (const Finding& finding : state.findings)
         if (finding.severity == Severity::critical) critical.insert(finding.code);
     for (const auto& [node, version] : now.versions) versions.insert(version.empty() ? "unknown" : version);
-    size_t replicas = 0, linked = 0;
+    size_t replicas = 0, linked = 0, unread = 0;
     std::optional<int64_t> lag = 0;  // the largest: a Ready pod need not have caught up
     if (state.nodes.empty()) lag.reset();
     for (const NodeState& node : state.nodes) {
         if (node.name == state.masters.agreed) continue;
         replicas++;
         if (node.is_connected_replica()) linked++;
+        if (!node.view) unread++;
         lag = lag && node.lag_bytes ? std::optional(std::max(*lag, *node.lag_bytes)) : std::nullopt;
     }
     return {upgrade_gate(state, findings_check, critical.empty(),
@@ -61,7 +62,8 @@ std::vector<changes::Check> gates_of_any_time(const InstanceState& state, const 
                          state.masters.agreed.empty() ? "unknown" : state.masters.agreed,
                          "all nodes, Sentinels and Services must agree on the master", "master-info"),
             upgrade_gate(state, "replicas", replicas > 0 && linked == replicas,
-                         fmt::format("{} of {} connected", linked, replicas),
+                         fmt::format("{} of {} connected{}", linked, replicas,
+                                     unread > 0 ? fmt::format(", {} unknown", unread) : ""),
                          "at least one replica, and all replicas connected", "replication-info"),
             upgrade_gate(state, "lag", lag && *lag <= max_lag_bytes,
                          lag ? human_bytes(static_cast<uint64_t>(*lag)) : "unknown",

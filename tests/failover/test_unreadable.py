@@ -130,6 +130,20 @@ class Sentinels(Unreadable):
         self.assertEqual(codes & {"CONDITION_UNKNOWN", "SENTINEL_NO_QUORUM"}, {"CONDITION_UNKNOWN"}, self.answer)
         self.assertIn(("Sentinels", "unknown"), [(area["area"], area["verdict"]) for area in document["items"][0]["areas"]], self.answer)
 
+    def test_status_reports_sentinels_that_it_cannot_find_or_read(self):
+        def is_unknown():
+            codes = [finding["code"] for finding in self.ask("status")["findings"]]
+            self.assertEqual(self.answer.code, 0, self.answer)
+            return "CONDITION_UNKNOWN" in codes
+
+        self.prepare(sentinels=1, quorum=1)
+        self.assertFalse(is_unknown(), self.answer)
+        self.set_rules("-subscribe", "-psubscribe")
+        self.assertTrue(is_unknown(), self.answer)
+        self.set_rules("+@all")
+        self.instance.sentinels[0].command("ACL", "SETUSER", "default", "resetpass", ">of-the-sentinel")
+        self.assertTrue(is_unknown(), self.answer)
+
     def test_a_denied_quorum_check_is_unknown(self):
         checks = self.ask("failover", "--dry-run", *self.deny("ckquorum"))["checks"]
         self.assertIn(("sentinel-quorum", "unknown"), [(check["name"], check["verdict"]) for check in checks], self.answer)

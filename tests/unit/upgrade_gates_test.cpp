@@ -30,7 +30,7 @@ TEST_CASE("An upgrade needs every replica linked, and one version") {
     now.versions["redis-1"] = "7.2.5";
     CHECK(check("versions") == "block: 7.0.15, 7.2.5");
     world.silence("redis-2");
-    CHECK(check("replicas") == "block: 1 of 2 connected");
+    CHECK(check("replicas") == "block: 1 of 2 connected, 1 unknown");
     CHECK(check("lag") == "block: unknown");
 }
 

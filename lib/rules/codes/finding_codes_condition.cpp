@@ -9,8 +9,7 @@ std::vector<FindingCode> condition_finding_codes() {
         heading_row("Condition"),
         {"CONDITION_UNKNOWN",
          info,
-         "settings, ACL users, a Sentinel's lists, a pod or NetworkPolicies could not be read, so they were not "
-         "checked",
+         "settings, ACL users, Sentinels, a pod or NetworkPolicies could not be read, so they were not checked",
          "see the message for the reason, and the hint for the next step",
          {"redisctl pods -o wide", "kubectl auth can-i list networkpolicies.networking.k8s.io"}},
         {"UPGRADE_UNFINISHED",
