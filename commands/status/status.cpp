@@ -87,8 +87,12 @@ Result<ExitCode> run_status(Context& context, NamedInstances& all, bool draw) {
         document.add_error(item);
         answered.count(item.error);
     }
-    for (output::Table& table : status_tables(seen.instances, context.kube_context(), all.names))
-        document.add_table(std::move(table));
+    if (!seen.instances.empty() && (context.globals().all_namespaces || !all.names.empty())) {
+        document.add_table(overview_table(seen.instances, all.names));
+    } else {
+        for (output::Table& table : status_tables(seen.instances, context.kube_context()))
+            document.add_table(std::move(table));
+    }
     for (size_t i = 0; i < seen.instances.size(); i++) {
         const InstanceState& state = seen.instances[i];
         Json item = to_json(state);

@@ -163,6 +163,8 @@ std::optional<int64_t> total_restarts(const InstanceState& state) {
 constexpr std::array by_urgency{model::Health::critical, model::Health::unknown, model::Health::degraded,
                                 model::Health::healthy};
 
+}  // namespace
+
 output::Table overview_table(const std::vector<InstanceState>& states, const std::vector<std::string>& names) {
     std::vector<const InstanceState*> order;
     order.reserve(states.size());
@@ -208,8 +210,6 @@ output::Table overview_table(const std::vector<InstanceState>& states, const std
     return table;
 }
 
-}  // namespace
-
 std::string verdict(const InstanceState& state) {
     return fmt::format("{}: {}", model::health_name(state.health), sentence(state));
 }
@@ -222,10 +222,9 @@ output::Cell verdict_line(const InstanceState& state) {
             tone_of(state.health)};
 }
 
-std::vector<output::Table> status_tables(const std::vector<InstanceState>& states, std::string_view context,
-                                         const std::vector<std::string>& names) {
+std::vector<output::Table> status_tables(const std::vector<InstanceState>& states, std::string_view context) {
     if (states.empty()) return {};
-    if (states.size() > 1 || !names.empty()) return {overview_table(states, names)};
+    if (states.size() > 1) return {overview_table(states, {})};
     const InstanceState& state = states.front();
     std::vector<output::Table> tables{node_table(state, context)};
     if (!state.sentinels.empty()) tables.push_back(sentinel_table(state));

@@ -13,10 +13,12 @@ namespace redisctl {
 // One sentence that a tired person can act on.
 std::string verdict(const InstanceState& state);
 
-// Of one instance the verdict, the replication tree, the Sentinels and the Services, those that there are; of several a
-// line each, unhealthy first. `context`: of the kubeconfig; may be empty. `names`: of the first ones, in config.yaml.
-std::vector<output::Table> status_tables(const std::vector<InstanceState>& states, std::string_view context,
-                                         const std::vector<std::string>& names = {});
+// One line per instance, unhealthy ones first. `names` has the names of the first instances in config.yaml.
+output::Table overview_table(const std::vector<InstanceState>& states, const std::vector<std::string>& names);
+
+// For one instance: the verdict, the replication tree, the Sentinels and the Services. For several: the overview.
+// `context` is the kubeconfig's, and may be empty.
+std::vector<output::Table> status_tables(const std::vector<InstanceState>& states, std::string_view context);
 
 // The first line of `doctor`: "DEGRADED default/redis: 2 problems".
 output::Cell verdict_line(const InstanceState& state);

@@ -1,6 +1,6 @@
-"""The plan of a failover in Kubernetes, with its warnings and notes, on a terminal of 80 columns."""
+"""The screens of an instance in Kubernetes: the plan of a failover on 80 columns, and the overview."""
 from keyboard import Keyboard
-from program import REDISCTL, environment
+from program import REDISCTL, environment, redisctl
 from switching import Switching
 
 
@@ -13,3 +13,7 @@ class PlanScreen(Switching):
         self.assertLessEqual(len(lines), 25, terminal.shown)
         self.assertLessEqual(max(map(len, lines)), 80, terminal.shown)
         self.assertIn("route-", terminal.shown)
+
+    def test_all_namespaces_gives_the_overview_for_one_instance_too(self):
+        answer = redisctl("status", "-A", "--kubeconfig", self.config, "--via", "port-forward")
+        self.assertEqual(answer.out.splitlines()[0].split()[-2:], ["MEMORY", "RESTARTS"], answer)
