@@ -57,7 +57,7 @@ void report_unread_sentinels(InstanceState& state, const Options& options, std::
     rules::Findings out(state);
     out.add(Severity::info, "CONDITION_UNKNOWN", "",
             fmt::format("Sentinels are connected, but were not checked: {}", why),
-            Hint::again("--sentinel", "HOST:26379"));
+            out.command("status", "--sentinel", "HOST:26379"));
     rules::add_findings(state, out);
 }
 
