@@ -46,7 +46,7 @@ TEST_CASE("A pod that has just started is not blamed on DNS") {
     it.node("redis-0").info = {{"uptime_in_seconds", "3600"}};
     CHECK(it.fault().setting == "replicaof");
     it.node("redis-0").info = {{"uptime_in_seconds", "5"}};
-    CHECK(it.fault().fix.starts_with("redisctl wait"));
+    CHECK(it.fault().fix.starts_with("redisctl wait --for healthy"));
 }
 
 TEST_CASE("The first layer that fails is reported") {

@@ -53,7 +53,8 @@ std::optional<LinkFault> restarted_pod_fault(const InspectedLink& at) {
     return LinkFault{Layer::address, to.name(), "pod",
                      fmt::format("pod {} {}, and its name resolves only some seconds after it is ready", pod->meta.name,
                                  is_new ? "has just started" : "is not ready"),
-                     is_new ? at.hints.command("wait").text() : at.hints.kubectl("describe pod", pod->meta.name)};
+                     is_new ? at.hints.command("wait", "--for", "healthy").text()
+                            : at.hints.kubectl("describe pod", pod->meta.name)};
 }
 
 std::optional<LinkFault> logged_fault(const InspectedLink& at) {
