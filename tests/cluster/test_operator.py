@@ -130,7 +130,7 @@ class OperatedCase(Switching):
 
     def logged_since(self, offset: int) -> str:
         """The operator's log without the lines about other modules' systems. A line that names no namespace may be about ours."""
-        others = re.compile(rf" namespace=(?!{re.escape(self.redis.namespace)} )")
+        others = re.compile(rf" (namespace|object-key)=(?!{re.escape(self.redis.namespace)}[ /])")
         return "\n".join(line for line in operator_log()[offset:].splitlines() if not others.search(line))
 
     def assert_no_fight(self, master: str, seconds: float = RECONCILED) -> None:
