@@ -31,9 +31,11 @@ class Latency(Asking):
     def test_what_made_a_server_wait(self):
         document = self.document("latency", "Latency", *self.hosts, "--duration", "50ms", **self.way)
         nodes = by_name(self.only(document["items"])["nodes"])
-        spike = self.only([spike for spike in nodes[self.master.address]["spikes"] if spike["event"] != "fork"])  # a fork is slow on a busy machine
-        self.assertEqual((spike["event"], nodes[self.master.address]["thresholdMs"]), ("command", 10))
-        self.assertGreaterEqual(spike["worstMs"], 50)
+        # A busy machine adds spikes of other events, such as fork and fast-command.
+        spikes = {spike["event"]: spike for spike in nodes[self.master.address]["spikes"]}
+        self.assertLessEqual(set(spikes), {event.decode() for event, *_ in self.master.command("LATENCY", "LATEST")})
+        self.assertEqual(nodes[self.master.address]["thresholdMs"], 10)
+        self.assertGreaterEqual(spikes["command"]["worstMs"], 50)
         self.assertRegex(nodes[self.master.address]["doctor"], "(?i)latency")
         # Renamed away: unknown, and not none.
         self.assertEqual((nodes[self.replica.address]["spikes"], nodes[self.replica.address]["doctor"]), ([], None))
