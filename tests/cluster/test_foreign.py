@@ -147,11 +147,12 @@ class Proofs:
                     follow(walk.paste(line).text, pasted)
 
         by_waiting = self.lost_by_deletion("master deleted", lambda status: None)
-        journals = Path(self.state) / "redisctl" / "ops"
         by_hints = self.lost_by_deletion("master deleted, hints followed", lambda status: follow(status.said, set()))
         print("pasted:", sorted({(pasted.line.partition(" -n ")[0], pasted.code) for pasted in walk.seen}))
-        # The Sentinels' election can leave two masters for a while. Without a journal no hint has changed anything, and the loss is that of waiting.
-        lost_to_hints = by_hints - by_waiting if any(journals.glob("*.jsonl")) else 0
+        # Each election loses a different number of writes. Unless a hint has changed more than a setting, the loss is that of waiting.
+        history = redisctl("history", "--json", *self.target, XDG_STATE_HOME=self.state).document["items"]
+        changes = {item["command"] for item in history if item["journal"]} - {"config set"}
+        lost_to_hints = by_hints - by_waiting if changes else 0
         self.assertLessEqual(lost_to_hints, 0, walk)
 
     def test_4_a_backup_brings_the_namespace_back(self):
