@@ -49,6 +49,8 @@ class Through(Switching):
                 self.takes_writes(target)
                 self.until_healthy()
                 self.assertEqual(writer.stop(f"{self.redis.ip(target)}:6379").lost, 0)
+            # With everysec, Redis postpones AOF writes while an fsync runs, so a kill can lose acknowledged writes. The restart reverts this setting.
+            self.redis.ask(target, "CONFIG", "SET", "appendfsync", "always")
             with Writer([f"127.0.0.1:{self.write}"], password=systems.PASSWORD, timeout=3, rate=500) as writer:
                 self.takes_writes(target)
                 self.redis.kill(target)
