@@ -14,18 +14,23 @@ from pathlib import Path
 
 from . import systems, volumes
 from .kubectl import KUBECONFIG, get, kubectl, pods
-from .switching import POD_NAME, Client, ReplyError
+from .switching import POD_NAME, Client, ReplyError, request
 from .systems import PASSWORD, System
 
 CHARTS = os.environ.get("REDISCTL_TEST_CHARTS")
 PASS_SECONDS = 3  # of the played loops; the real ones take 30 to 60
 
 
-def ask(ip: str, port: int, *words, password: str = PASSWORD) -> object:
+@contextlib.contextmanager
+def connect(ip: str, port: int, password: str) -> Iterator[Client]:
     with Client(socket.create_connection((ip, port), 2)) as client:
         if password:
             client.command("AUTH", password)
-        return client.command(*words)
+        yield client
+
+
+def ask(ip: str, port: int, *words, password: str = PASSWORD) -> object:
+    return request(lambda: connect(ip, port, password), *words)
 
 
 def running(namespace: str, prefix: str) -> dict:
