@@ -149,9 +149,11 @@ class Proofs:
         by_waiting = self.lost_by_deletion("master deleted", lambda status: None)
         by_hints = self.lost_by_deletion("master deleted, hints followed", lambda status: follow(status.said, set()))
         print("pasted:", sorted({(pasted.line.partition(" -n ")[0], pasted.code) for pasted in walk.seen}))
-        # Each election loses a different number of writes. Unless a hint has changed more than a setting, the loss is that of waiting.
+        # Each election loses a different number of writes. Unless a hint has changed more than min-replicas-to-write, the loss is that of waiting.
         history = redisctl("history", "--json", *self.target, XDG_STATE_HOME=self.state).document["items"]
-        changes = {item["command"] for item in history if item["journal"]} - {"config set"}
+        changes = {item["command"] for item in history if item["journal"]}
+        if all("config set min-replicas-to-write " in pasted.line for pasted in walk.seen if "config set" in pasted.line):
+            changes.discard("config set")
         lost_to_hints = by_hints - by_waiting if changes else 0
         self.assertLessEqual(lost_to_hints, 0, walk)
 
