@@ -23,8 +23,9 @@ namespace {
 enum class CauseAt : uint8_t {
     anywhere,
     same_node,
-    its_master,     // the node that the consequence's node replicates from
-    followed_node,  // the cause is anywhere, and the consequence is about a node that has replicas
+    its_master,        // the node that the consequence's node replicates from
+    followed_node,     // the cause is anywhere, and the consequence is about a node that has replicas
+    diagnosed_master,  // the cause is about a node that has replicas, and names the setting that is at fault
 };
 
 // What the summary keeps of a consequence.
@@ -51,6 +52,8 @@ const std::vector<Causation>& causations() {
           "SERVICE_ROUTES_TO_REPLICA", "PROXY_DOWN"}},
         {{"NO_MASTER"}, CauseAt::anywhere, {"ORPHAN"}, Kept::message_and_hint},
         {{"SPLIT_BRAIN"}, CauseAt::anywhere, {"MASTER_DISAGREEMENT", "ROLE_LABEL_MISMATCH", "OPERATOR_STANDS_STILL"}},
+        // A master that responds at only one of its addresses looks like two masters.
+        {{"NODE_UNREACHABLE"}, CauseAt::diagnosed_master, {"MASTER_DISAGREEMENT"}, Kept::message_and_hint},
         {{"SENTINEL_MASTER_DOWN"}, CauseAt::anywhere, {"SENTINEL_DEAD_ADDRESS"}},
         {{"LINK_MISCONFIGURED"}, CauseAt::anywhere, {"COMMANDS_REJECTED"}, Kept::message_and_hint},
         {{"OOM_KILLED"}, CauseAt::same_node, {"POD_RESTARTS", "CONTAINER_RESTARTED"}},
@@ -149,6 +152,13 @@ class FindingSummary {
     };
 
     std::optional<size_t> find(std::string_view code, CauseAt at, const std::string& node) const {
+        if (at == CauseAt::diagnosed_master) {
+            for (const std::string_view master : followed_) {
+                const auto found = by_node_.find({code, master});
+                if (found != by_node_.end() && !findings_[found->second].causes.empty()) return found->second;
+            }
+            return std::nullopt;
+        }
         if (at == CauseAt::followed_node && !followed_.contains(node)) return std::nullopt;
         if (at == CauseAt::anywhere || at == CauseAt::followed_node) {
             const auto found = by_code_.find(code);
