@@ -150,6 +150,30 @@ std::optional<Trend> failing_command(const SampledNode& at) {
     return std::nullopt;
 }
 
+// The errors that no command's statistics account for. Libraries probe for commands such as CLIENT SETINFO when they
+// connect, and go on after an error.
+int64_t unknown_command_count(const redis::Statistics& sample) {
+    constexpr int64_t probes_per_connection = 4;
+    int64_t count = sampled_value(sample, "errorstat_ERR");
+    for (const std::string& name : redis::commands_run(sample.info))
+        count -= redis::statistic_of(sample.info, "cmdstat_" + name, "failed_calls");
+    return count - probes_per_connection * sampled_value(sample, "total_connections_received");
+}
+
+std::optional<Trend> unknown_commands(const SampledNode& at) {
+    constexpr int64_t least_count = 100, least_step = 5;
+    if (!at.is_frequent(unknown_command_count(at.samples.back()), least_count)) return std::nullopt;
+    const auto pauses = [](const redis::Statistics& earlier, const redis::Statistics& later) {
+        return unknown_command_count(later) - unknown_command_count(earlier) < least_step;
+    };
+    if (std::ranges::adjacent_find(at.samples, pauses) != at.samples.end()) return std::nullopt;
+    return Trend{"COMMANDS_REJECTED",
+                 fmt::format("{} is refusing unknown, disabled or malformed commands ({} per second)", at.node.name,
+                             rate_of(at, "errorstat_ERR")),
+                 "load the missing module, remove the rename-command, or correct the client; to find it: " +
+                     at.hints.command("clients", at.node.name)};
+}
+
 // A replica that keeps up has, one sample later, all that its master had. The bytes in flight do not matter then.
 std::optional<Trend> lasting_lag(const SampledNode& at) {
     if (at.node.view->link_up != true || at.node.lag_bytes.value_or(0) < trend_mib) return std::nullopt;
@@ -280,9 +304,11 @@ std::optional<Trend> growing_client_buffers(const SampledNode& at) {
 std::optional<Trend> filling_memory(const SampledNode& at) {
     constexpr std::string_view field = "used_memory";
     constexpr int64_t notice_seconds = 600;
-    const int64_t limit = at.latest("maxmemory");
+    const bool has_maxmemory = at.latest("maxmemory") > 0;
+    const int64_t limit = at.latest(has_maxmemory ? "maxmemory" : "total_system_memory");
     const int64_t left = limit - at.latest(field);
-    if (!at.node.is_master() || left <= 0 || redis::can_evict(at.samples.back().info)) return std::nullopt;
+    if (!at.node.is_master() || left <= 0) return std::nullopt;
+    if (has_maxmemory && redis::can_evict(at.samples.back().info)) return std::nullopt;
     const std::string kilobytes = redis::text_of(at.samples.front().info, "instantaneous_input_kbps");
     const int64_t input = 1024 * parse_int(kilobytes.substr(0, kilobytes.find('.'))).value_or(0);
     const bool may_fill = left <= limit / 5 || (left <= limit / 2 && left <= input * notice_seconds);
@@ -290,9 +316,15 @@ std::optional<Trend> filling_memory(const SampledNode& at) {
     if (!keeps_rising(at.samples, field, left / notice_seconds + 1)) return std::nullopt;
     // Connections, including ours, take memory too.
     if (!keeps_rising(at.samples, "rdb_changes_since_last_save")) return std::nullopt;
+    const int64_t seconds = left / rate_of(at, field) + 1;
+    if (!has_maxmemory)
+        return Trend{"MEMORY_NEARLY_FULL",
+                     fmt::format("{} has no maxmemory, and will fill its machine's memory of {} within {} s",
+                                 at.node.name, human_bytes(limit), seconds),
+                     "stop the writes, or delete large keys: " + at.hints.command("bigkeys")};
     return Trend{"MEMORY_NEARLY_FULL",
                  fmt::format("{} will reach its maxmemory {} in about {} s, and then refuse writes (OOM)", at.node.name,
-                             human_bytes(limit), left / rate_of(at, field) + 1),
+                             human_bytes(limit), seconds),
                  memory_hint(at)};
 }
 
@@ -312,6 +344,7 @@ constexpr std::array trend_rules{
     TrendRule{repeated_restarts, 1},
     TrendRule{rejected_requests, max_samples},
     TrendRule{failing_command, max_samples},
+    TrendRule{unknown_commands, max_samples},
     TrendRule{missing_acknowledgements, 1},
     TrendRule{lasting_lag, max_samples},
     TrendRule{repeated_elections, 1},

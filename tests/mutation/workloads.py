@@ -125,6 +125,8 @@ WORKLOADS = [
              "WRITES_REFUSED", "OOM", lambda system: "OOM" in system.experience.errors, ("maxmemory-policy volatile-lru",)),
     Workload("rejected.missing_script", sends("EVALSHA", "0" * 40, 0), "COMMANDS_REJECTED", "EVALSHA", errors("NOSCRIPT")),
     Workload("rejected.wrong_type", both(once("SET", "key", 1), sends("LPUSH", "key", 1)), "COMMANDS_REJECTED", "LPUSH", errors("WRONGTYPE")),
+    Workload("rejected.missing_module", sends("JSON.GET", "key", pause=0.01), "COMMANDS_REJECTED", "unknown",
+             lambda system: system.experience.errors.count("ERR") >= 600),
     Workload("rejected.too_few_replicas", both(once("CONFIG", "SET", "min-replicas-to-write", 2), WRITER), "WRITES_REFUSED", "NOREPLICAS",
              errors("NOREPLICAS")),
     Workload("rejected.old_password", sends("GET", "key", login=("old",), reconnects=True), "COMMANDS_REJECTED", "WRONGPASS", errors("WRONGPASS")),

@@ -127,3 +127,30 @@ TEST_CASE("Repeated elections need both the Sentinels' epoch and their commands"
     pods.samples[0][0].info["cmdstat_slaveof"] = "calls=9,usec=90";
     CHECK(pods.warnings() == "FAILOVERS_REPEAT");
 }
+
+TEST_CASE("Unknown commands count, except for the probes of new connections") {
+    const auto warnings_with = [](int connections_per_sample) {
+        SampledPods pods;
+        for (int i = 1; i <= 3; i++)
+            pods.sample({{"errorstat_ERR", "count=" + std::to_string(1000 * i)},
+                         {"total_connections_received", std::to_string(connections_per_sample * i)}});
+        return pods.warnings();
+    };
+    CHECK(warnings_with(1) == "COMMANDS_REJECTED");
+    CHECK(warnings_with(500).empty());
+}
+
+TEST_CASE("Without maxmemory, growth is compared with the machine's memory, whatever the eviction policy") {
+    const auto warnings_with = [](const char* machine_bytes) {
+        SampledPods pods;
+        for (int i = 1; i <= 3; i++)
+            pods.sample({{"maxmemory", "0"},
+                         {"maxmemory_policy", "allkeys-lru"},
+                         {"total_system_memory", machine_bytes},
+                         {"used_memory", std::to_string(900'000'000 + 1'000'000 * i)},
+                         {"rdb_changes_since_last_save", std::to_string(i)}});
+        return pods.warnings();
+    };
+    CHECK(warnings_with("1000000000") == "MEMORY_NEARLY_FULL");
+    CHECK(warnings_with("64000000000").empty());
+}

@@ -56,7 +56,7 @@ std::vector<FindingCode> condition_finding_codes() {
         {"MEMORY_NEARLY_FULL",
          warning,
          "over 90 % of `maxmemory` is in use, or it will be full within ten minutes, and no key can be evicted: "
-         "at the limit, writes are refused (OOM)",
+         "at the limit, writes are refused (OOM). Without `maxmemory`: the machine's memory will be full by then",
          "add memory, or delete keys",
          {"redisctl config set maxmemory SIZE", "redisctl bigkeys"}},
         {"LIMIT_NEARLY_REACHED",
@@ -175,9 +175,8 @@ std::vector<FindingCode> condition_finding_codes() {
          {"redisctl exec -- LATENCY DOCTOR"}},
         {"COMMANDS_REJECTED",
          warning,
-         "the server is refusing several logins or commands per second (WRONGPASS, NOAUTH or NOPERM), fails most calls "
-         "of one command, or keeps "
-         "disconnecting clients for the size of their buffers",
+         "the server is refusing several logins or commands per second (WRONGPASS, NOAUTH, NOPERM or unknown "
+         "command), fails most calls of one command, or keeps disconnecting clients for the size of their buffers",
          "correct the client's password, the permissions of its user, or the buffer limit",
          {"redisctl exec -- ACL LOG"}},
         {"FAILOVERS_REPEAT",
