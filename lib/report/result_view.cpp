@@ -73,6 +73,9 @@ std::string discarded_text(const Json& result, const std::string& reason) {
     }
     // A change that stopped early may have saved a node's data without replacing it.
     const char* discarded = text_at(result, "outcome") == "done" ? "discarded" : "possibly discarded";
+    // After an emergency failover, the reason begins with the failed master's writes, which nobody could save.
+    if (text_at(result, "mode") == "emergency" && result.value("proof", Json()).is_object())
+        discarded = "data loss possible";
     return fmt::format("{}: {}\n{}", all_saved ? discarded : "DATA LOST", reason, ways_back);
 }
 

@@ -71,6 +71,15 @@ TEST_CASE("What an emergency may have lost is never called nothing") {
           "data loss possible: the old master is unreachable\n");
 }
 
+TEST_CASE("The unknown loss of an emergency failover is not called discarded") {
+    const Json result{{"mode", "emergency"},
+                      {"outcome", "done"},
+                      {"proof", Json::object()},
+                      {"lostReason", "the old master was restarted"},
+                      {"unshared", {{{"file", "/ops/all.rdb"}, {"writes", 3}}}}};
+    CHECK(cost_text(result).find("data loss possible: the old master was restarted\n") != std::string::npos);
+}
+
 TEST_CASE("Writes that only a loser had are lost, unless they were saved") {
     Json result{
         {"to", "db2:6379"}, {"lostReason", "3 writes"}, {"unshared", {{{"file", "/ops/lost.resp"}, {"writes", 3}}}}};

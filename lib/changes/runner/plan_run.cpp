@@ -131,9 +131,10 @@ void measure(InstanceClient& client, const Plan& plan, const FinalState& state, 
         result.lost_reason = !plan.loss_reason.empty() ? plan.loss_reason
                                                        : "the last offset of the old master is unknown, because it did "
                                                          "not reconnect to the new master with a partial resync";
+    std::string losses = emergency ? result.lost_reason : "";
     for (const DivergentWrites& one : report.readings.saved)
-        if (one.writes != 0)
-            result.lost_reason = (emergency ? result.lost_reason + "; " : "") + describe_saved_writes(one);
+        if (one.writes != 0) losses += (losses.empty() ? "" : "; ") + describe_saved_writes(one);
+    if (!losses.empty()) result.lost_reason = losses;
     if (planned_switch && !state.confirmed && report.outcome != Outcome::refused && result.lost_bytes == 0) {
         result.lost_bytes.reset();
         result.lost_reason = state.two_masters
