@@ -87,10 +87,11 @@ Result<ExitCode> run_status(Context& context, NamedInstances& all, bool draw) {
         document.add_error(item);
         answered.count(item.error);
     }
-    if (!seen.instances.empty() && (context.globals().all_namespaces || !all.names.empty())) {
+    if (!seen.instances.empty() && !all.names.empty()) {
         document.add_table(overview_table(seen.instances, all.names));
     } else {
-        for (output::Table& table : status_tables(seen.instances, context.kube_context()))
+        for (output::Table& table :
+             status_tables(seen.instances, context.kube_context(), context.globals().all_namespaces))
             document.add_table(std::move(table));
     }
     for (size_t i = 0; i < seen.instances.size(); i++) {

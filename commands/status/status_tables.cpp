@@ -222,9 +222,10 @@ output::Cell verdict_line(const InstanceState& state) {
             tone_of(state.health)};
 }
 
-std::vector<output::Table> status_tables(const std::vector<InstanceState>& states, std::string_view context) {
+std::vector<output::Table> status_tables(const std::vector<InstanceState>& states, std::string_view context,
+                                         bool all_namespaces) {
     if (states.empty()) return {};
-    if (states.size() > 1) return {overview_table(states, {})};
+    if (all_namespaces || states.size() > 1) return {overview_table(states, {})};
     const InstanceState& state = states.front();
     std::vector<output::Table> tables{node_table(state, context)};
     if (!state.sentinels.empty()) tables.push_back(sentinel_table(state));

@@ -16,9 +16,10 @@ std::string verdict(const InstanceState& state);
 // One line per instance, unhealthy ones first. `names` has the names of the first instances in config.yaml.
 output::Table overview_table(const std::vector<InstanceState>& states, const std::vector<std::string>& names);
 
-// For one instance: the verdict, the replication tree, the Sentinels and the Services. For several: the overview.
-// `context` is the kubeconfig's, and may be empty.
-std::vector<output::Table> status_tables(const std::vector<InstanceState>& states, std::string_view context);
+// For one instance: the verdict, the replication tree, the Sentinels and the Services. For several, or with
+// `all_namespaces`: the overview. `context` is the kubeconfig's, and may be empty.
+std::vector<output::Table> status_tables(const std::vector<InstanceState>& states, std::string_view context,
+                                         bool all_namespaces);
 
 // The first line of `doctor`: "DEGRADED default/redis: 2 problems".
 output::Cell verdict_line(const InstanceState& state);

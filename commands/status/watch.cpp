@@ -171,7 +171,8 @@ class LiveView {
         const output::Settings& settings = context_.output().settings();
         if (!seen_) return output::error_text(seen_.error(), settings.out);
         output::Document document = begin_document("Status", context_, *seen_);
-        for (output::Table& table : status_tables(seen_->instances, context_.kube_context()))
+        for (output::Table& table :
+             status_tables(seen_->instances, context_.kube_context(), context_.globals().all_namespaces))
             document.add_table(std::move(table));
         if (seen_->instances.size() == 1)
             if (output::Table lags = lag_table(seen_->state()); !lags.rows.empty()) document.add_table(std::move(lags));
