@@ -55,6 +55,8 @@ std::unique_ptr<net::Stream> Dialer::dial(const Node& node, const std::optional<
         options.url = fmt::format("{}://{}", its_tls ? "https" : "http", net::to_string(node.address));
         options.connect_only = true;
         options.resolves_anew = true;  // a failover or a new pod gives a name another address
+        // With `tls-session-caching no`, Redis still issues tickets, but aborts a handshake that presents one.
+        options.resumes_tls_session = false;
         options.connect_deadline = connect_deadline;
         // A node that was given by its socket has the path as its name. Redis never uses TLS there.
         if (net::is_socket_path(node.name)) {

@@ -122,6 +122,7 @@ Transfer::Transfer(Loop& loop, const TransferOptions& options, Task* owner)
     set(easy_, CURLOPT_SHARE, connect_only_ ? curl.connect_share_ : curl.request_share_);
     set(easy_, CURLOPT_TCP_KEEPALIVE, 1L);
     if (options.resolves_anew) set(easy_, CURLOPT_DNS_CACHE_TIMEOUT, 0L);
+    if (!options.resumes_tls_session) set(easy_, CURLOPT_SSL_SESSIONID_CACHE, 0L);
     if (!options.connect_deadline.is_never())
         set(easy_, CURLOPT_CONNECTTIMEOUT_MS,
             static_cast<long>(std::max(Millis(1), options.connect_deadline.left()).count()));

@@ -29,6 +29,7 @@ struct TransferOptions {
     bool connect_only = false;  // stop after TCP and TLS (HTTP/1.1 in the ALPN offer), then send() and receive()
     std::string unix_socket;    // its path; if set, the URL's host and port are not used
     bool resolves_anew = false;  // else libcurl remembers the address of a name for 60 s
+    bool resumes_tls_session = true;
     const TlsOptions* tls =
         nullptr;  // for https; must outlive the transfer: certificates are used in place, never copied to a file
     std::vector<std::string> headers;

@@ -29,6 +29,13 @@ class Tls(Asking):
         nodes = by_name(self.only(document["items"])["nodes"])
         self.assertEqual({name: node["role"] for name, node in nodes.items()}, {MASTER.address: "master", REPLICA.address: "replica"})
 
+    def test_servers_without_session_caching_can_fail_over(self):
+        options = ("tls-session-caching no", "tls-replication yes")
+        with Server(*options, tls=AUTHORITY) as master, Server(*options, tls=AUTHORITY, replica_of=master) as replica:
+            replica.wait_linked()
+            self.ask("failover", "--yes", "--host", master.address, *self.flags()[2:])
+            self.assertEqual((master.info()["role"], replica.info()["role"]), ("slave", "master"))
+
     def test_the_name_in_the_certificate_may_be_given(self):
         self.ask("ping", *self.flags(sni="redis.test"))
 
