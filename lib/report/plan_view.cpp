@@ -201,7 +201,9 @@ Result<void> print_plan(output::Output& output, const changes::ShownPlan& shown,
     TRY(output.write(plan_lines("", plan_heading(shown), terminal)));
     if (std::optional<Table> keys = keys_table(shown.baseline)) TRY(print_table(output, std::move(*keys)));
     TRY(show_checks(output, plan));
-    if (shows_commands && !plan.candidates.empty()) TRY(print_table(output, candidate_table(plan)));
+    // Without a chosen master, the user chooses one from this table.
+    const bool shows_candidates = shows_commands || plan.to.empty();
+    if (shows_candidates && !plan.candidates.empty()) TRY(print_table(output, candidate_table(plan)));
     std::string text = "\n";
     if (!shown.steps.empty()) {
         text += text_of_listed(shown.steps, detail, terminal);

@@ -200,6 +200,15 @@ class Split(Healing):
         self.assert_one_master(nodes, other)
         self.assert_come_back(change, one, other, {f"lost:{n}": str(n) for n in range(100)})
 
+    def test_a_refusal_shows_the_keys_that_each_choice_would_lose(self):
+        one, other, _ = self.split()
+        one.command("SET", "order:1", 1)
+        other.command("SET", "invoice:1", 1)
+        answer = self.text(nodes=[one, other])
+        self.assertEqual(answer.code, 1, answer)
+        for word in ("--keep", "order:", "invoice:"):
+            self.assertIn(word, answer.out)
+
     def test_over_tls(self):
         authority = self.enterContext(Authority())
         one, other, _ = nodes = self.split(tls=authority)
