@@ -148,6 +148,19 @@ class TheyDoNotAct(Dead):
         self.assert_says(again, "REFUSED", "no node of .* can become the master", "it has replica-priority 0, so it must not become the master")
         self.assertEqual([is_master(node) for node in nodes[1:]], [False, False])
 
+    def test_the_hint_replaces_the_master_after_the_leading_sentinel_died(self):
+        nodes = self.written()
+        self.kill(nodes)
+        confirm = ["--confirm", nodes[0].address]
+        running = self.start("failover", "--accept-data-loss", *confirm, nodes=nodes, env=dying.at_intent("sentinel-failover")).until_stopped()
+        self.sentinels[0].stop()
+        change = self.finished(running.go_on(), code=8, outcome="rolled-back")
+        retry = ["failover", "--accept-data-loss", "--failed", nodes[0].address]
+        hints = {warning["code"]: warning["hint"] for warning in change.result["warnings"]}
+        self.assertIn(" ".join(retry), hints["MASTER_NOT_REPLACED"])
+        again = self.finished(self.start(*retry, *confirm, nodes=nodes))
+        self.assertEqual([node for node in nodes[1:] if is_master(node)], [self.new_master(nodes, again)])
+
     def test_killed_and_resumed(self):
         nodes = self.written()
         self.kill(nodes)

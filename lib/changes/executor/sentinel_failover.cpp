@@ -259,10 +259,8 @@ class SentinelFailoverSupervisor {
         if (silent_ && (failover_.from.empty() || current_master_ != first_master_))
             return fail(uncertain_error(fmt::format("it is unknown whether {} was promoted", failover_.to),
                                         fmt::format("Sentinel {} has ended its failover", failover_.sentinel)));
-        std::string cause = fmt::format("{} was not promoted", failover_.to);
-        if (failover_.from.empty()) cause += "; the Sentinels may still elect a master by themselves";
-        return fail(ErrorCode::server, fmt::format("Sentinel {} aborted the failover", failover_.sentinel), cause,
-                    Hint("status"));
+        return fail(ErrorCode::server, fmt::format("Sentinel {} aborted the failover", failover_.sentinel),
+                    fmt::format("{} was not promoted", failover_.to), Hint("status"));
     }
 
     Millis since_start() const { return std::chrono::duration_cast<Millis>(SteadyClock::now() - started_); }

@@ -169,6 +169,14 @@ void report_other_choice(const Plan& plan, OperationResult& result) {
               Hint("switchover", "--promote", plan.wanted), "OTHER_MASTER"});
 }
 
+// Undoing an emergency failover restores an outage. The hint does nothing if the master has been replaced meanwhile.
+Error master_not_replaced(const Plan& plan) {
+    return {ErrorCode::refused, "this operation did not replace the failed master",
+            plan.sentinels.empty() ? "" : "the Sentinels may still elect a master by themselves",
+            plan.from.empty() ? Hint("status") : Hint("failover", "--accept-data-loss", "--failed", plan.from),
+            "MASTER_NOT_REPLACED"};
+}
+
 std::vector<std::string> names_in(const InstanceState& state) {
     std::vector<std::string> names;
     for (const ProcessState* node : state.processes()) names.push_back(node->name);
@@ -215,6 +223,7 @@ StepsEnded run_plan_steps(const PlanRun& run, Plan& plan, OperationResult& resul
     const FinalState state = is_switch ? observe_final_state(client, plan, report) : FinalState();
     measure(client, plan, state, result);
     result.achieved = achieved_by(plan, report);
+    if (is_switch && is_emergency && undone) report.warnings.push_back(master_not_replaced(plan));
     if (is_switch && !is_emergency && report.outcome == Outcome::done) {
         returned.observe();
         if (std::optional<std::string> sentence = returned.describe()) result.achieved.push_back(std::move(*sentence));
