@@ -82,6 +82,8 @@ ScriptPatches script_patches(const InstanceState& state, const std::string& mast
     const auto is_permitted = [&](const ScriptFile& file) {
         return missing_script_rules(state, file.config_map).empty();
     };
+    // Only a changed annotation makes the kubelet update the files, and the old one stays when Helm resets a ConfigMap.
+    const std::string new_value = fmt::format("{}@{}", pod->meta.name, pod->meta.resource_version);
     const std::vector<DependentProbe> probes = rules::dependent_probes(state, *pod);
     for (const DependentProbe& probe : probes) {
         if (probe.is_suspended) continue;
@@ -90,9 +92,8 @@ ScriptPatches script_patches(const InstanceState& state, const std::string& mast
                                                 probe.kind, master, printable(probe.host)));
             continue;
         }
-        // The value must differ from an earlier one, which stays when Helm resets the ConfigMap.
         add_script_file(state, patches.suspend, probe.script,
-                        script_change(rules::suspend_line, rules::probes_annotation, pod->meta.resource_version));
+                        script_change(rules::suspend_line, rules::probes_annotation, new_value));
         patches.probe_timeout_ms = std::max(patches.probe_timeout_ms, 1'000 * probe.timeout_seconds);
     }
     if (const redis::NodeView* view = state.view_of(master)) {
@@ -108,7 +109,7 @@ ScriptPatches script_patches(const InstanceState& state, const std::string& mast
         if (host.empty() || present_line(state, start.script) == line) continue;
         if (is_permitted(start.script))
             add_script_file(state, patches.redirect, start.script,
-                            script_change(line, rules::start_annotation, pod->meta.name));
+                            script_change(line, rules::start_annotation, new_value));
         else
             patches.notes.push_back(
                 fmt::format("you may not patch ConfigMap {}: if {} restarts, it resyncs from the initial master and "

@@ -163,8 +163,7 @@ class Promoted(Shop):
         self.addCleanup(self.restore)
         self.shop.ask(MASTER, "SET", "kept", "1")
         self.check_lossless(self.change("failover", "--promote", REPLICAS[0]), MASTER, REPLICAS[0])
-        script = ["exec", "-n", self.shop.namespace, REPLICAS[0], "--", "cat", "/opt/bitnami/scripts/start-scripts/start-replica.sh"]
-        eventually("the pod has the patched script", lambda: PATCH_MARK in kubectl(*script), 90, 1)
+        self.await_patched_start_script(REPLICAS[0])
         with self.shop.begin("guard", "--failover-after", "20s", XDG_STATE_HOME=self.state) as guard:
             guard.until_event("watch", "started", REPLICAS[0])
             self.shop.kill(REPLICAS[0])
@@ -192,12 +191,28 @@ class Promoted(Shop):
         new = REPLICAS[0]
         self.addCleanup(self.restore)
         self.check_lossless(self.change("failover", "--promote", new), MASTER, new)
+        self.await_patched_start_script(new)
         self.shop.ask(new, "SET", "kept", "1")
         self.shop.restart(MASTER)
         eventually("the empty master has its name", lambda: ready(pods(self.shop.namespace)[MASTER]))
         self.shop.kill(new)
         eventually("it is back", lambda: self.shop.roles()[new], 90)
         self.assertEqual((self.shop.roles()[new], self.shop.ask(new, "GET", "kept")), (f"{new}?", b"1"))
+
+    def test_a_patch_after_a_reset_of_the_scripts_changes_the_pod(self):
+        """Otherwise the kubelet updates the files only at its next sync, by default a minute later."""
+        self.addCleanup(self.restore)
+        values = []
+        for _ in range(2):
+            self.check_lossless(self.change("failover", "--promote", REPLICAS[0]), MASTER, REPLICAS[0])
+            values.append(pods(self.shop.namespace)[REPLICAS[0]]["metadata"]["annotations"]["redisctl.io/starts-as-replica-of"])
+            self.shop.restore_scripts()
+            self.check_lossless(self.change("return-home"), REPLICAS[0], MASTER)
+        self.assertNotEqual(*values)
+
+    def await_patched_start_script(self, pod: str) -> None:
+        script = ["exec", "-n", self.shop.namespace, pod, "--", "cat", "/opt/bitnami/scripts/start-scripts/start-replica.sh"]
+        eventually("the pod has the patched script", lambda: PATCH_MARK in kubectl(*script), 90, 1)
 
     def test_without_the_permission_to_patch_the_probes(self):
         namespace = self.shop.namespace
