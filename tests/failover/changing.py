@@ -82,6 +82,14 @@ class Changing(unittest.TestCase):
         self.state = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="redisctl-test-")))
         self.before, self.also_called = {}, {}
 
+    @contextlib.contextmanager
+    def separate_case(self, **parameters):
+        """A subtest whose servers end with it. A test's processes share its processor time, and a starved Sentinel enters TILT mode."""
+        with self.subTest(**parameters):
+            yield
+        self.doCleanups()
+        self.setUp()
+
     # The system
 
     def system(self, *options: str, **how) -> list:

@@ -34,7 +34,7 @@ class Through(Changing):
 class Alone(Through):
     def test_without_sentinels(self):
         for version in (INSTALLED, *VERSIONS):
-            with self.subTest(version=version):
+            with self.separate_case(version=version):
                 nodes = self.system(version=version)
                 for engine in ("fenced",) if version in OLD else ("failover-command", "fenced"):
                     with self.subTest(engine=engine):
@@ -46,5 +46,5 @@ class ByASentinel(Watched, Through):
         for version in (INSTALLED, *VERSIONS):
             self.sentinel_versions = (INSTALLED if version in BEFORE_7 else version,)
             for engine in ENGINES.get(version, ("sentinel", "sentinel-ahead")):
-                with self.subTest(version=version, engine=engine):
+                with self.separate_case(version=version, engine=engine):
                     self.check_switch(self.system(version=version), version, engine)
