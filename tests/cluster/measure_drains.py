@@ -61,7 +61,8 @@ class Drains:
             print(answer.err, flush=True)
         if answer.code != 0 and (repair := REPAIR.search(answer.err)):
             self.repairs.append(repair[1])
-            redisctl(*shlex.split(repair[1]), "--yes", kubeconfig=self.config, timeout=150, XDG_STATE_HOME=self.state)
+            repaired = redisctl(*shlex.split(repair[1]), "--yes", kubeconfig=self.config, timeout=150, XDG_STATE_HOME=self.state)
+            print(repaired, flush=True)
         return answer.code == 0
 
     def evict(self, pod: str) -> bool:
