@@ -10,6 +10,7 @@
 #include "changes/runner/other_choice.h"
 #include "changes/runner/proof.h"
 #include "changes/runner/returned_clients.h"
+#include "rules/emergency_findings.h"
 
 #include <fmt/core.h>
 
@@ -169,11 +170,11 @@ void report_other_choice(const Plan& plan, OperationResult& result) {
               Hint("switchover", "--promote", plan.wanted), "OTHER_MASTER"});
 }
 
-// Undoing an emergency failover restores an outage. The hint does nothing if the master has been replaced meanwhile.
+// The outage continues after the undo. The hint does nothing if the master has been replaced meanwhile.
 Error master_not_replaced(const Plan& plan) {
     return {ErrorCode::refused, "this operation did not replace the failed master",
             plan.sentinels.empty() ? "" : "the Sentinels may still elect a master by themselves",
-            plan.from.empty() ? Hint("status") : Hint("failover", "--accept-data-loss", "--failed", plan.from),
+            plan.from.empty() ? Hint("status") : Hint("failover", rules::replace_master_arguments(plan.from)),
             "MASTER_NOT_REPLACED"};
 }
 
