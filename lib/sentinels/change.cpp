@@ -14,6 +14,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <chrono>
 #include <map>
 #include <optional>
 #include <utility>
@@ -28,6 +29,10 @@ std::string list_choices(const auto& items, auto name_of) {
     std::vector<std::string> names(items.size());
     std::ranges::transform(items, names.begin(), name_of);
     return fmt::format("available: {}", fmt::join(names, ", "));
+}
+
+bool has_terminating_pod(const InstanceState& state) {
+    return state.leaving_sentinels > 0 || !state.leaving.empty();
 }
 
 // The parts that reset, sync and set share.
@@ -56,9 +61,11 @@ class SentinelChange {
                                     instances.size()),
                         list_choices(instances, &InstanceState::full_name),
                         Hint::again("--instance", instances.front().name));
-        const InstanceState& state = instances.front();
+        InstanceState state = instances.front();
+        mark_removed_processes(state);
         if (std::ranges::none_of(state.sentinels, [](const auto& sentinel) { return sentinel.view.has_value(); }))
             return fail(*state.sentinels.front().error());
+        result_.report.warnings.clear();
         // A Sentinel that does not answer has an unknown state and is not changed.
         for (const auto& sentinel : state.sentinels)
             if (sentinel.error())
@@ -70,6 +77,27 @@ class SentinelChange {
             if (!state.sentinel(name))
                 return fail(ErrorCode::not_found, fmt::format("there is no Sentinel {}", printable(name)),
                             list_choices(state.sentinels, &SentinelState::name), Hint("sentinel"));
+        return state;
+    }
+
+    // Also waits, up to the timeout, until each listed process has either answered the Sentinels again or is gone.
+    Result<InstanceState> observe_settled() {
+        TRY_ASSIGN(InstanceState state, observe());
+        const Deadline end = Deadline::after(change_.is_dry_run() ? Millis(0) : options_.timeout);
+        TimePoint since = SteadyClock::now();
+        Millis period(0);
+        while (has_unconfirmed_entry(state, period) && !end.passed()) {
+            context_.messages().progress("waiting to see which of the listed processes are still up");
+            TRY(context_.loop().pause(Deadline::after(poll_interval)));
+            const bool had_terminating_pod = has_terminating_pod(state);
+            period = std::chrono::duration_cast<Millis>(SteadyClock::now() - since);
+            TRY_ASSIGN(state, observe());
+            // A terminating pod answers until its grace period ends, so only later replies count.
+            if (had_terminating_pod || has_terminating_pod(state)) {
+                since = SteadyClock::now();
+                period = Millis(0);
+            }
+        }
         return state;
     }
 
@@ -93,6 +121,14 @@ class SentinelChange {
     }
 
   private:
+    void mark_removed_processes(InstanceState& state) const {
+        if (!options_.is_gone) return;
+        for (SentinelState& sentinel : state.sentinels)
+            for (auto* list : {&sentinel.group.replicas, &sentinel.group.sentinels})
+                for (model::ListedProcess& entry : *list)
+                    if (options_.is_gone(entry.told.host)) entry.standing = model::Standing::ghost;
+    }
+
     Context& context_;
     const SentinelChangeOptions& options_;
     changes::Change change_;
@@ -126,11 +162,7 @@ Result<changes::Ended> reset_sentinels(Context& context, const SentinelChangeOpt
                                        changes::ChangeObserver& observer) {
     const ResetOptions request{options.sentinels, options.overrides, options.timeout};
     SentinelChange change(context, options, observer, "sentinel reset");
-    TRY_ASSIGN(InstanceState state, change.observe());
-    for (SentinelState& sentinel : state.sentinels)
-        for (auto* list : {&sentinel.group.replicas, &sentinel.group.sentinels})
-            for (model::ListedProcess& entry : *list)
-                if (options.is_gone && options.is_gone(entry.told.host)) entry.standing = model::Standing::ghost;
+    TRY_ASSIGN(const InstanceState state, change.observe_settled());
     if (to_reset(state, request).empty() && unreadable(state, request).empty())
         return change.nothing_to_do(silent_replicas(state));
     TRY_ASSIGN(std::vector<Check> checks, reset_checks(state, request));

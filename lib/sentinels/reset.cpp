@@ -73,6 +73,11 @@ std::vector<std::string> lost_by_reset(const InstanceState& state, size_t i) {
     return lost;
 }
 
+// A Sentinel that lists no other one has not recovered from an earlier reset, and the next one may not either.
+bool is_group_member(const SentinelState& sentinel) {
+    return sentinel.group.on_master && !sentinel.group.error && !sentinel.group.sentinels.empty();
+}
+
 int64_t highest_quorum(const InstanceState& state) {
     int64_t quorum = 1;
     for (const SentinelState& sentinel : state.sentinels)
@@ -117,15 +122,24 @@ std::map<std::string, std::string> silent_replicas(const InstanceState& state) {
     return silent;
 }
 
+bool has_unconfirmed_entry(const InstanceState& state, Millis period) {
+    const auto is_unconfirmed = [&](const ListedProcess& entry) {
+        return entry.standing == Standing::elsewhere && entry.told.silent_ms >= period.count();
+    };
+    return std::ranges::any_of(state.sentinels, [&](const SentinelState& sentinel) {
+        return std::ranges::any_of(sentinel.group.replicas, is_unconfirmed) ||
+               std::ranges::any_of(sentinel.group.sentinels, is_unconfirmed);
+    });
+}
+
 Result<std::vector<Check>> reset_checks(const InstanceState& state, const ResetOptions& options) {
     std::vector<Check> checks;
     check_stable(state, checks);
-    const auto on_master = std::ranges::count_if(
-        state.sentinels, [](const SentinelState& one) { return one.group.on_master && !one.group.error; });
+    const int64_t remaining = std::max<int64_t>(0, std::ranges::count_if(state.sentinels, is_group_member) - 1);
     const int64_t quorum = highest_quorum(state);
-    Verdicts(checks, quorum_left, "", fmt::format("at least the quorum ({})", quorum), "start the missing Sentinels")
-        .good_if(on_master - 1 >= quorum,
-                 fmt::format("{} Sentinels remain available while one is being reset", on_master - 1));
+    Verdicts(checks, quorum_left, "", fmt::format("at least the quorum ({})", quorum),
+             "start or reconnect the missing Sentinels: " + Hint("sentinel check"))
+        .good_if(remaining >= quorum, fmt::format("{} Sentinels remain available while one is being reset", remaining));
     checks.back().overridable = true;
     for (const size_t i : unreadable(state, options)) {
         const Error& error = *state.sentinels[i].group.error;
@@ -183,7 +197,10 @@ Plan plan_reset(const InstanceState& state, const ResetOptions& options) {
 
         SentinelKnows knows = live_nodes(state, i, name);
         knows.quorum = std::ranges::find(options.overrides, quorum_left) == options.overrides.end();
-        add_discovery_step(plan, knows, options.timeout).after.emplace_back(forgot);
+        Step& discovery = add_discovery_step(plan, knows, options.timeout);
+        // There is nothing to wait for if the reset was skipped.
+        discovery.before.emplace_back(forgot);
+        discovery.after.emplace_back(forgot);
         settled.push_back(knows);
     }
     for (const std::string& name : silent)

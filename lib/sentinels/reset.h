@@ -27,6 +27,10 @@ std::vector<size_t> unreadable(const InstanceState& state, const ResetOptions& o
 // By name, a note for each silent replica that is kept because it may still come back.
 std::map<std::string, std::string> silent_replicas(const InstanceState& state);
 
+// Whether the Sentinels list a process that only they reach, and that has not answered them within `period`. They count
+// a deleted pod as up for some seconds, so a plan made now could wait for it to be found again.
+bool has_unconfirmed_entry(const InstanceState& state, Millis period);
+
 // Errors: usage, for a check that cannot be overridden.
 Result<std::vector<Check>> reset_checks(const InstanceState& state, const ResetOptions& options);
 
