@@ -26,6 +26,16 @@ class Observation(Changing):
         item, = self.ask("upgrade check", master).document["items"]
         self.assertEqual((item["ready"], item["instance"]), (False, master.address), "backups are filed under this name")
 
+    def test_a_frozen_replica_gets_the_same_verdict_from_the_master_and_from_a_sentinel(self):
+        instance = self.start_instance(SAVES, "repl-timeout 300", sentinels=1, quorum=1, down_after=30_000)
+        instance.replicas[1].freeze()
+        eventually("it is silent", lambda: any(int(line.rpartition("lag=")[2]) > 3 for line in instance.master.info().values() if "lag=" in line))
+        for flags in (["--host", instance.master.address], instance.flags()):
+            status = self.start("status", *flags, "--timeout", "2s").finish()
+            self.assertIn(("NODE_UNREACHABLE", "critical"), [(one["code"], one["severity"]) for one in status.document["findings"]], status)
+            refused = self.change("failover", *flags, "--timeout", "2s", "--yes", code=6, outcome="refused")
+            self.assert_says(refused, "CHECK_FAILED", ".*other-nodes", hint="--override other-nodes")
+
     def test_sentinels_that_were_not_named_and_deny_access_are_no_fault_of_the_instance(self):
         instance = self.start_instance(SAVES, sentinels=1, quorum=1, down_after=30_000)
         instance.sentinels[0].command("ACL", "SETUSER", "default", ">another")

@@ -196,6 +196,10 @@ Result<void> ask_reported_nodes(Context& context, std::vector<fleet::Instance>& 
         drop_announced(context, instance, views.front(), before);
     }
     set_strangers_apart(context, instance, views.front(), named);
+    // With --sentinel, the Sentinels name the replicas before their master does. That order must not change a verdict.
+    for (size_t i = 0; i < instance.nodes.size(); i++)
+        if (instance.nodes[i].remembered && listed_by_master(instance, views.front(), i))
+            instance.nodes[i].remembered = false;
     return {};
 }
 
