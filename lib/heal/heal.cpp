@@ -2,6 +2,7 @@
 
 #include "base/reasons.h"
 #include "changes/executor/live_instance_client.h"
+#include "changes/plan/replaceable.h"
 #include "changes/plan/same_system.h"
 #include "changes/runner/continuation.h"
 #include "failover/access_needed.h"
@@ -114,7 +115,7 @@ class Heal {
         const std::vector<Recorded> open = read_open_journals(context_.environment());
         journals.insert(journals.begin(), open.begin(), open.end());
         for (Recorded& recorded : journals) {
-            if (!concerns(recorded, system)) continue;
+            if (!concerns(recorded, system) || is_replaceable(recorded)) continue;
             if (!recorded.ended && cannot_be_resumed(recorded, state)) {
                 superseded_.push_back(recorded);
                 recorded.ended = true;

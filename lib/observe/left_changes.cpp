@@ -2,6 +2,7 @@
 
 #include "changes/executor/live_instance_client.h"
 #include "changes/executor/switch_record.h"
+#include "changes/plan/replaceable.h"
 #include "rules/emergency_findings.h"
 #include "rules/findings.h"
 #include "session/identity.h"
@@ -151,7 +152,7 @@ void add_left_changes(Context& context, Observation& seen) {
         const changes::SystemId system = identify(context, state);
         std::vector<Finding> findings;
         for (const changes::Recorded& one : left) {
-            if (!changes::concerns(one, system)) continue;
+            if (!changes::concerns(one, system) || changes::is_replaceable(one)) continue;
             if (!one.running && !one.continue_command.empty()) {
                 if (!is_partial_restore(one) || was_restored_since(context, one, system)) continue;
                 state.findings.insert(state.findings.begin(), partial_restore_finding(one, state));

@@ -202,7 +202,6 @@ class Interrupted(Resetting):
         running = self.start("sentinel reset", *council.flags(*alive), "--yes")
         eventually("it waits", lambda: any(event["step"].startswith("find-") for event in running.events()), every=0.005)
         running.process.kill()
-        self.change("sentinel reset", *council.flags(*alive), "--yes", code=6, outcome="refused")
         self.change("resume", "--yes")
         self.assert_remembers(council, alive, council.replicas)
         self.assert_journals_closed()

@@ -3,6 +3,7 @@
 #include "backup/backup_save.h"
 #include "base/reasons.h"
 #include "changes/executor/live_instance_client.h"
+#include "changes/plan/replaceable.h"
 #include "changes/plan/same_system.h"
 #include "changes/plan/steps.h"
 #include "changes/runner/change_event.h"
@@ -55,6 +56,15 @@ Error with_read_error(Error refusal, const InstanceState& state) {
     refusal.cause = fmt::format("no node could be read: {}; {}", node->error()->message, refusal.cause);
     refusal.hint = node->error()->hint.empty() ? Hint("status").text() : node->error()->hint;
     return refusal;
+}
+
+// The journals that `plan` closes: those that its command has named, and the replaceable ones.
+std::vector<Recorded> superseded_by(const Environment& environment, const Plan& plan, std::vector<Recorded> named) {
+    for (Recorded& open : read_open_journals(environment)) {
+        const bool is_named = std::ranges::count(named, open.operation, &Recorded::operation) > 0;
+        if (!is_named && is_replaceable(open) && concerns(open, system_of(plan))) named.push_back(std::move(open));
+    }
+    return named;
 }
 
 }  // namespace
@@ -147,7 +157,12 @@ Result<Ended> Change::run(Plan plan, const Proposal& proposal, const std::vector
         const StepsEnded ended = run_plan_steps(
             {client, observer_, state_, connection, *held.journal, resumed_, how_, proposal.abandoned}, plan, result_);
         is_over = ended.is_over;
-        if (resumed_ && !is_over && result_.report.outcome != Outcome::refused)
+        const bool has_stopped = !is_over && result_.report.outcome != Outcome::refused;
+        if (has_stopped && is_sentinel_maintenance(plan))
+            result_.report.warnings.push_back(
+                {ErrorCode::conflict, fmt::format("operation {} is unfinished, but blocks no other change", id_), "",
+                 "to see what is left to do: " + Hint("sentinel check"), "UNFINISHED"});
+        else if (has_stopped && resumed_)
             result_.report.warnings.push_back(
                 {ErrorCode::conflict, fmt::format("operation {} is still unfinished, and blocks other changes", id_),
                  "", "if the cause cannot be fixed: " + Hint("abort", id_, "--forget"), "UNFINISHED"});
@@ -200,7 +215,9 @@ Result<void> Change::confirm(const Plan& plan, const Proposal& proposal) {
 Result<void> Change::acquire(const Plan& plan, const Proposal& proposal, bool has_tasks, Held& held) {
     const Environment& environment = context_.environment();
     std::set<std::string> taken_over;
-    for (const Recorded& one : proposal.supersedes) {
+    const std::vector<Recorded> superseded =
+        resumed_ || has_tasks ? proposal.supersedes : superseded_by(environment, plan, proposal.supersedes);
+    for (const Recorded& one : superseded) {
         Result<Journal> journal = Journal::reopen(environment, one.path, one.operation);
         if (!journal && journal.error().reason != ended_meanwhile) return fail(std::move(journal).error());
         if (journal) held.superseded.push_back(std::move(*journal));
@@ -332,7 +349,7 @@ Result<void> none_unfinished(const Environment& environment, const SystemId& sys
                                         recorded.operation, other.instance),
                       fmt::format("{}: {}", recorded.path, recorded.unreadable->cause), recorded.unreadable->hint,
                       "UNFINISHED"});
-        if (!recorded.continue_command.empty()) continue;
+        if (!recorded.continue_command.empty() || is_replaceable(recorded)) continue;
         return fail(Error{ErrorCode::refused,
                           fmt::format("operation {} of {} is not finished", recorded.operation, system.instance),
                           fmt::format("{}{} stopped at {} (operation started {})", other.command,
