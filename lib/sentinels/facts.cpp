@@ -112,6 +112,9 @@ Plan begin_sentinel_plan(const InstanceState& state, std::string command) {
     Plan plan = plan_about(state, std::move(command));
     plan.master = state.masters.expected;
     plan.loss_bound = 0;
+    // The replicas identify the instance after its master has been replaced.
+    for (const NodeState& node : state.nodes)
+        if (node.is_replica() && node.master_node == plan.master) plan.others.push_back(node.name);
     for (const SentinelState& sentinel : state.sentinels) plan.sentinels.push_back(sentinel.name);
     return plan;
 }

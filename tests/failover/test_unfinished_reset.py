@@ -11,8 +11,10 @@ class UnfinishedReset(Changing):
         *self.alive, gone = self.instance.sentinels
         self.stop_sentinel(gone)
         self.set_hello_period(60_000)
-        stopped = self.reset("--wait", "1s", code=9, outcome="incomplete")
-        self.assertIn("redisctl sentinel check", next(one["hint"] for one in stopped.result["warnings"] if one["code"] == "UNFINISHED"))
+        stopped = self.change("sentinel reset", *self.instance.flags(self.alive[0]), "--yes", "--wait", "1s", code=9, outcome="incomplete")
+        hint = next(one["hint"] for one in stopped.result["warnings"] if one["code"] == "UNFINISHED")
+        for sentinel in self.alive:
+            self.assertRegex(hint, f"redisctl sentinel check .*--sentinel {sentinel.address}")
         self.first = next(one for one in self.alive if stopped.steps() == [f"reset-{one.address}"])
 
     def stop_sentinel(self, gone):
@@ -55,3 +57,7 @@ class UnfinishedReset(Changing):
         self.change("failover", *self.instance.flags(*self.alive), "--yes", "--promote", target.address, "--override", "latency")
         self.assertTrue(is_master(target))
         self.assert_journals_closed()
+
+    def test_the_replicas_identify_its_instance(self):
+        history = self.start("history", nodes=self.instance.replicas[:1]).finish().document["items"]
+        self.assertEqual([one["command"] for one in history], ["sentinel reset"])

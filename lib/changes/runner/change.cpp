@@ -58,6 +58,14 @@ Error with_read_error(Error refusal, const InstanceState& state) {
     return refusal;
 }
 
+// On plain hosts, the Sentinel that the user named may be the one that has failed.
+Hint check_of_all_sentinels(const Plan& plan) {
+    Hint hint("sentinel check");
+    if (!plan.ns.empty()) return hint;
+    for (const std::string& sentinel : plan.sentinels) hint = hint.with("--sentinel", sentinel);
+    return hint;
+}
+
 // The journals that `plan` closes: those that its command has named, and the replaceable ones.
 std::vector<Recorded> superseded_by(const Environment& environment, const Plan& plan, std::vector<Recorded> named) {
     for (Recorded& open : read_open_journals(environment)) {
@@ -161,7 +169,7 @@ Result<Ended> Change::run(Plan plan, const Proposal& proposal, const std::vector
         if (has_stopped && is_sentinel_maintenance(plan))
             result_.report.warnings.push_back(
                 {ErrorCode::conflict, fmt::format("operation {} is unfinished, but blocks no other change", id_), "",
-                 "to see what is left to do: " + Hint("sentinel check"), "UNFINISHED"});
+                 "to see what is left to do: " + check_of_all_sentinels(plan), "UNFINISHED"});
         else if (has_stopped && resumed_)
             result_.report.warnings.push_back(
                 {ErrorCode::conflict, fmt::format("operation {} is still unfinished, and blocks other changes", id_),
