@@ -73,6 +73,9 @@ void add_sentinel_findings(std::vector<Finding>& findings, std::vector<Finding> 
     constexpr std::string_view code = "SENTINEL_CANNOT_FAIL_OVER";
     if (std::ranges::count(more, code, &Finding::code) > 0)
         std::erase_if(findings, [&](const Finding& one) { return one.code == code && one.needs_diagnosis; });
+    constexpr std::string_view stale = "SENTINEL_GHOSTS";
+    if (std::ranges::count(more, stale, &Finding::code) > 0)
+        std::erase_if(findings, [&](const Finding& one) { return one.code == stale; });
     add_new(findings, std::move(more));
 }
 

@@ -334,11 +334,12 @@ Result<std::string> pick(const InstanceState& state, const SwitchOptions& option
                 join_or(reasons, "it has no replica", "; "), way_to_a_candidate(state, options, scores, mode));
 }
 
-// The check that speaks against a candidate most; nullptr if none does. Other durability or eviction settings refuse no
-// failover, but a replica without them is preferred.
+// The check that speaks against a candidate most; nullptr if none does. Durability or eviction settings that differ or
+// are unknown refuse no failover, but a replica that is known to have the master's is preferred.
 const Check* objection_among(const std::vector<Check>& checks, const SwitchOptions& options) {
     const auto changes_behavior = [&](const Check& check) {
-        const bool is_setting = check.name == check_names::persistence || check.name == check_names::maxmemory_policy;
+        const bool is_setting = check.name == check_names::persistence || check.name == check_names::maxmemory_policy ||
+                                check.name == "config";
         return is_setting && !check.is_ok() && !listed(options.overrides, check.name);
     };
     auto found = std::ranges::find_if(checks, refuses);

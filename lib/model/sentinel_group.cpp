@@ -28,7 +28,7 @@ std::optional<Error> why_lists_are_unknown(const SentinelState& sentinel) {
     if (!sentinel.master)
         return Error{ErrorCode::not_found, "it is not monitoring this instance's master", {}, {}, "WATCHES_NOTHING"};
     if (!sentinel.master->memory)
-        return Error{ErrorCode::server, "it refuses SENTINEL REPLICAS or SENTINEL SENTINELS", {}, {}, {}};
+        return Error{ErrorCode::server, sentinel.name + " refuses SENTINEL REPLICAS or SENTINEL SENTINELS", {}, {}, {}};
     return std::nullopt;
 }
 

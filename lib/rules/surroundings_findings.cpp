@@ -17,6 +17,22 @@ namespace redisctl::rules {
 
 namespace {
 
+// On plain hosts a Sentinel that was not named is found only if it responds, so its peers have to tell that it is down.
+void about_unnamed_sentinels(Findings& out, const InstanceState& state) {
+    constexpr int64_t hello_overdue_ms = 4'000;  // a running Sentinel sends one every 2 s
+    std::set<std::string> down;
+    for (const SentinelState& sentinel : state.sentinels) {
+        if (!sentinel.master || !sentinel.master->memory) continue;
+        for (const redis::Remembered& peer : sentinel.master->memory->sentinels)
+            if (redis::has_flag(peer.flags, "s_down") && peer.hello_ms >= hello_overdue_ms)
+                down.insert(model::reported_address(peer.host, peer.port));
+    }
+    if (down.empty()) return;
+    out.add(Severity::warning, "SENTINEL_GHOSTS", "",
+            fmt::format("some Sentinels are down, but still count toward the majority: {}", fmt::join(down, ", ")),
+            out.command("sentinel check"));
+}
+
 void about_sentinels(Findings& out, const InstanceState& state) {
     const auto hint = out.command("sentinel check");
     std::set<std::string> named;
@@ -63,6 +79,8 @@ void about_sentinels(Findings& out, const InstanceState& state) {
     else if (known > 0 && answered < needed && !may_have_unasked)
         out.add(Severity::critical, "SENTINEL_NO_QUORUM", "",
                 fmt::format("only {} of {} Sentinels respond, and a failover needs {}", answered, known, needed), hint);
+    else if (state.ns.empty() && known > std::ssize(state.sentinels))
+        about_unnamed_sentinels(out, state);
     if (const NodeState* barred = answered > 0 ? barred_by_priority(state) : nullptr)
         out.add(Severity::critical, "SENTINEL_CANNOT_FAIL_OVER", "",
                 "no replica can take over if the master fails: all replicas have replica-priority 0",
@@ -73,7 +91,6 @@ void about_sentinels(Findings& out, const InstanceState& state) {
         out.add(Severity::critical, "SENTINEL_CANNOT_FAIL_OVER", "",
                 "no replica can take over if the master fails: all replicas are unresponsive",
                 out.command("sentinel check"));
-    // Of plain hosts only those that answer are found.
     if (!state.ns.empty() && known > static_cast<int64_t>(state.sentinels.size() + state.leaving_sentinels))
         out.add(Severity::warning, "SENTINEL_GHOSTS", "",
                 fmt::format("the Sentinels still list {} Sentinels, but there are only {}: the stale ones still count "

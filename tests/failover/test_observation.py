@@ -36,6 +36,34 @@ class Observation(Changing):
             refused = self.change("failover", *flags, "--timeout", "2s", "--yes", code=6, outcome="refused")
             self.assert_says(refused, "CHECK_FAILED", ".*other-nodes", hint="--override other-nodes")
 
+    def test_a_dead_sentinel_is_reported_although_it_was_not_named(self):
+        instance = self.start_instance(SAVES)
+        dead = instance.sentinels[2]
+        dead.stop()
+
+        def ghosts(command):
+            findings = self.start(command, *instance.flags(instance.sentinels[0])).finish().document["findings"]
+            return [one for one in findings if one["code"] == "SENTINEL_GHOSTS" and dead.address in one["message"]]
+
+        eventually("status reports it", lambda: ghosts("status"), every=0.5)
+        finding, = ghosts("doctor")
+        self.assertIn("redisctl sentinel reset", finding["hint"])
+
+    def test_sentinels_that_cannot_be_listed_are_not_taken_for_gone(self):
+        instance = self.start_instance(down_after=30_000)
+        instance.sentinels[0].command("ACL", "SETUSER", "default", "-sentinel|sentinels")
+        plan = self.plan("failover", *instance.flags(instance.sentinels[0]), "--override", "latency")
+        check = next(one for one in plan["checks"] if one["name"] == "sentinel-ghosts")
+        self.assertEqual(check["verdict"], "warn", check)
+        self.assertRegex(check["value"], "^unknown")
+
+    def test_a_replica_with_readable_settings_is_preferred(self):
+        master, *replicas = self.written(SAVES)
+        for unreadable, readable in (replicas, reversed(replicas)):
+            unreadable.command("ACL", "SETUSER", "default", "-config|get")
+            self.assertEqual(self.plan("failover", "--override", "latency", nodes=[master])["to"], readable.address)
+            unreadable.command("ACL", "SETUSER", "default", "+@all")
+
     def test_sentinels_that_were_not_named_and_deny_access_are_no_fault_of_the_instance(self):
         instance = self.start_instance(SAVES, sentinels=1, quorum=1, down_after=30_000)
         instance.sentinels[0].command("ACL", "SETUSER", "default", ">another")

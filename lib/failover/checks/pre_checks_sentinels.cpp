@@ -115,10 +115,13 @@ void check_ghosts(const InstanceState& state, Checks& out) {
                     "remove Sentinels that are permanently gone: " + Hint("sentinel reset"));
     int64_t most = 0, there = 0;
     for (const SentinelState& sentinel : state.sentinels) {
-        if (!sentinel.details) continue;
-        there++;
-        most = std::max(most, sentinel.details->master.known_sentinels.value_or(0) + 1);
+        if (sentinel.master || sentinel.details) there++;
+        if (sentinel.details) most = std::max(most, sentinel.details->master.known_sentinels.value_or(0) + 1);
     }
+    // On plain hosts the others are found through these lists.
+    const auto has_list = [](const SentinelState& sentinel) { return sentinel.details && sentinel.details->memory; };
+    if (most > there && state.ns.empty() && std::ranges::none_of(state.sentinels, has_list))
+        return ghosts.hint("name each Sentinel with --sentinel").warn_unknown("SENTINEL SENTINELS is refused");
     ghosts.warn_unless(most <= there, fmt::format("{} known, {} respond", most, there));
 }
 
