@@ -68,7 +68,7 @@ void add_new(std::vector<Finding>& all, std::vector<Finding> more) {
             all.push_back(std::move(one));
 }
 
-// `sentinel check` gives more reasons why no failover is possible than `status` does.
+// `sentinel check` says more than `status` about stale entries, and about why no failover is possible.
 void add_sentinel_findings(std::vector<Finding>& findings, std::vector<Finding> more) {
     constexpr std::string_view code = "SENTINEL_CANNOT_FAIL_OVER";
     if (std::ranges::count(more, code, &Finding::code) > 0)

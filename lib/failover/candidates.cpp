@@ -334,17 +334,21 @@ Result<std::string> pick(const InstanceState& state, const SwitchOptions& option
                 join_or(reasons, "it has no replica", "; "), way_to_a_candidate(state, options, scores, mode));
 }
 
-// The check that speaks against a candidate most; nullptr if none does. Durability or eviction settings that differ or
-// are unknown refuse no failover, but a replica that is known to have the master's is preferred.
-const Check* objection_among(const std::vector<Check>& checks, const SwitchOptions& options) {
-    const auto changes_behavior = [&](const Check& check) {
-        const bool is_setting = check.name == check_names::persistence || check.name == check_names::maxmemory_policy ||
-                                check.name == "config";
-        return is_setting && !check.is_ok() && !listed(options.overrides, check.name);
-    };
-    auto found = std::ranges::find_if(checks, refuses);
-    if (found == checks.end()) found = std::ranges::find_if(checks, changes_behavior);
-    return found == checks.end() ? nullptr : &*found;
+// How much a check speaks against a candidate. Other durability or eviction settings refuse no failover, but a replica
+// that is known to have the master's is preferred.
+enum class Objection : uint8_t { none, unknown_settings, other_settings, refusal };
+
+Objection objection_of(const Check& check, const SwitchOptions& options) {
+    if (refuses(check)) return Objection::refusal;
+    if (check.is_ok() || listed(options.overrides, check.name)) return Objection::none;
+    if (check.name == check_names::persistence || check.name == check_names::maxmemory_policy)
+        return Objection::other_settings;
+    return check.name == "config" ? Objection::unknown_settings : Objection::none;
+}
+
+// Requires at least one check.
+const Check& worst_check(const std::vector<Check>& checks, const SwitchOptions& options) {
+    return *std::ranges::max_element(checks, {}, [&](const Check& check) { return objection_of(check, options); });
 }
 
 }  // namespace
@@ -392,21 +396,20 @@ Result<CheckedChoice> choose_passing(const InstanceState& state, const SwitchOpt
     if (!result.choice.node) return result;
     const std::string best = *result.choice.node;
     TRY_ASSIGN(result.checks, pre_checks(state, options, best));
-    const Check* objection = objection_among(result.checks, options);
-    if (objection == nullptr || !options.promote.empty()) return result;
-    const std::string note =
-        fmt::format("{} is not chosen, because of the check {}: {}", best, objection->name, objection->value);
+    if (!options.promote.empty()) return result;
+    const Check against_best = worst_check(result.checks, options);
+    Objection least = objection_of(against_best, options);
     for (const Score& score : result.choice.scores) {
+        if (least == Objection::none) break;
         if (!score.eligible || score.node == best) continue;
         TRY_ASSIGN(std::vector<Check> checks, pre_checks(state, options, score.node));
-        const bool is_flawless = objection_among(checks, options) == nullptr;
-        const bool is_first_to_pass =
-            std::ranges::any_of(result.checks, refuses) && std::ranges::none_of(checks, refuses);
-        if (!is_flawless && !is_first_to_pass) continue;
-        result.note = note;
+        const Objection objection = objection_of(worst_check(checks, options), options);
+        if (objection >= least) continue;
+        least = objection;
+        result.note =
+            fmt::format("{} is not chosen, because of the check {}: {}", best, against_best.name, against_best.value);
         result.choice.node = score.node;
         result.checks = std::move(checks);
-        if (is_flawless) break;
     }
     return result;
 }

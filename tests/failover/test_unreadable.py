@@ -108,6 +108,13 @@ class Settings(Unreadable):
         full.command("ACL", "SETUSER", USER, "-config")
         self.assertEqual(self.ask("failover", "--dry-run")["to"], other.address, self.answer)
 
+    def test_the_eviction_policy_decides_if_no_node_shows_its_settings(self):
+        self.prepare(sentinels=0)
+        evicting, other = self.instance.replicas
+        evicting.command("CONFIG", "SET", "maxmemory-policy", "allkeys-lru", "replica-priority", "1")
+        self.set_rules("-config")
+        self.assertEqual(self.ask("failover", "--dry-run")["to"], other.address, self.answer)
+
     def test_the_client_limit_and_the_eviction_policy_are_known_from_info(self):
         self.prepare(sentinels=0, replicas=1)
         self.instance.replicas[0].command("CONFIG", "SET", "maxclients", "20", "maxmemory-policy", "allkeys-lru")
