@@ -143,6 +143,8 @@ Result<std::vector<Json>> read_records(const std::string& path) {
 }
 
 Result<Recorded> read_damaged_journal(const std::string& path) {
+    std::error_code failed;
+    const bool was_empty = std::filesystem::file_size(path, failed) == 0;
     TRY_ASSIGN(const std::vector<Json> records, read_records(path));
     Recorded recorded;
     recorded.path = path;
@@ -190,9 +192,8 @@ Result<Recorded> read_damaged_journal(const std::string& path) {
         }
     }
     recorded.running = is_journal_locked(path);
-    // The plan is synced before the first change, so an empty file means that nothing was changed.
-    std::error_code failed;
-    if (std::filesystem::file_size(path, failed) == 0) recorded.ended = true;
+    // The plan is synced before the first change, so nothing was changed if it is absent or still being written.
+    if (records.empty() && (was_empty || recorded.running)) recorded.ended = true;
     recorded.written = std::filesystem::last_write_time(path, failed).time_since_epoch().count();
     return recorded;
 }
