@@ -89,10 +89,16 @@ def cluster_for(jobs: list[Job]) -> Iterator[Result | None]:
             subprocess.call([cluster, "down"])
 
 
-def run_jobs(jobs: list[Job]) -> list[Result]:
-    # As an exception, the signal lets the queue stop its workers, and the cluster.
+def exit_once(received: int, _frame: object) -> None:
+    """As an exception, the signal lets the queue stop its workers and the cluster. A second one, as from tests/all's exit trap, must not interrupt that."""
     for number in (signal.SIGTERM, signal.SIGHUP):
-        signal.signal(number, lambda received, _: sys.exit(128 + received))
+        signal.signal(number, lambda *_: None)
+    sys.exit(128 + received)
+
+
+def run_jobs(jobs: list[Job]) -> list[Result]:
+    for number in (signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, exit_once)
     in_cluster = [job for job in jobs if job.name.startswith("cluster/")]
     with cluster_for(in_cluster) as obstacle:
         if obstacle is None:
