@@ -73,7 +73,7 @@ std::vector<std::string> lost_by_reset(const InstanceState& state, size_t i) {
     return lost;
 }
 
-// A Sentinel that lists no other one has not recovered from an earlier reset, and the next one may not either.
+// A Sentinel that lists no peers, as after an earlier reset, cannot ask for votes and is not counted as available.
 bool is_group_member(const SentinelState& sentinel) {
     return sentinel.group.on_master && !sentinel.group.error && !sentinel.group.sentinels.empty();
 }

@@ -118,7 +118,7 @@ void check_ghosts(const InstanceState& state, Checks& out) {
         if (sentinel.master || sentinel.details) there++;
         if (sentinel.details) most = std::max(most, sentinel.details->master.known_sentinels.value_or(0) + 1);
     }
-    // On plain hosts the others are found through these lists.
+    // On plain hosts, Sentinels that the user did not name are found only through SENTINEL SENTINELS.
     const auto has_list = [](const SentinelState& sentinel) { return sentinel.details && sentinel.details->memory; };
     if (most > there && state.ns.empty() && std::ranges::none_of(state.sentinels, has_list))
         return ghosts.hint("name each Sentinel with --sentinel").warn_unknown("SENTINEL SENTINELS is refused");
