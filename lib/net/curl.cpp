@@ -31,6 +31,12 @@ void* make_share(std::initializer_list<curl_lock_data> what) {
     return share;
 }
 
+// libcurl 7.88 sometimes leaves a received HTTP/2 response in its buffers until the request times out, and the first
+// releases of version 8 stall on request bodies (curl issues 11426 and 11485).
+bool has_reliable_http2() {
+    return curl_version_info(CURLVERSION_NOW)->version_num >= CURL_VERSION_BITS(8, 5, 0);
+}
+
 struct Parts {
     std::string scheme, host, port, rest;
 };
@@ -59,7 +65,6 @@ Parts take_apart(const std::string& url) {
 Curl::Curl() {
     curl_global_init(CURL_GLOBAL_DEFAULT);
     multi_ = curl_multi_init();
-    curl_multi_setopt(static_cast<CURLM*>(multi_), CURLMOPT_MAXCONNECTS, 16L);
     request_share_ = make_share({CURL_LOCK_DATA_SSL_SESSION, CURL_LOCK_DATA_DNS, CURL_LOCK_DATA_CONNECT});
     connect_share_ = make_share({CURL_LOCK_DATA_SSL_SESSION, CURL_LOCK_DATA_DNS});
 }
@@ -71,6 +76,9 @@ Curl::~Curl() {
 }
 
 void Curl::perform() {
+    // The limit includes the connections in use, and with HTTP/1.1 each watch or request occupies one.
+    constexpr long idle_connections = 16;
+    curl_multi_setopt(static_cast<CURLM*>(multi_), CURLMOPT_MAXCONNECTS, requests_ + idle_connections);
     int running = 0, left = 0;
     curl_multi_perform(static_cast<CURLM*>(multi_), &running);
     while (CURLMsg* message = curl_multi_info_read(static_cast<CURLM*>(multi_), &left)) {
@@ -91,10 +99,6 @@ void Curl::wait(std::vector<Ready>& sockets, int interrupt_fd, Millis at_most) {
         fds.push_back({socket.interest.fd, events, 0});
     }
     if (interrupt_fd >= 0) fds.push_back({interrupt_fd, CURL_WAIT_POLLIN, 0});
-    // libcurl 7.88 may hold the end of an HTTP/2 answer in a buffer that no poll sees; while requests are under way it
-    // is given the chance to look again.
-    constexpr Millis look_again{20};
-    if (requests_ > 0) at_most = std::min(at_most, look_again);
     int ready = 0;
     curl_multi_poll(static_cast<CURLM*>(multi_), fds.data(), static_cast<unsigned>(fds.size()),
                     static_cast<int>(at_most.count()), &ready);
@@ -166,15 +170,15 @@ Transfer::Transfer(Loop& loop, const TransferOptions& options, Task* owner)
     header_list_ = headers;
     set(easy_, CURLOPT_URL, target.c_str());
     if (headers) set(easy_, CURLOPT_HTTPHEADER, headers);
+    // A WebSocket needs HTTP/1.1, and the server would choose HTTP/2 if it were offered.
+    const bool offers_http2 = !connect_only_ && !options.bulk && has_reliable_http2();
+    set(easy_, CURLOPT_HTTP_VERSION, static_cast<long>(offers_http2 ? CURL_HTTP_VERSION_2TLS : CURL_HTTP_VERSION_1_1));
+    if (offers_http2) set(easy_, CURLOPT_PIPEWAIT, 1L);  // requests that start together share one connection
     if (connect_only_) {
         set(easy_, CURLOPT_CONNECT_ONLY, 1L);
         set(easy_, CURLOPT_FRESH_CONNECT, 1L);
         set(easy_, CURLOPT_HTTPPROXYTUNNEL, 1L);
-        // With HTTP/2 in the offer the server may choose it, and the WebSocket needs HTTP/1.1.
-        set(easy_, CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
     } else {
-        set(easy_, CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_2TLS));
-        set(easy_, CURLOPT_PIPEWAIT, 1L);  // requests that start together share one connection
         set(easy_, CURLOPT_WRITEFUNCTION, &Transfer::take_answer);
         set(easy_, CURLOPT_WRITEDATA, this);
         if (options.method != "GET") send_body(options);
@@ -224,8 +228,6 @@ void Transfer::send_body(const TransferOptions& options) {
 
 void Transfer::tune_for_bulk() {
     constexpr long buffer_bytes = 512L << 10;
-    set(easy_, CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
-    set(easy_, CURLOPT_PIPEWAIT, 0L);
     // libcurl sends one buffer in each turn of the loop.
     set(easy_, CURLOPT_UPLOAD_BUFFERSIZE, buffer_bytes);
     set(easy_, CURLOPT_BUFFERSIZE, buffer_bytes);
