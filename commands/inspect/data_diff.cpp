@@ -175,7 +175,7 @@ output::Document make_document(const Context& context, const Scope& scope, const
         overview.heading += (overview.heading.empty() ? "" : "\n") + summary(scope.source, one);
         overview.rows.push_back(std::move(row.cells));
         if (next &&
-            std::ranges::none_of(next_commands.rows, [&](const auto& row) { return row[0].text == next->line; }))
+            std::ranges::none_of(next_commands.rows, [&](const auto& shown) { return shown[0].text == next->line; }))
             next_commands.rows.push_back({next->line, next->why});
     }
     document.add_table(std::move(overview));
