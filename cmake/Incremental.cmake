@@ -11,7 +11,10 @@ if(REDISCTL_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   target_compile_options(redisctl_settings INTERFACE $<$<CXX_COMPILER_ID:GNU>:-fpch-preprocess>)
 endif()
 
-# Most of an object file is debug information. Neither the archiver nor the linker should copy it.
+# Enough for backtraces. Describing variables and types takes a quarter of the compiler's time.
+target_compile_options(redisctl_settings INTERFACE -g1)
+
+# Much of an object file is debug information. Neither the archiver nor the linker should copy it.
 target_compile_options(redisctl_settings INTERFACE -gsplit-dwarf)
 set(CMAKE_CXX_ARCHIVE_CREATE "<CMAKE_AR> qcT <TARGET> <LINK_FLAGS> <OBJECTS>")
 set(CMAKE_CXX_ARCHIVE_FINISH "")
