@@ -3,6 +3,7 @@
 #include "model/lag.h"
 #include "model/sentinel_group.h"
 #include "rules/findings.h"
+#include "rules/sync_hint.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -335,7 +336,7 @@ class Judgement {
             for (const char* flag : {"o_down", "failover_in_progress"})
                 failing_over = failing_over || has_flag(master.flags, flag);
         });
-        return out_.command(failing_over ? "sentinel check" : "sentinel sync");
+        return failing_over ? out_.command("sentinel check") : sync_hint(out_, state_);
     }
 
     Findings& out_;

@@ -5,6 +5,7 @@
 #include "rules/findings.h"
 #include "rules/sentinel_links.h"
 #include "rules/service_verdict.h"
+#include "rules/sync_hint.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -45,7 +46,7 @@ void about_sentinels(Findings& out, const InstanceState& state) {
         if (!sentinel.master) {
             out.add(Severity::warning, "SENTINEL_WATCHES_NOTHING", sentinel.name,
                     fmt::format("Sentinel {} is not monitoring this instance's master", sentinel.name),
-                    out.command("sentinel sync"));
+                    sync_hint(out, state));
             continue;
         }
         const auto& master = *sentinel.master;
@@ -58,7 +59,7 @@ void about_sentinels(Findings& out, const InstanceState& state) {
     if (are_different_servers(named, state))
         out.add(Severity::critical, "SENTINEL_DISAGREEMENT", "",
                 fmt::format("the Sentinels report different masters: {}", fmt::join(named, ", ")),
-                out.command("sentinel sync"));
+                sync_hint(out, state));
     if (master_down)
         out.add(Severity::critical, "SENTINEL_MASTER_DOWN", "", "the Sentinels agree that the master is down", hint);
     if (state.sentinels.empty()) return;

@@ -356,6 +356,12 @@ TEST_CASE("Each trouble with Sentinels has its finding") {
          {"SENTINEL_DISAGREEMENT", Severity::critical, "",
           "the Sentinels report different masters: redis-master-0, redis-slave-0",
           "redisctl sentinel sync" + at_redis}},
+        {[](auto& w) {
+             w.promote("redis-slave-0");
+             w.sentinel(0).masters[0].host = "10.0.6.1";
+         },
+         {"SENTINEL_DISAGREEMENT", Severity::critical, "",
+          "the Sentinels report different masters: redis-master-0, redis-slave-0", "redisctl heal" + at_redis}},
         {[](auto& w) { w.sentinel(1).masters[0].flags = "master,s_down,o_down"; },
          {"SENTINEL_MASTER_DOWN", Severity::critical, "", "the Sentinels agree that the master is down", status}},
         {[](auto& w) { w.sentinel(1).masters.clear(); },
