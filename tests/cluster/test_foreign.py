@@ -18,7 +18,7 @@ from pathlib import Path
 from world import foreign, systems, volumes
 from world.kubectl import eventually, get, kubectl, pods, ready
 from world.program import REDISCTL, AskingCluster, environment, redisctl
-from world.switching import Writer, change_of, state_folder
+from world.switching import ReplyError, Writer, change_of, state_folder
 
 from asking import by_name
 from walking import COMMAND, Walk  # of tests/support, which world has put on the path
@@ -136,26 +136,50 @@ class Proofs:
             self.settle(meanwhile)
             return self.lost_by(writer, what)
 
+    def keys_of_masters(self) -> dict:
+        """By pod, for the masters that respond."""
+        found = {}
+        for name, pod in pods(self.namespace).items():
+            metadata, ip = pod["metadata"], pod["status"].get("podIP")
+            if ip and metadata["ownerReferences"][0]["kind"] == "StatefulSet" and not metadata.get("deletionTimestamp"):
+                with contextlib.suppress(OSError, ReplyError):
+                    if foreign.ask(ip, 6379, "ROLE")[0] == b"master":
+                        found[name] = set(foreign.ask(ip, 6379, "KEYS", "writer:*"))
+        return found
+
+    def has_changed(self, walk: Walk) -> bool:
+        """Whether a pasted command has changed more than min-replicas-to-write."""
+        history = redisctl("history", "--json", *self.target, XDG_STATE_HOME=self.state).document["items"]
+        changes = {item["command"] for item in history if item["journal"]}
+        if all("config set min-replicas-to-write " in pasted.line for pasted in walk.seen if "config set" in pasted.line):
+            changes.discard("config set")
+        return bool(changes)
+
     def test_3_hints_lose_no_more_than_waiting(self):
-        walk = Walk(self.target, environment(XDG_STATE_HOME=self.state))
+        by_waiting = self.lost_by_deletion("master deleted", lambda status: None)
+        walk, deleted = Walk(self.target, environment(XDG_STATE_HOME=self.state)), self.master()[0]
+        kept_by_waiting = set()
+
+        def note_split_brain() -> None:
+            """The deleted pod sometimes returns as a second master. Waiting then keeps only what the elected master has."""
+            masters = self.keys_of_masters()
+            if masters.pop(deleted, None) is not None and masters and (kept_by_waiting or not self.has_changed(walk)):
+                kept_by_waiting.update(*masters.values())
 
         def follow(text: str, pasted: set) -> None:
             """Also the hints that a hint prints: `heal` only shows its plan, and then names `heal --apply`."""
             for line in COMMAND.findall(text):
                 if line not in pasted and "--override" not in line:
                     pasted.add(line)
+                    note_split_brain()
                     follow(walk.paste(line).text, pasted)
 
-        by_waiting = self.lost_by_deletion("master deleted", lambda status: None)
         by_hints = self.lost_by_deletion("master deleted, hints followed", lambda status: follow(status.said, set()))
         print("pasted:", sorted({(pasted.line.partition(" -n ")[0], pasted.code) for pasted in walk.seen}))
-        # Each election loses a different number of writes. Unless a hint has changed more than min-replicas-to-write, the loss is that of waiting.
-        history = redisctl("history", "--json", *self.target, XDG_STATE_HOME=self.state).document["items"]
-        changes = {item["command"] for item in history if item["journal"]}
-        if all("config set min-replicas-to-write " in pasted.line for pasted in walk.seen if "config set" in pasted.line):
-            changes.discard("config set")
-        lost_to_hints = by_hints - by_waiting if changes else 0
-        self.assertLessEqual(lost_to_hints, 0, walk)
+        self.assertEqual(len(kept_by_waiting - self.keys_of_masters()[self.master()[0]]), 0, walk)
+        # The first deletion says nothing about a split brain that only the second one had, or that lasted longer.
+        if self.has_changed(walk) and not kept_by_waiting:
+            self.assertLessEqual(by_hints, by_waiting, walk)
 
     def test_4_a_backup_brings_the_namespace_back(self):
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
