@@ -148,7 +148,7 @@ class Emergency(Changing):
         nodes = self.written()
         self.kill(nodes)
         running = self.start("failover", "--accept-data-loss", "--confirm", nodes[0].address, nodes=nodes, env=dying.at_intent("promote")).until_stopped()
-        best = next(node for node in nodes[1:] if node.address == next(event["node"] for event in running.events() if event["step"] == "promote"))
+        best = next(node for node in nodes[1:] if node.address == running.until_event("promote", "started")["node"])
         best.stop()
         running.go_on()
         change = self.finished(running, 8, "rolled-back")

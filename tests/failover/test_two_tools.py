@@ -19,7 +19,7 @@ class Two(Changing):
         """Row 3: the second one is refused, and told who is at work; the first one is not disturbed."""
         nodes, writer, first = self.held()
         change = self.change("failover", "--promote", nodes[2].address, "--yes", nodes=nodes, code=6, outcome="refused")
-        operation = first.events()[0]["operation"]
+        operation = eventually("its first event is read", first.events)[0]["operation"]
         self.assertRegex(change.answer.err, "other-redisctl|under way", change)
         # Both at once: each waits 15 s, and a holder that is frozen for 30 s has lost its lock.
         for running in [self.start(command, "--yes", nodes=nodes) for command in ("resume", "abort")]:
