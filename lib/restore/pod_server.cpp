@@ -156,18 +156,18 @@ Error TemporaryServer::ended(const kube::TemporaryState& state) {
             "check that the server was healthy when the snapshot was taken: " + Hint("snapshot list"), "NOT_LOADED"};
 }
 
-// The provisioner's events for the temporary PVC.
+// The last warning about the temporary PVC, or else its last event. Normal events keep repeating after a failure.
 std::string TemporaryServer::events_of_claim() {
     const auto listing = kube::list_events(*context_.client(), wanted_.ns);
     const auto events = kube::await(*context_.client(), *listing, Deadline::after(server_round));
     if (!events) return {};
-    std::string said, time;
-    for (const kube::RecordedEvent& event : *events)
-        if (event.about_kind == "PersistentVolumeClaim" && event.about_name == wanted_.name && event.time >= time) {
-            time = event.time;
-            said = printable(event.message);
-        }
-    return said;
+    const auto rank = [](const kube::RecordedEvent& event) { return std::pair(event.type == "Warning", event.time); };
+    const kube::RecordedEvent* best = nullptr;
+    for (const kube::RecordedEvent& event : *events) {
+        if (event.about_kind != "PersistentVolumeClaim" || event.about_name != wanted_.name) continue;
+        if (best == nullptr || rank(event) >= rank(*best)) best = &event;
+    }
+    return best == nullptr ? std::string() : printable(best->message);
 }
 
 void TemporaryServer::remove() {
