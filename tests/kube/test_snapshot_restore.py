@@ -185,7 +185,9 @@ class Restore(unittest.TestCase):
             made = [each["metadata"]["name"] for kind, each in cluster.posted if kind == "pods"][0]
             self.assertTrue(made.startswith(pod))
             cluster.store("events", {"metadata": {"name": "e"}, "involvedObject": {"kind": "PersistentVolumeClaim", "name": made}, "message": "failed to provision: pool is full",
-                                     "lastTimestamp": "2026-11-22T10:00:00Z"})
+                                     "type": "Warning", "lastTimestamp": "2026-11-22T10:00:00Z"})
+            cluster.store("events", {"metadata": {"name": "later"}, "involvedObject": {"kind": "PersistentVolumeClaim", "name": made},
+                                     "message": "Waiting for a volume to be created", "type": "Normal", "lastTimestamp": "2026-11-22T10:00:15Z"})
             return False
 
         cluster.on("GET", "/events", with_event)
