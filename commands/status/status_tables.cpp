@@ -144,10 +144,9 @@ output::Table service_table(const InstanceState& state) {
 // The master's usage, and its maxmemory if it has one.
 output::Cell memory_cell(const InstanceState& state) {
     const NodeState* master = state.node(state.masters.agreed);
-    if (master == nullptr || !master->view || !master->view->statistics) return {};
-    const redis::InfoFields& info = master->view->statistics->info;
-    const std::optional<int64_t> used = redis::count_of(info, "used_memory");
-    const int64_t limit = redis::count_of(info, "maxmemory").value_or(0);
+    if (master == nullptr || !master->view) return {};
+    const std::optional<int64_t> used = redis::info_count(*master->view, "used_memory");
+    const int64_t limit = redis::info_count(*master->view, "maxmemory").value_or(0);
     if (!used) return {};
     return limit == 0 ? human_bytes(*used) : fmt::format("{}/{}", human_bytes(*used), human_bytes(limit));
 }

@@ -46,17 +46,15 @@ int64_t keys_without_expiry(const NodeView& view) {
 bool has_just_loaded_less(const NodeView& master, const NodeView& replica) {
     const bool has_just_restarted = master.uptime_seconds <= same_outage_seconds &&
                                     master.uptime_seconds < replica.uptime_seconds && replica.link_down_seconds;
-    if (!has_just_restarted || !master.statistics) return false;
-    const redis::InfoFields& info = master.statistics->info;
-    if (redis::flag_of(info, "aof_enabled") != false) return false;
-    if (const std::optional<int64_t> loaded = redis::count_of(info, "rdb_last_load_keys_loaded"))
+    if (!has_just_restarted || redis::info_count(master, "aof_enabled") != 0) return false;
+    if (const std::optional<int64_t> loaded = redis::info_count(master, "rdb_last_load_keys_loaded"))
         return has_never_replicated(master) && *loaded < key_count(replica);
 
     // Before Redis 7.0, more keys must be missing than clients, expiry and eviction can have removed since the start.
-    const std::optional<int64_t> changes = redis::count_of(info, "rdb_changes_since_last_save");
+    const std::optional<int64_t> changes = redis::info_count(master, "rdb_changes_since_last_save");
     const bool was_promoted = !master.replid2.empty();
     if (!changes || was_promoted) return false;
-    const int64_t removable = *changes + redis::count_of(info, "evicted_keys").value_or(0);
+    const int64_t removable = *changes + redis::info_count(master, "evicted_keys").value_or(0);
     return keys_without_expiry(master) + removable < keys_without_expiry(replica);
 }
 
@@ -150,7 +148,7 @@ bool restarted_since_link_loss(const NodeView& master, const NodeView& replica) 
 }
 
 bool has_never_replicated(const NodeView& view) {
-    return view.statistics && redis::count_of(view.statistics->info, "total_net_repl_input_bytes") == 0;
+    return redis::info_count(view, "total_net_repl_input_bytes") == 0;
 }
 
 bool has_data_that_master_lost(const NodeView& replica, const NodeView& master) {

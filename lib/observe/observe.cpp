@@ -38,7 +38,7 @@ Result<Observation> read_roles_again(Context& context, const Options& options, c
 }
 
 bool has_no_subscriber(const redis::NodeView& view) {
-    return view.statistics && redis::count_of(view.statistics->info, "pubsub_channels") == 0;
+    return redis::info_count(view, "pubsub_channels") == 0;
 }
 
 bool may_have_sentinel(const fleet::Outcome& outcome) {

@@ -24,7 +24,8 @@ struct SampledInstance {
 std::vector<rules::Samples> first_samples(const InstanceState& state) {
     std::vector<rules::Samples> samples(state.nodes.size());
     for (size_t i = 0; i < samples.size(); i++)
-        if (const auto& view = state.nodes[i].view; view && view->statistics) samples[i] = {*view->statistics};
+        if (const auto& view = state.nodes[i].view; view && view->statistics)
+            samples[i].push_back(redis::parse_statistics(*view->statistics));
     return samples;
 }
 

@@ -41,7 +41,7 @@ struct DataSummary {
     int64_t failed_commands = 0;                // of the replication stream, since the statistics were reset
 };
 
-struct Statistics;  // redis/statistics.h
+struct StatisticsReplies;  // redis/statistics.h
 
 struct NodeView {
     // INFO server
@@ -88,7 +88,7 @@ struct NodeView {
     int64_t larger_maxmemory = 0;  // where its memory is full: a limit that its machine has room for; 0: none
 
     std::optional<DataSummary> data;  // only if the whole INFO was read
-    std::shared_ptr<const Statistics> statistics = {};  // of an observation (session/views); otherwise nullptr
+    std::shared_ptr<const StatisticsReplies> statistics = {};  // of an observation (session/views); otherwise nullptr
 };
 
 // min-replicas-to-write of a fence: more replicas than any master has.

@@ -56,11 +56,24 @@ std::vector<Request> stall_requests() {
     return {{"INFO", "commandstats"}, {"SLOWLOG", "GET", std::to_string(slow_log_entries)}, {"LATENCY", "LATEST"}};
 }
 
-void read_stalls(std::span<const Value> replies, Statistics& statistics) {
-    if (replies.size() != stall_requests().size()) return;
-    if (Result<InfoFields> commands = read_info(replies[0], "commandstats")) statistics.info.merge(*commands);
-    statistics.slow_log = read_slow_log(replies[1]).value_or(std::vector<SlowCommand>());
-    statistics.latency_events = read_latency_events(replies[2]);
+Statistics parse_statistics(const StatisticsReplies& replies) {
+    Statistics statistics{replies.read_at, parse_info(replies.info)};
+    const std::vector<Value>& stalls = replies.stalls;
+    if (stalls.size() != stall_requests().size()) return statistics;
+    if (Result<InfoFields> commands = read_info(stalls[0], "commandstats")) statistics.info.merge(*commands);
+    statistics.slow_log = read_slow_log(stalls[1]).value_or(std::vector<SlowCommand>());
+    statistics.latency_events = read_latency_events(stalls[2]);
+    return statistics;
+}
+
+std::optional<int64_t> info_count(const NodeView& view, std::string_view field) {
+    if (!view.statistics) return std::nullopt;
+    // The first line of INFO is a heading, so every field follows a line break.
+    const std::string_view info = view.statistics->info;
+    const size_t line_break = info.find("\n" + std::string(field) + ":");
+    if (line_break == std::string_view::npos) return std::nullopt;
+    const std::string_view rest = info.substr(line_break + 1);
+    return count_of(parse_info(rest.substr(0, rest.find('\n'))), field);
 }
 
 }  // namespace redisctl::redis

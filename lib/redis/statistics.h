@@ -5,12 +5,13 @@
 #include "base/time.h"
 #include "redis/codec.h"
 #include "redis/info_fields.h"
+#include "redis/node_view.h"
 #include "redis/value.h"
 
 #include <cstdint>
 #include <optional>
-#include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace redisctl::redis {
@@ -38,12 +39,24 @@ struct Statistics {
     std::optional<int64_t> aof_rewrite_percentage = {};
 };
 
+// What every node's view keeps. The fields of INFO take five times the memory of its text, so they are parsed on
+// demand.
+struct StatisticsReplies {
+    TimePoint read_at;
+    std::string info;
+    std::vector<Value> stalls = {};  // the replies to stall_requests(), if they were sent
+};
+
+Statistics parse_statistics(const StatisticsReplies& replies);
+
+// A field of the node's whole INFO. nullopt if that was not read, and as in count_of().
+std::optional<int64_t> info_count(const NodeView& view, std::string_view field);
+
 // Errors: an error reply, protocol.
 Result<std::vector<SlowCommand>> read_slow_log(const Value& reply);
 
-// Requests for what INFO omits about stalls, and the reader of their replies.
+// Requests for what INFO omits about stalls.
 inline constexpr int slow_log_entries = 32;
 std::vector<Request> stall_requests();
-void read_stalls(std::span<const Value> replies, Statistics& statistics);
 
 }  // namespace redisctl::redis

@@ -13,8 +13,7 @@ namespace {
 constexpr int64_t capacity_mib = int64_t{1} << 20;
 
 int64_t memory_field(const NodeState& node, std::string_view field) {
-    if (!node.view || !node.view->statistics) return 0;
-    return redis::count_of(node.view->statistics->info, field).value_or(0);
+    return node.view ? redis::info_count(*node.view, field).value_or(0) : 0;
 }
 
 }  // namespace
@@ -40,7 +39,7 @@ std::string larger_backlog(const redis::NodeView& master, int64_t bytes_per_seco
     const int64_t size = master.backlog_size.value_or(capacity_mib);
     int64_t bytes = std::max(4 * size, seconds * bytes_per_second);
     // The backlog counts towards maxmemory, so it displaces keys.
-    const int64_t limit = master.statistics ? redis::count_of(master.statistics->info, "maxmemory").value_or(0) : 0;
+    const int64_t limit = redis::info_count(master, "maxmemory").value_or(0);
     if (limit > 0) bytes = std::min(bytes, std::max(limit / 4, 2 * size));
     return fmt::format("{}mb", (bytes + capacity_mib - 1) / capacity_mib);
 }

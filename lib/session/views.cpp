@@ -49,18 +49,21 @@ void see_waiting_clients(const redis::InfoFields& info, redis::NodeView& view) {
     view.may_be_paused = reason.empty() && redis::count_of(info, "blocked_clients").value_or(0) > 0;
 }
 
-Result<redis::NodeView> node_view(const fleet::Outcome& outcome, const fleet::Node& node) {
+// Takes the outcome by value, so that each node's replies are freed as its view is made.
+Result<redis::NodeView> node_view(fleet::Outcome outcome, const fleet::Node& node) {
     TRY(outcome.replies);
     const std::span replies(*outcome.replies);
     const auto about_view = replies.first(std::min(replies.size(), redis::node_view_requests().size()));
     TRY_ASSIGN(redis::NodeView view, redis::parse_node_view({about_view.begin(), about_view.end()}));
-    redis::Statistics statistics{SteadyClock::now(), redis::parse_info(replies[whole_info].text)};
-    redis::read_stalls(replies.subspan(about_view.size()), statistics);
+    const auto stalls = replies.subspan(about_view.size());
+    redis::StatisticsReplies statistics{
+        SteadyClock::now(), std::move(replies[whole_info].text), {stalls.begin(), stalls.end()}};
     if (view.role == redis::Role::master) {
-        see_full_memory(statistics.info, view);
-        see_waiting_clients(statistics.info, view);
+        const redis::InfoFields info = redis::parse_info(statistics.info);
+        see_full_memory(info, view);
+        see_waiting_clients(info, view);
     }
-    view.statistics = std::make_shared<const redis::Statistics>(std::move(statistics));
+    view.statistics = std::make_shared<const redis::StatisticsReplies>(std::move(statistics));
     if (view.role != redis::Role::sentinel) return view;
     std::string hint = node.pod.empty() ? Hint::again("--sentinel", node.name).text() : std::string();
     return fail(Error{ErrorCode::protocol,
@@ -168,12 +171,12 @@ void ask_views(Context& context, std::vector<fleet::Instance>& instances, std::v
         for (size_t n = views[i].sentinels.size(); n < instances[i].sentinels.size(); n++)
             calls.push_back(sentinel_call(instances[i].sentinels[n], expected));
     }
-    const std::vector<fleet::Outcome> outcomes = ask_patiently(context, calls);
+    std::vector<fleet::Outcome> outcomes = ask_patiently(context, calls);
     size_t next = 0;
     for (size_t i = 0; i < instances.size(); i++) {
         while (views[i].nodes.size() < instances[i].nodes.size()) {
             const fleet::Node& node = instances[i].nodes[views[i].nodes.size()];
-            views[i].nodes.push_back(node_view(outcomes[next++], node));
+            views[i].nodes.push_back(node_view(std::move(outcomes[next++]), node));
         }
         while (views[i].sentinels.size() < instances[i].sentinels.size())
             views[i].sentinels.push_back(sentinel_view(outcomes[next++], expected));
@@ -193,7 +196,7 @@ void refresh_views(Context& context, const std::vector<fleet::Instance>& instanc
         for (size_t n = 0; n < views[i].sentinels.size(); n++)
             if (views[i].sentinels[n]) calls.push_back(sentinel_call(instances[i].sentinels[n], expected));
     }
-    const std::vector<fleet::Outcome> outcomes = ask_patiently(context, calls);
+    std::vector<fleet::Outcome> outcomes = ask_patiently(context, calls);
     // This round has less time than the first, so a timeout in it is no evidence against the node.
     const auto replace = [](auto& view, auto fresh) {
         if (!has_timed_out(fresh)) view = std::move(fresh);
@@ -201,7 +204,8 @@ void refresh_views(Context& context, const std::vector<fleet::Instance>& instanc
     size_t next = 0;
     for (size_t i = 0; i < instances.size(); i++) {
         for (size_t n = 0; n < views[i].nodes.size(); n++)
-            if (views[i].nodes[n]) replace(views[i].nodes[n], node_view(outcomes[next++], instances[i].nodes[n]));
+            if (views[i].nodes[n])
+                replace(views[i].nodes[n], node_view(std::move(outcomes[next++]), instances[i].nodes[n]));
         for (Result<redis::SentinelView>& view : views[i].sentinels)
             if (view) replace(view, sentinel_view(outcomes[next++], expected));
     }
