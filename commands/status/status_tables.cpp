@@ -44,7 +44,10 @@ std::string sentence(const InstanceState& state) {
         const std::string rest = linked < replicas && !state.masters.agreed.empty() ? "; " + followers : std::string();
         return fmt::format("{}{}{}", worst->message, others > 0 ? fmt::format(" (and {} more)", others) : "", rest);
     }
-    return followers;
+    const auto is_unknown = [](const Finding& finding) { return finding.code.ends_with("_UNKNOWN"); };
+    const auto unknown = std::ranges::find_if(findings, is_unknown);
+    if (unknown == findings.end()) return followers;
+    return fmt::format("{}; not everything could be checked ({})", followers, unknown->code);
 }
 
 output::Tone tone_of(model::Health health) {

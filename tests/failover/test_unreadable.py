@@ -147,6 +147,7 @@ class Sentinels(Unreadable):
         self.assertFalse(is_unknown(), self.answer)
         self.set_rules("-subscribe", "-psubscribe")
         self.assertTrue(is_unknown(), self.answer)
+        self.assertIn("CONDITION_UNKNOWN", self.answer.document["items"][0]["verdict"])
         self.set_rules("+@all")
         self.instance.sentinels[0].command("ACL", "SETUSER", "default", "resetpass", ">of-the-sentinel")
         self.assertTrue(is_unknown(), self.answer)
