@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "model/addresses.h"
 #include "model/candidacy.h"
+#include "rules/sync_hint.h"
 
 #include <fmt/core.h>
 
@@ -134,7 +135,7 @@ void find_about_sentinel_links(Findings& out, const InstanceState& state) {
                     fmt::format("Sentinel {} reports {}:{} as the master, so every client and every other Sentinel "
                                 "connects to its own host",
                                 sentinel.name, sentinel.master->host, sentinel.master->port.value_or(0)),
-                    out.command("sentinel sync"));
+                    sync_hint(out, state));
         if (sentinel.master && sentinel.master_node == state.masters.agreed) watched.push_back(&*sentinel.master);
     }
     if (state.masters.agreed.empty() || watched.empty()) return;

@@ -115,6 +115,14 @@ void check_majority(const InstanceState& state, const Agreement& agreement, std:
     out.back().overridable = !agreement.name.empty();
 }
 
+// Corrected Sentinels demote a second master and discard its writes, which `heal` would save first.
+void check_one_master(const InstanceState& state, std::vector<Check>& out) {
+    const std::vector<std::string>& masters = state.masters.claimed;
+    const std::string value = masters.empty() ? "none" : some_of(masters);
+    Verdicts(out, "one-master", "", "at most one master", Hint("heal")).good_if(masters.size() <= 1, value);
+    out.back().overridable = true;
+}
+
 void check_remonitor(const InstanceState& state, const Agreement& agreement, const Correction& fix,
                      std::vector<Check>& out) {
     const SentinelState& sentinel = state.sentinels[fix.sentinel];
@@ -239,6 +247,7 @@ Result<std::vector<Check>> sync_checks(const InstanceState& state, const Agreeme
                                        const SyncOptions& options) {
     std::vector<Check> checks;
     check_stable(state, checks);
+    check_one_master(state, checks);
     check_majority(state, agreement, checks);
     const auto agreeing = std::ranges::find_if(state.sentinels, &model::GroupMember::on_master, &SentinelState::group);
     Verdicts(checks, "settings", "", "a majority of the Sentinels that monitor the master must agree on each value",
@@ -258,7 +267,8 @@ Result<std::vector<Check>> sync_checks(const InstanceState& state, const Agreeme
             renamed.unknown("the master does not report its renamed commands");
         checks.back().overridable = true;
     }
-    TRY(apply_overrides(checks, options.overrides, {"majority", "scripts-elsewhere", "renamed-commands"}));
+    TRY(apply_overrides(checks, options.overrides,
+                        {"one-master", "majority", "scripts-elsewhere", "renamed-commands"}));
     return checks;
 }
 

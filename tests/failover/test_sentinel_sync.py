@@ -115,6 +115,19 @@ class Astray(Syncing):
         reported = {(one["port"], one["config-epoch"], one["notification-script"]) for one in map(master, group.sentinels)}
         self.assertEqual(reported, {(str(promoted.port), "4", "/bin/true")})
 
+    def test_a_second_master_keeps_its_writes(self):
+        group = self.council(down_after=60_000)
+        second = group.replicas[0]
+        # Keeps the Sentinels from ending the split brain before redisctl sees it.
+        for sentinel in group.sentinels:
+            sentinel.command("SENTINEL", "SET", NAME, "rename-command", "SLAVEOF", "ECHO")
+        second.command("REPLICAOF", "NO", "ONE")
+        second.command("SET", "only-here", 1)
+        self.monitor(group.sentinels[0], second.port)
+        change = self.sync(group, "--host", second.address, "--host", group.master.address, "--yes", code=6, outcome="refused")
+        self.assert_says(change, "CHECK_FAILED", "one-master", hint="redisctl heal")
+        self.assertEqual((master(group.sentinels[0])["port"], second.command("EXISTS", "only-here")), (str(second.port), 1))
+
     def test_the_operators_own_login_is_not_written(self):
         council = self.council(password=PASSWORD)
         for server in council.master, *council.replicas, *council.sentinels:

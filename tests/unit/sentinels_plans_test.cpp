@@ -285,6 +285,15 @@ TEST_CASE("a sync corrects Sentinels that were all restarted with the first mast
     CHECK(refusing(sync_checks(state, agreement_of(state), options)) == Lines{"majority", "settings"});
 }
 
+TEST_CASE("a second master refuses a sync") {
+    InstanceState state = healthy();
+    state.masters.claimed = {"m", "second"};
+    CHECK(refusing(sync_checks(state, agreement_of(state), {})) == Lines{"one-master"});
+    SyncOptions options;
+    options.overrides = {"one-master"};
+    CHECK(refusing(sync_checks(state, agreement_of(state), options)) == Lines{});
+}
+
 TEST_CASE("settings without a majority refuse a sync") {
     InstanceState state = healthy();
     for (size_t i = 0; i < 3; i++) state.sentinels[i].master->parallel_syncs = static_cast<int64_t>(i) + 1;
