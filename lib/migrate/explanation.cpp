@@ -24,17 +24,54 @@ constexpr auto caused_by_finish = std::to_array<std::string_view>(
      "HOME_DRIFT", "ROLE_LABEL_MISMATCH", "SERVICE_ROUTES_TO_REPLICA", "SERVICE_WITHOUT_ENDPOINTS", "PROXY_DOWN",
      "SENTINEL_WATCHES_NOTHING"});
 
-// A hint with one of these would revert a role, a Sentinel or a temporary setting of the migration.
-constexpr auto reverting_hints = std::to_array<std::string_view>(
-    {"redisctl failover", "redisctl return-home", "redisctl resync-replica", "redisctl sentinel sync",
-     "redisctl password sync", "redisctl label sync", "REPLICAOF", "replicaof", "replica-priority", "masterauth",
-     "tls-replication", "bootstrapNode"});
+// The findings whose repair changes no role, link, login or Sentinel. The repair of any other finding may revert a
+// step of the migration.
+constexpr auto repaired_safely = std::to_array<std::string_view>({
+    "AOF_GROWS",
+    "AOF_REWRITE_FAILED",
+    "AOF_WRITE_FAILED",
+    "BACKLOG_SHORT",
+    "BUFFERS_GROW",
+    "CERTIFICATE_EXPIRES",
+    "CHANGE_UNDER_WAY",
+    "CHANGE_UNFINISHED",
+    "CONDITION_UNKNOWN",
+    "CONTAINER_RESTARTED",
+    "DATA_WITHOUT_VOLUME",
+    "EVICTS_KEYS",
+    "FORK_MAY_NOT_FIT",
+    "FULL_COPIES",
+    "GUARD_GONE",
+    "HELPER_NOT_READY",
+    "INIT_CONTAINER_FAILED",
+    "LAG_UNKNOWN",
+    "LIMIT_NEARLY_REACHED",
+    "MAXCLIENTS_NEARLY_REACHED",
+    "MEMORY_NEARLY_FULL",
+    "MIXED_VERSIONS",
+    "NAME_NOT_IN_DNS",
+    "NODE_ERROR",
+    "OOM_KILLED",
+    "PODS_MISSING",
+    "POD_COUNT_UNKNOWN",
+    "POD_NOT_SCHEDULED",
+    "POD_RESTARTS",
+    "POLICY_FORBIDS_LINK",
+    "PROXY_DOWN",
+    "REPLICA_LAGS",
+    "REPLICA_RECONNECTS",
+    "REPLICA_SYNCING",
+    "SAVE_FAILED",
+    "SERVER_STALLS",
+    "SLOW_COMMANDS",
+    "WRITES_TO_REPLICA",
+});
 
+// A single node of the instance that has the master may be repaired, but `heal` would act on both instances.
 bool breaks_migration(const changes::Plan& plan, const Finding& finding) {
-    const auto suggests = [&](std::string_view text) { return finding.hint.find(text) != std::string::npos; };
-    if (suggests("redisctl heal")) return true;
-    return (finding.node.empty() || changes::is_intended(plan, finding)) &&
-           std::ranges::any_of(reverting_hints, suggests);
+    if (finding.hint_command == "heal") return true;
+    if (std::ranges::count(repaired_safely, finding.code) > 0) return false;
+    return finding.node.empty() || changes::is_intended(plan, finding);
 }
 
 // nullopt if neither the old master nor one of its Sentinels is still as `finish` left it.

@@ -18,8 +18,8 @@ namespace {
 // Whether a finding already reports this node's error.
 bool told_by(const std::vector<Finding>& findings, const ErrorItem& item) {
     return std::ranges::any_of(findings, [&](const Finding& finding) {
-        return !item.node.empty() && finding.node == item.node &&
-               (finding.code == "NODE_UNREACHABLE" || finding.message.starts_with(item.error.message));
+        const bool is_about_error = finding.code.starts_with("NODE_") || finding.code == "LOADING";
+        return is_about_error && !item.node.empty() && finding.node == item.node;
     });
 }
 

@@ -162,7 +162,7 @@ Error reply_error(const Value& reply, std::string_view command) {
 }
 
 Error as_sentinel_error(Error error) {
-    if (error.hint == give_password)
+    if (error.reason == "NOAUTH" || error.reason == reasons::wrongpass)
         error.hint = "use --sentinel-password-file FILE, or a Secret with --sentinel-password-secret NAME:KEY";
     if (error.reason == reasons::max_clients)
         error.hint =

@@ -55,6 +55,20 @@ TEST_CASE("During a migration only the hints that would break it are removed") {
                                    "LINK_MISCONFIGURED:redisctl config set masterauth --value-file FILE"});
 }
 
+TEST_CASE("During a migration the wording of a hint decides nothing") {
+    ExplainedMigration one(migrate::switch_command);
+    one.plan.from = "old";
+    one.plan.to = "new";
+    one.add("SAVE_FAILED", "old", "free some space; redisctl heal does not help");
+    one.add("ORPHAN", "old", "renamed-program heal");
+    one.add("REPLICA_OF_REPLICA", "new", "renamed-program heal");
+    one.state.findings.back().hint_command = "heal";
+    const std::vector<std::string> lines = one.explained();
+    CHECK(std::vector(lines.begin() + 1, lines.end()) ==
+          std::vector<std::string>{"SAVE_FAILED:free some space; redisctl heal does not help",
+                                   "ORPHAN:", "REPLICA_OF_REPLICA:"});
+}
+
 TEST_CASE("The old instance of a finished migration is not critical for being read-only") {
     ExplainedMigration one(migrate::finish_command);
     one.plan.master = "new";

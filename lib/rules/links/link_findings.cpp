@@ -99,6 +99,7 @@ void explain_link_findings(const InstanceState& state, const std::vector<FaultyL
         const bool asks_for_diagnosis = finding.needs_diagnosis;
         if (!own && !of_sentinels && !asks_for_diagnosis) continue;
         std::vector<std::string> causes, fixes;
+        std::string fix_command;
         for (const auto& [link, fault] : faulty) {
             // A missing permission can keep a Sentinel from failing over while all its links are up.
             const bool applies = own ? link.is_in_trouble() && link.from.name() == finding.node
@@ -114,11 +115,12 @@ void explain_link_findings(const InstanceState& state, const std::vector<FaultyL
             if (!applies || std::ranges::count(fixes, fault.fix) > 0 || fixes.size() == most_causes) continue;
             if (std::ranges::count(causes, fault.why) == 0) causes.push_back(fault.why);
             fixes.push_back(fault.fix);
+            if (!fault.fix_command.empty()) fix_command = fault.fix_command;
         }
         if (fixes.empty() && !asks_for_diagnosis) continue;
         if (!causes.empty() && (own || asks_for_diagnosis)) add_causes(finding, ": ", causes);
         finding.hint = fixes.empty() ? log_to_read(state, finding) : fmt::format("{}", fmt::join(fixes, "\n"));
-        finding.hint_command.clear();
+        finding.hint_command = fix_command;
         finding.needs_diagnosis = false;
     }
 }

@@ -45,7 +45,8 @@ struct LinkFault {
     std::string node;     // where the setting is
     std::string setting;  // "masterauth"; links with the same node and setting have the same fault
     std::string why, fix;
-    bool blocks_votes = false;  // no Sentinel can ask `node` for its vote
+    bool blocks_votes = false;     // no Sentinel can ask `node` for its vote
+    std::string fix_command = {};  // the command of `fix`, if that changes roles
 };
 
 // Walks the layers and returns the first that the evidence shows to fail. For a broken link without such evidence the
