@@ -6,6 +6,7 @@
 #include "changes/lock/lease_lock.h"
 #include "changes/plan/journal.h"
 #include "changes/plan/steps.h"
+#include "changes/runner/change_event.h"
 #include "changes/runner/instance_lock.h"
 #include "guard/attach.h"
 #include "guard/drain_watch.h"
@@ -219,12 +220,27 @@ class GuardLoop {
         if (node == instance.nodes.end()) return;
         report_master(std::exchange(elected_, elected));
         if (!service_) return;
-        const Result<bool> moved = service_->point_at(InstanceState(instance), *node);
+        const InstanceState state(instance);
+        const Result<bool> moved = service_->point_at(state, *node);
         service_error_ = moved ? std::nullopt : std::optional(moved.error());
         if (!moved.value_or(false)) return;
-        result_.report.changed = true;
         notify({"service", elected, StepStatus::done, {}, {}},
                fmt::format("Service {} now routes to {}", service_->name(), elected));
+        record_change(state, "guard service", {});
+    }
+
+    // These changes have no journal, so `history` knows them only from their Events.
+    void record_change(const InstanceState& state, const char* command, const std::string& replica) {
+        result_.report.changed = true;
+        changes::OperationResult change;
+        change.operation = changes::new_operation();
+        change.command = command;
+        change.instance = name_;
+        change.to = master();
+        change.replica = replica;
+        change.report.changed = true;
+        change.report.outcome = changes::Outcome::done;
+        const changes::ChangeEvent event(context_, state, change);
     }
 
     void poll_beside_sentinels() {
@@ -307,26 +323,33 @@ class GuardLoop {
         const interrupt::Patience timeout(2);  // the first Ctrl-C lets a running attachment finish
         Judgement judgement = guard_.judge(ask_own_writes(context_.fleet(), instance, guard_.suspects()));
         if (judgement.attach.empty()) return judgement;
+        // A second master accepts writes until it is attached, so no attachment waits for an Event.
+        for (const std::string& node : attach_all(instance, judgement)) record_change(instance, "guard attach", node);
+        return judgement;
+    }
+
+    // Returns the attached nodes. Adds an alarm for each node if the instance is locked.
+    std::vector<std::string> attach_all(const InstanceState& instance, Judgement& judgement) {
         // Take the lock, so as not to interfere with a running switch.
         const Deadline judgement_expires = Deadline::after(lease_read_timeout);
         const auto lock =
             LeaseLock::acquire(*context_.client(), ns_, name_, holder(), changes::takeover_for(context_, {}, ""));
         // After the wait for an abandoned Lease, the next poll decides again.
-        if (lock && judgement_expires.passed()) return judgement;
+        if (lock && judgement_expires.passed()) return {};
+        std::vector<std::string> attached;
         for (const Judgement::Attach& target : judgement.attach) {
-            if (lock)
-                attach(instance, target);
-            else
+            if (!lock)
                 judgement.alarms.push_back({target.node, lock.error()});
+            else if (attach(instance, target))
+                attached.push_back(target.node);
         }
-        return judgement;
+        return attached;
     }
 
-    void attach(const InstanceState& instance, const Judgement::Attach& target) {
+    bool attach(const InstanceState& instance, const Judgement::Attach& target) {
         const TimePoint began = SteadyClock::now();
         notify({"attach", target.node, StepStatus::started, {}, {}}, "");
         const Result<void> attached = guard::attach(context_.fleet(), instance, guard_, target);
-        result_.report.changed |= attached.has_value();
         const auto took = std::chrono::duration_cast<Micros>(SteadyClock::now() - began);
         notify(
             {"attach", target.node, attached ? StepStatus::done : StepStatus::failed, took,
@@ -336,6 +359,7 @@ class GuardLoop {
                               guard_.master())
                 : fmt::format("{} came back as a replica of the chart's initial master pod, and now replicates from {}",
                               target.node, guard_.master()));
+        return attached.has_value();
     }
 
     // Reports an alarm when it begins and when it ends, not at every poll.

@@ -172,6 +172,7 @@ class BesideSentinels(Changing):
 
         eventually("the Service selects the new master", follows, 60)
         self.assertEqual(self.journals(), {}, "the guard promoted nothing")
+        eventually("both moves have an Event", lambda: sum("guard service" in event["message"] for event in self.cluster.all("events")) >= 2)
 
 
 class History(Draining):
@@ -188,6 +189,19 @@ class History(Draining):
         own = self.start("history", "--kubeconfig", self.config).finish().document["items"]
         self.assertEqual([one["by"] for one in own], [None])
         self.assertEqual(self.start("history", "-n", "other").finish().document["items"], [])
+
+    def test_a_colleague_sees_what_the_guard_attached(self):
+        self.done(self.switch())
+        guard = self.guard()
+        home = self.server(FIRST)
+        home.stop()
+        home.master = None
+        home.start()
+        guard.until_event("attach", "done", FIRST)
+        guard.send(signal.SIGTERM)
+        self.finished(guard)
+        item, = (one for one in self.history() if one["command"] == "guard attach")
+        self.assertEqual((item["instance"], item["to"], item["outcome"]), (NAME, SECOND, "done"))
 
     def test_a_forbidden_event_fails_no_change(self):
         self.cluster.on("POST", "/events", refused(403, "Forbidden"), for_ever=True)

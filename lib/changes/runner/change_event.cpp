@@ -97,6 +97,7 @@ ChangeEvent::ChangeEvent(Context& context, const InstanceState& state, const Ope
     std::string message =
         fmt::format("{} of {} by {}: {}", result.command, result.instance, by, outcome_name(result.report.outcome));
     if (!result.from.empty() && !result.to.empty()) message += fmt::format(" ({} -> {})", result.from, result.to);
+    if (!result.replica.empty()) message += fmt::format(" ({} replicates from {})", result.replica, result.to);
     nlohmann::json event = pod_event(*subject, result.report.outcome != Outcome::done, "RedisctlChange", message);
     event["metadata"]["labels"][change_event_key] = "true";
     event["metadata"]["annotations"][change_event_key] = kube::dumped(change_fields(result, by));
