@@ -177,7 +177,7 @@ class Proofs:
         by_hints = self.lost_by_deletion("master deleted, hints followed", lambda status: follow(status.said, set()))
         print("pasted:", sorted({(pasted.line.partition(" -n ")[0], pasted.code) for pasted in walk.seen}))
         self.assertEqual(len(kept_by_waiting - self.keys_of_masters()[self.master()[0]]), 0, walk)
-        # The first deletion says nothing about a split brain that only the second one had, or that lasted longer.
+        # Losses in a split brain depend on its duration, so they cannot be compared between two deletions.
         if self.has_changed(walk) and not kept_by_waiting:
             self.assertLessEqual(by_hints, by_waiting, walk)
 

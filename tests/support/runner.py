@@ -90,7 +90,7 @@ def cluster_for(jobs: list[Job]) -> Iterator[Result | None]:
 
 
 def exit_once(received: int, _frame: object) -> None:
-    """As an exception, the signal lets the queue stop its workers and the cluster. A second one, as from tests/all's exit trap, must not interrupt that."""
+    """Raises SystemExit, so that the queue stops its workers and the cluster. Later signals, as from the exit trap of tests/all, are ignored."""
     for number in (signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, lambda *_: None)
     sys.exit(128 + received)
