@@ -200,7 +200,7 @@ class RestoreAof {
             "use --merge to keep the keys that are not in the AOF, or --replace-all to delete them", "NOT_EMPTY"});
     }
 
-    // Twice its size: its copy, and the RDB of it, which is smaller than what made it or not much larger.
+    // Needs twice the AOF's size: for a copy of it, and for the resulting RDB, which is rarely larger.
     Result<void> make_room(const AofSet& set) {
         const std::string above = backup::work_directory(context_.environment(), options_.work_dir);
         const uint64_t needed = 2 * set.bytes;

@@ -39,16 +39,16 @@ output::Table clients_table(const drill::Report& report) {
                          output::numbers("LOST"),
                          {"FINAL-STATE"}},
                         {}};
-    for (const drill::Felt& felt : report.clients)
-        table.rows.push_back({felt.client,
-                              seconds_text(felt.writes_away_ms),
-                              seconds_text(felt.reads_away_ms),
-                              felt.acknowledged,
-                              {felt.lost ? std::to_string(*felt.lost) : std::string(),
-                               felt.lost.value_or(0) > 0 ? output::Tone::bad : output::Tone::plain},
-                              !felt.writes_away_ms ? output::Cell("never connected")
-                              : felt.came_back     ? output::Cell("recovered", output::Tone::good)
-                                                   : output::Cell("not recovered", output::Tone::bad)});
+    for (const drill::ClientImpact& impact : report.clients)
+        table.rows.push_back({impact.client,
+                              seconds_text(impact.writes_away_ms),
+                              seconds_text(impact.reads_away_ms),
+                              impact.acknowledged,
+                              {impact.lost ? std::to_string(*impact.lost) : std::string(),
+                               impact.lost.value_or(0) > 0 ? output::Tone::bad : output::Tone::plain},
+                              !impact.writes_away_ms ? output::Cell("never connected")
+                              : impact.came_back     ? output::Cell("recovered", output::Tone::good)
+                                                     : output::Cell("not recovered", output::Tone::bad)});
     return table;
 }
 
@@ -71,11 +71,12 @@ std::vector<Finding> findings_of(const drill::Report& report) {
         add("DRILL_EMPTIED", Severity::critical,
             "the master restarted empty, and its replicas resynchronized and lost their data too", remedies.save);
     std::string lost, hint = remedies.pause.empty() ? remedies.fence : remedies.pause;
-    for (const drill::Felt& felt : report.clients) {
-        if (felt.lost.value_or(0) == 0) continue;
-        lost += lost.empty() ? fmt::format("{} acknowledged writes from client '{}' were lost", *felt.lost, felt.client)
-                             : fmt::format(", {} of '{}'", *felt.lost, felt.client);
-        if (!felt.follows && !remedies.follow.empty()) hint += '\n' + remedies.follow;
+    for (const drill::ClientImpact& impact : report.clients) {
+        if (impact.lost.value_or(0) == 0) continue;
+        lost += lost.empty()
+                    ? fmt::format("{} acknowledged writes from client '{}' were lost", *impact.lost, impact.client)
+                    : fmt::format(", {} of '{}'", *impact.lost, impact.client);
+        if (!impact.follows && !remedies.follow.empty()) hint += '\n' + remedies.follow;
     }
     if (!lost.empty() && !report.emptied) add("DRILL_LOST_WRITES", Severity::critical, lost, hint);
     // Every switchover briefly has two masters, and an old master that rejects writes is harmless.
@@ -92,7 +93,8 @@ std::string verdict_text(const drill::Report& report) {
     if (report.late_ms.value_or(0) >= 100)
         say(fmt::format("this machine was busy, so times may be off by up to {}", seconds_text(report.late_ms)));
     std::string judged;
-    for (const drill::Felt* felt : drill::judged_clients(report)) judged += (judged.empty() ? "" : ", ") + felt->client;
+    for (const drill::ClientImpact* impact : drill::judged_clients(report))
+        judged += (judged.empty() ? "" : ", ") + impact->client;
     for (const drill::Expected& one : report.expected)
         say(fmt::format("expected {} for {}: {}", one.text, judged, one.holds ? "yes" : "NO"));
     for (const std::string& one : report.worse)
@@ -112,9 +114,10 @@ Result<ExitCode> show(Context& context, const std::vector<drill::Report>& report
         document.add_item(drill::to_json(report));
         document.add_name(report.id);
         std::optional<int64_t> away, lost;
-        for (const drill::Felt* felt : drill::judged_clients(report)) away = std::max(away, felt->writes_away_ms);
-        for (const drill::Felt& felt : report.clients)
-            if (felt.lost) lost = lost.value_or(0) + *felt.lost;
+        for (const drill::ClientImpact* impact : drill::judged_clients(report))
+            away = std::max(away, impact->writes_away_ms);
+        for (const drill::ClientImpact& impact : report.clients)
+            if (impact.lost) lost = lost.value_or(0) + *impact.lost;
         list.rows.push_back({report.id, report.at, report.fault,
                              report.ns.empty() ? report.instance : report.ns + "/" + report.instance,
                              seconds_text(away), lost ? std::to_string(*lost) : std::string()});

@@ -59,9 +59,9 @@ Result<ExitCode> run(Context& context, const GuardFlags& flags) {
                     Hint("guard", "--dry-run"));
     GuardConsole console(context, flags);
     TRY_ASSIGN(const changes::Ended result, guard::keep_guard(context, options, console));
-    const bool all_told =
+    const bool is_all_reported =
         result && result->report.errors.empty() && !output::is_document(context.output().settings().format);
-    return all_told ? Result<ExitCode>(ExitCode::ok) : console.ended(result);
+    return is_all_reported ? Result<ExitCode>(ExitCode::ok) : console.ended(result);
 }
 
 }  // namespace

@@ -78,14 +78,14 @@ Result<ExitCode> show_progress(Context& context, const MigrateFlags& flags) {
     TRY_ASSIGN(const migrate::ProgressLook seen, migrate::look_at_progress(context, flags.options.target));
     const migrate::Progress& progress = seen.progress;
     output::Document document("MigrationStatus", context.kube_context());
-    document.add_item(fields_of(migration_fields, seen.look.state(), progress).json);
+    document.add_item(fields_of(migration_fields, seen.observation.state(), progress).json);
     document.add_name(progress.sides.stage == migrate::Stage::moved ? progress.sides.target : progress.sides.source);
     document.add_table(side_table(progress));
     output::Table next{"", {{"NEXT"}, {"WHY"}}, {}};
     for (const migrate::NextLine& one : progress.next) next.rows.push_back({one.line, one.why});
     if (!next.rows.empty()) document.add_table(std::move(next));
     for (const Finding& finding : progress.findings) document.add_finding(finding);
-    return print_judged(context, document, seen.look);
+    return print_judged(context, document, seen.observation);
 }
 
 Result<ExitCode> run(Context& context, const MigrateFlags& flags, Verb verb) {

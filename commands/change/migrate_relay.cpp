@@ -1,7 +1,7 @@
 #include "commands/command.h"
 #include "commands/flags.h"
-#include "migrate/doors.h"
 #include "migrate/progress.h"
+#include "migrate/relay_ports.h"
 #include "report/console.h"
 #include "report/forward_event.h"
 
@@ -25,7 +25,7 @@ class Relaying {
         context_.begin_operation("relay");
         TRY_ASSIGN(const migrate::ProgressLook first, migrate::look_at_progress(context_, target_));
         sides_ = first.progress.sides;
-        const InstanceState state = first.look.state();
+        const InstanceState state = first.observation.state();
         Console console(context_);
         const changes::Task task{"relay",
                                  fmt::format("Relay replication traffic between {} and {} until redisctl is stopped.",
@@ -38,19 +38,19 @@ class Relaying {
         // The relay takes no lock, because the migration's steps run concurrently with it.
         TRY(console.agree(state.name, {.is_implied = true}));
         TRY(console.may_continue(task.why));
-        TRY_ASSIGN(const auto doors, migrate::Doors::open(context_, state, sides_));
-        std::vector<bool> told(doors->states().size());
+        TRY_ASSIGN(const auto relay_ports, migrate::RelayPorts::open(context_, state, sides_));
+        std::vector<bool> reported(relay_ports->states().size());
         while (!context_.output().closed()) {
-            for (const Error& error : doors->take_errors()) {
+            for (const Error& error : relay_ports->take_errors()) {
                 if (error.code == ErrorCode::forbidden) return fail(error);
-                TRY(tell_error(error));
+                TRY(report_error(error));
             }
-            const std::vector<migrate::Doors::State> states = doors->states();
+            const std::vector<migrate::RelayPorts::State> states = relay_ports->states();
             for (size_t i = 0; i < states.size(); i++)
-                if (states[i].open && !told[i]) {
-                    told[i] = true;
-                    TRY(tell(states[i]));
-                    if (std::ranges::count(told, false) == 0) tell_next();
+                if (states[i].open && !reported[i]) {
+                    reported[i] = true;
+                    TRY(report(states[i]));
+                    if (std::ranges::count(reported, false) == 0) report_next_command();
                 }
             // The event loop relays traffic during this pause.
             if (!context_.loop().pause(Deadline::after(look_every))) break;
@@ -61,15 +61,16 @@ class Relaying {
   private:
     bool json() const { return output::is_document(context_.output().settings().format); }
 
-    Result<void> tell(const migrate::Doors::State& door) {
+    Result<void> report(const migrate::RelayPorts::State& relay) {
         if (json())
-            return context_.output().print_line(to_json(ForwardEvent{"forwarding", door.address.port, door.leads_to}));
+            return context_.output().print_line(
+                to_json(ForwardEvent{"forwarding", relay.address.port, relay.leads_to}));
         return context_.output().write(
-            fmt::format("{} reaches {} at {}\n", door.node, door.leads_to, net::to_string(door.address)));
+            fmt::format("{} reaches {} at {}\n", relay.node, relay.leads_to, net::to_string(relay.address)));
     }
 
     // Suppresses repeats, because the same error may recur every second.
-    Result<void> tell_error(const Error& error) {
+    Result<void> report_error(const Error& error) {
         if (error.message == last_error_) return {};
         last_error_ = error.message;
         if (json())
@@ -78,7 +79,7 @@ class Relaying {
         return {};
     }
 
-    void tell_next() {
+    void report_next_command() {
         const bool apart = sides_.stage == migrate::Stage::apart;
         context_.messages().note(
             fmt::format("leave this running until you have run `migrate finish`; in another terminal, run: {}",

@@ -110,7 +110,7 @@ Table masters_table(const InstanceState& state) {
 }
 
 Cell standing_cell(const ListedProcess& one) {
-    const auto silent = one.told.silent_ms ? " " + model::rough_time(*one.told.silent_ms) : std::string();
+    const auto silent = one.reported.silent_ms ? " " + model::rough_time(*one.reported.silent_ms) : std::string();
     switch (one.standing) {
         case Standing::ghost:
             return {"gone" + silent, Tone::bad};
@@ -183,17 +183,17 @@ void known_peer_fields(Fields& out, const ListedProcess& one) {
                      "a node of this instance, or namespace/instance/node for a node of another instance");
     out.one_of("standing", model::standing_name(one.standing), {"here", "silent", "ghost", "elsewhere", "crossed"});
     out.add("heard", one.heard, "true if this Sentinel recently received a reply from the node");
-    out.text_or_null("id", one.told.id, "run ID of a replica, or Sentinel ID of a Sentinel");
-    out.add("flags", one.told.flags);
-    out.add("silentMs", one.told.silent_ms,
+    out.text_or_null("id", one.reported.id, "run ID of a replica, or Sentinel ID of a Sentinel");
+    out.add("flags", one.reported.flags);
+    out.add("silentMs", one.reported.silent_ms,
             "time since the node's last valid reply to this Sentinel, or since the node was added");
 }
 
 void known_replica_fields(Fields& out, const ListedProcess& one) {
     known_peer_fields(out, one);
-    out.link_status(one.told.link_up);
-    out.add("offset", one.told.offset);
-    out.add("priority", one.told.priority);
+    out.link_status(one.reported.link_up);
+    out.add("offset", one.reported.offset);
+    out.add("priority", one.reported.priority);
 }
 
 void quorum_check_fields(Fields& out, bool ok, const std::string& message) {

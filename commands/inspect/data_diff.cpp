@@ -29,7 +29,7 @@ struct Flags {
 
 // Which nodes are compared.
 struct Scope {
-    Observation look;
+    Observation observation;
     std::string source;
     std::vector<std::string> targets;
     std::optional<migrate::Progress> migration;
@@ -48,9 +48,9 @@ Result<std::string> find_master(const InstanceState& state) {
 
 Result<Scope> replica_scope(Context& context) {
     Scope scope;
-    TRY_ASSIGN(scope.look, observe::roles_of_one(context));
-    const InstanceState& state = scope.look.state();
-    TRY_ASSIGN(const NodeNames wanted, NodeNames::among(scope.look.found, {}, context.globals().nodes));
+    TRY_ASSIGN(scope.observation, observe::roles_of_one(context));
+    const InstanceState& state = scope.observation.state();
+    TRY_ASSIGN(const NodeNames wanted, NodeNames::among(scope.observation.found, {}, context.globals().nodes));
     TRY_ASSIGN(scope.source, find_master(state));
     for (const NodeState& node : state.nodes)
         if (node.name != scope.source && wanted.has(node.name)) scope.targets.push_back(node.name);
@@ -68,15 +68,15 @@ Result<Scope> migration_scope(Context& context, const fleet::OtherSystem& other)
                     "in a migration, the two instances' masters are compared", "leave out --node");
     TRY_ASSIGN(migrate::ProgressLook seen, migrate::look_at_progress(context, other));
     const migrate::Sides sides = seen.progress.sides;
-    return Scope{std::move(seen.look),
+    return Scope{std::move(seen.observation),
                  sides.master(),
                  {sides.stage == migrate::Stage::moved ? sides.source : sides.target},
                  std::move(seen.progress)};
 }
 
-Side side_named(const Observation& look, const std::string& name) {
-    const std::vector<NodeState>& nodes = look.state().nodes;
-    const auto& state = *std::ranges::find(look.state().nodes, name, &NodeState::name);
+Side side_named(const Observation& observation, const std::string& name) {
+    const std::vector<NodeState>& nodes = observation.state().nodes;
+    const auto& state = *std::ranges::find(observation.state().nodes, name, &NodeState::name);
     return {&*std::ranges::find(nodes, name, &fleet::Node::name),
             state.view ? features_of(state.view->server, state.view->version) : Features{}, error_of(state.view)};
 }
@@ -90,7 +90,7 @@ migrate::NextLine migration_repair(const migrate::Progress& progress) {
         return {sides.line("start").with("--replace-all"),
                 "DELETES the new instance's keys, and copies the keys from the old instance"};
     // resync-replica needs both nodes in one instance, and a full resync that the old server can load.
-    if (sides.stage == migrate::Stage::moved && sides.from_hosts && sides.to_instance.empty() && !sides.door &&
+    if (sides.stage == migrate::Stage::moved && sides.from_hosts && sides.to_instance.empty() && !sides.relay_address &&
         redis::can_load({old_side.server, old_side.version}, {new_side.server, new_side.version}) != false)
         return {Hint("resync-replica", sides.source, "--full", "--host", sides.target),
                 "replaces the old instance's data with the new instance's data"};
@@ -161,7 +161,7 @@ output::Table keys_table(const char* title, const std::string& node, const std::
 }
 
 output::Document make_document(const Context& context, const Scope& scope, const std::vector<Comparison>& comparisons) {
-    const InstanceState& state = scope.look.state();
+    const InstanceState& state = scope.observation.state();
     output::Document document("DataDiff", context.kube_context());
     output::Table overview = empty_table("", comparison_fields);
     output::Table next_commands{"", {{"NEXT"}, {"WHY"}}, {}};
@@ -204,9 +204,9 @@ Result<ExitCode> run_diff(Context& context, const Flags& flags) {
     if (scope.migration && scope.migration->sides.stage == migrate::Stage::apart) options.catch_up.reset();
     std::vector<Side> targets;
     targets.reserve(scope.targets.size());
-    for (const std::string& name : scope.targets) targets.push_back(side_named(scope.look, name));
+    for (const std::string& name : scope.targets) targets.push_back(side_named(scope.observation, name));
     const std::vector<Comparison> comparisons =
-        compare_nodes(context, side_named(scope.look, scope.source), targets, options);
+        compare_nodes(context, side_named(scope.observation, scope.source), targets, options);
     output::Document document = make_document(context, scope, comparisons);
     TRY(context.output().print(document));
     return exit_code_of(comparisons);

@@ -52,7 +52,7 @@ class Forwarding {
             const std::optional<ForwardTarget> now = poll_forward_target(context_, options_.interval);
             if (interrupt::count() > 0) break;
             if (now) TRY(go_to(*now, false));
-            for (const Error& error : relay_->take_errors()) TRY(tell("error", 0, error));
+            for (const Error& error : relay_->take_errors()) TRY(report("error", 0, error));
         }
         return ExitCode::ok;
     }
@@ -74,10 +74,10 @@ class Forwarding {
         const auto name = [](const ForwardTarget& target) { return target.node ? target.node->name : ""; };
         const bool news = first || name(lead) != name(lead_) || lead.role != lead_.role || closed > 0;
         lead_ = lead;
-        return news ? tell(lead.node ? "forwarding" : "waiting", closed, {}) : Result<void>{};
+        return news ? report(lead.node ? "forwarding" : "waiting", closed, {}) : Result<void>{};
     }
 
-    Result<void> tell(std::string_view event, size_t closed, const std::optional<Error>& error) {
+    Result<void> report(std::string_view event, size_t closed, const std::optional<Error>& error) {
         const std::string node = lead_.node ? lead_.node->name : std::string();
         if (json_)
             return context_.output().print_line(

@@ -38,15 +38,15 @@ Result<void> take_word(std::string_view flag, const std::string& text, std::stri
     return {};
 }
 
-Result<clients::HaproxyWish> wish_of(const HaproxyGenerateOptions& options) {
-    clients::HaproxyWish wish = options.config;
-    if (wish.write_port == wish.read_port)
+Result<clients::HaproxyWish> request_of(const HaproxyGenerateOptions& options) {
+    clients::HaproxyWish request = options.config;
+    if (request.write_port == request.read_port)
         return fail(ErrorCode::usage, "--write-port and --read-port are the same",
                     "HAProxy cannot tell writes from reads, so each needs its own port",
-                    fmt::format("--write-port {} --read-port {}", wish.write_port, wish.write_port % 65535 + 1));
-    TRY(take_word("--bind", options.bind, wish.bind));
-    TRY(take_word("--cluster-domain", options.cluster_domain, wish.cluster_domain));
-    TRY(take_word("--certificates", options.certificates, wish.certificates));
+                    fmt::format("--write-port {} --read-port {}", request.write_port, request.write_port % 65535 + 1));
+    TRY(take_word("--bind", options.bind, request.bind));
+    TRY(take_word("--cluster-domain", options.cluster_domain, request.cluster_domain));
+    TRY(take_word("--certificates", options.certificates, request.certificates));
     if (!options.password_variable.empty()) {
         const std::string& name = options.password_variable;
         const bool is_name =
@@ -56,12 +56,12 @@ Result<clients::HaproxyWish> wish_of(const HaproxyGenerateOptions& options) {
             return fail(ErrorCode::usage,
                         fmt::format("--password-variable: '{}' is not a valid variable name", printable(name)), {},
                         Hint::again("--password-variable", "REDIS_PASSWORD"));
-        wish.password_variable = name;
+        request.password_variable = name;
     }
-    if (wish.interval < Millis(10) || wish.interval > Millis(60'000))
-        return fail(ErrorCode::usage, fmt::format("--interval: invalid duration '{}ms'", wish.interval.count()),
+    if (request.interval < Millis(10) || request.interval > Millis(60'000))
+        return fail(ErrorCode::usage, fmt::format("--interval: invalid duration '{}ms'", request.interval.count()),
                     "it must be between 10ms and 60s", Hint::again("--interval", "100ms"));
-    return wish;
+    return request;
 }
 
 Result<clients::HaproxyDeployment> deployment_of(const Context& context, const HaproxyGenerateOptions& options) {
@@ -86,13 +86,13 @@ void haproxy_server_fields(Fields& out, const clients::UpstreamNode& node) {
     out.add("address", net::to_string(node.address), "host:port");
 }
 
-void haproxy_config_fields(Fields& out, const clients::Upstream& upstream, const clients::HaproxyWish& wish,
+void haproxy_config_fields(Fields& out, const clients::Upstream& upstream, const clients::HaproxyWish& request,
                            const std::string& text) {
-    const bool holds = upstream.redis.login && upstream.redis.read && wish.with_secrets;
+    const bool holds = upstream.redis.login && upstream.redis.read && request.with_secrets;
     out.instance(upstream.name, upstream.ns);
-    out.add("writePort", wish.write_port, "port for the master");
-    out.add("readPort", wish.read_port, "port for the connected replicas");
-    out.text_or_null("passwordVariable", upstream.redis.login && !holds ? wish.password_variable : "",
+    out.add("writePort", request.write_port, "port for the master");
+    out.add("readPort", request.read_port, "port for the connected replicas");
+    out.text_or_null("passwordVariable", upstream.redis.login && !holds ? request.password_variable : "",
                      "environment variable that HAProxy reads the password from; null if no password is needed");
     out.add("holdsPassword", holds, "whether the text contains the password");
     out.list("servers", haproxy_server_fields, upstream.nodes);
@@ -100,7 +100,7 @@ void haproxy_config_fields(Fields& out, const clients::Upstream& upstream, const
 }
 
 Result<ExitCode> run(Context& context, const HaproxyGenerateOptions& options) {
-    TRY_ASSIGN(const clients::HaproxyWish wish, wish_of(options));
+    TRY_ASSIGN(const clients::HaproxyWish request, request_of(options));
     TRY_ASSIGN(clients::HaproxyDeployment deployment, deployment_of(context, options));
     TRY_ASSIGN(const Observation seen, observe::roles_of_one(context));
     const InstanceState& state = seen.state();
@@ -112,13 +112,13 @@ Result<ExitCode> run(Context& context, const HaproxyGenerateOptions& options) {
     output::Document document("HaproxyConfig", context.kube_context());
     add_node_errors(document, state);
     const std::string pod_services = options.manifests ? clients::name_pods_by_services(state, upstream) : "";
-    clients::HaproxyFile file = clients::generate_haproxy(upstream, wish);
+    clients::HaproxyFile file = clients::generate_haproxy(upstream, request);
     if (options.manifests) {
         for (const NodeState& node : state.nodes)
             if (deployment.password == nullptr) deployment.password = context.password_secret(node);
-        file.text = clients::haproxy_manifests(state, upstream, wish, file.text, deployment) + pod_services;
+        file.text = clients::haproxy_manifests(state, upstream, request, file.text, deployment) + pod_services;
     }
-    document.add_item(fields_of(haproxy_config_fields, upstream, wish, file.text).json);
+    document.add_item(fields_of(haproxy_config_fields, upstream, request, file.text).json);
     for (Finding& finding : file.findings) document.add_finding(std::move(finding));
     for (const clients::UpstreamNode& node : upstream.nodes) document.add_name(clients::haproxy_server_name(node.name));
     document.set_text(std::move(file.text));

@@ -188,7 +188,7 @@ Result<ExitCode> serve(Context& context, const MetricsOptions& options) {
                     "the metrics are always served in Prometheus format", "leave out -o");
     TRY_ASSIGN(const net::HostPort address, address_of(options.serve));
     context.begin_operation("metrics");
-    // What is wrong with the first look is wrong for good.
+    // An error in the first observation is permanent, such as a wrong target.
     TRY(collect(context, options));
     TRY_ASSIGN(const std::unique_ptr<net::HttpServer> server, net::HttpServer::listen(context.loop(), address));
     TRY(context.output().write(

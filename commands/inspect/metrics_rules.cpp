@@ -58,17 +58,18 @@ Json rule(std::string_view alert, const std::string& expression, std::string_vie
 
 Json rules_of(uint64_t max_bytes, Millis max_age) {
     Json rules = Json::array();
-    std::string told;
+    std::string reported;
     for (const Alert& alert : alerts) {
         std::string expression =
             fmt::format("redisctl_finding{{severity=~'{}', code=~'{}'}}", alert.of_severity, alert.codes);
-        if (!told.empty()) expression += unless(told);
+        if (!reported.empty()) expression += unless(reported);
         rules.push_back(rule(alert.name, expression, alert.lasts, alert.severity, alert.summary, "doctor"));
-        told += (told.empty() ? "" : "|") + std::string(alert.codes);
+        reported += (reported.empty() ? "" : "|") + std::string(alert.codes);
     }
-    rules.push_back(rule("RedisCriticalFinding",
-                         fmt::format("redisctl_finding{{severity='critical', code!~'{}'}}", told) + unless(told), "5m",
-                         "critical", "has a critical problem: {{ $labels.code }}", "doctor"));
+    rules.push_back(
+        rule("RedisCriticalFinding",
+             fmt::format("redisctl_finding{{severity='critical', code!~'{}'}}", reported) + unless(reported), "5m",
+             "critical", "has a critical problem: {{ $labels.code }}", "doctor"));
     // A master forgets a dead replica, so no finding may name it. The median ignores backups, which connect as
     // replicas.
     rules.push_back(rule("RedisReplicaMissing",
@@ -76,13 +77,13 @@ Json rules_of(uint64_t max_bytes, Millis max_age) {
                          "floor(quantile_over_time(0.5, max by (namespace, instance) "
                          "(redis_connected_slaves{role='master'})[1d:1m])) "
                          "unless on (namespace, instance) redisctl_finding{code=~'" +
-                             told + "'}",
+                             reported + "'}",
                          "5m", "warning", "has fewer replicas than usual", "doctor"));
     rules.push_back(rule("RedisReplicaLag",
                          fmt::format("max by (namespace, instance) (redis_master_repl_offset{{role='master'}}) - on "
                                      "(namespace, instance) group_right redis_slave_repl_offset > {}",
                                      max_bytes) +
-                             unless(told),
+                             unless(reported),
                          "5m", "warning", "has a lagging replica: {{ $labels.pod }}, {{ $value | humanize1024 }}B",
                          "replica-lag"));
     rules.push_back(rule("RedisBackupTooOld",

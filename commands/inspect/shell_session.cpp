@@ -63,24 +63,24 @@ class Window final : public net::Task {
     void advance() override {
         resize_.drain();
         const std::optional<TerminalSize> size = terminal_size(STDIN_FILENO);
-        if (!size || size == told_) return;
-        told_ = size;
+        if (!size || size == last_size_) return;
+        last_size_ = size;
         exec_.resize(size->columns, size->rows);
     }
 
     net::Loop& loop_;
     kube::PodExec& exec_;
     ResizeSignal resize_;
-    std::optional<TerminalSize> told_;
+    std::optional<TerminalSize> last_size_;
 };
 
 Result<int> relay_streams(net::Loop& loop, kube::PodExec& exec, output::Output& output,
                           const kube::ExecQuestion& question) {
     std::optional<Keyboard> keyboard;
     if (question.input) keyboard.emplace(loop, exec);
-    bool told = !question.input;
+    bool reported = !question.input;
     while (!output.closed()) {
-        const auto news = [&] { return exec.has_output() || exec.ended() || (!told && keyboard->ended()); };
+        const auto news = [&] { return exec.has_output() || exec.ended() || (!reported && keyboard->ended()); };
         if (const Result<void> waited = loop.run(news, Deadline::never()); !waited) {
             Error error = waited.error();
             error.hint = "the command may still be running in the pod";
@@ -90,8 +90,8 @@ Result<int> relay_streams(net::Loop& loop, kube::PodExec& exec, output::Output& 
         if (const std::string text = exec.take_error_output(); !text.empty())
             TRY(output::write_all(output.settings().err_fd, text));
         if (exec.ended()) return exec.result();
-        if (told || !keyboard->ended()) continue;
-        told = true;
+        if (reported || !keyboard->ended()) continue;
+        reported = true;
         // The terminal was closed, so no further input or output is possible.
         if (question.terminal) return fail(ErrorCode::interrupted, "the terminal was closed");
         if (!exec.closes_input())

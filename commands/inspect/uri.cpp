@@ -61,7 +61,7 @@ void client_settings_fields(Fields& out, const clients::Upstream& upstream, cons
             "whether the text contains a password");
 }
 
-Result<void> read_haproxy_flags(const UriOptions& options, clients::SettingsWish& wish) {
+Result<void> read_haproxy_flags(const UriOptions& options, clients::SettingsWish& request) {
     if (options.haproxy.empty()) {
         if (!options.haproxy_tls) return {};
         return fail(ErrorCode::usage, "--haproxy-tls needs --haproxy", {}, "add --haproxy HOST:PORT");
@@ -71,9 +71,9 @@ Result<void> read_haproxy_flags(const UriOptions& options, clients::SettingsWish
                     "with --haproxy, clients connect to HAProxy's address",
                     "omit --outside, and give --haproxy an address that works outside the cluster");
     const clients::HaproxyWish defaults;
-    TRY_ASSIGN(wish.haproxy,
+    TRY_ASSIGN(request.haproxy,
                net::parse_host_port(options.haproxy, options.reads ? defaults.read_port : defaults.write_port));
-    wish.haproxy_tls = options.haproxy_tls;
+    request.haproxy_tls = options.haproxy_tls;
     return {};
 }
 
@@ -87,18 +87,18 @@ Result<void> check_manifest_flags(const Context& context, const UriOptions& opti
 
 Result<ExitCode> run(Context& context, const UriOptions& options) {
     TRY(check_manifest_flags(context, options));
-    clients::SettingsWish wish;
-    if (!options.library.empty()) wish.library = options.library;
-    wish.with_secrets = options.with_secrets;
-    wish.reads = options.reads;
-    if (options.reads && !clients::has_reads(wish.library))
-        return fail(ErrorCode::usage, fmt::format("--reads cannot be used with --library {}", wish.library),
+    clients::SettingsWish request;
+    if (!options.library.empty()) request.library = options.library;
+    request.with_secrets = options.with_secrets;
+    request.reads = options.reads;
+    if (options.reads && !clients::has_reads(request.library))
+        return fail(ErrorCode::usage, fmt::format("--reads cannot be used with --library {}", request.library),
                     "this library writes to Redis, and replicas reject writes",
                     Hint("uri", "--reads", "--library", "redis-py"));
-    if (options.database) wish.database = static_cast<int>(*options.database);
-    TRY(read_haproxy_flags(options, wish));
+    if (options.database) request.database = static_cast<int>(*options.database);
+    TRY(read_haproxy_flags(options, request));
     TRY_ASSIGN(const Observation seen,
-               wish.haproxy ? observe::roles_of_one(context) : observe::roles(context, observe::Extras::routes));
+               request.haproxy ? observe::roles_of_one(context) : observe::roles(context, observe::Extras::routes));
     output::Document document("ClientSettings", context.kube_context());
     std::string all;
     const bool several = seen.instances.size() > 1;
@@ -109,17 +109,17 @@ Result<ExitCode> run(Context& context, const UriOptions& options) {
             if (sentinel.error()) document.add_error({state.full_name(), sentinel.name, *sentinel.error()});
         const clients::Upstream upstream =
             upstream_of(context, seen, i, options.outside ? From::outside : From::inside);
-        clients::Settings settings = clients::client_settings(upstream, wish);
+        clients::Settings settings = clients::client_settings(upstream, request);
         if (options.manifests) {
             const std::string type = options.service_type.empty() ? "LoadBalancer" : options.service_type;
             TRY_ASSIGN(settings.text, clients::per_pod_services(seen.instances[i], type));
             settings.findings.clear();
         }
-        document.add_item(fields_of(client_settings_fields, upstream, wish.library, settings).json);
+        document.add_item(fields_of(client_settings_fields, upstream, request.library, settings).json);
         for (Finding& finding : settings.findings) document.add_finding(std::move(finding));
         for (const std::string& uri : settings.uris) document.add_name(uri);
         // Bare URIs stay bare, so that they can be put into a variable.
-        if (several && wish.library != "uri")
+        if (several && request.library != "uri")
             all += fmt::format("{}-- {} --\n", all.empty() ? "" : "\n", state.full_name());
         all += settings.text;
     }

@@ -48,36 +48,37 @@ Result<std::string> text_for_client(const std::string& file, std::string_view fl
     return text;
 }
 
-Result<ReachWish> wish_of(Context& context, const Observation& seen, const ReachOptions& options) {
+Result<ReachRequest> request_of(Context& context, const Observation& seen, const ReachOptions& options) {
     const InstanceState& state = seen.state();
     const clients::Upstream upstream = upstream_of(context, seen, 0);
     const clients::Access access = clients::client_settings(upstream, {}).access;
-    ReachWish wish;
-    wish.ns = options.from.empty() ? state.ns : options.from;
-    wish.image = options.image.empty() ? image_of(state) : options.image;
-    wish.in_other_namespace = wish.ns != state.ns;
+    ReachRequest request;
+    request.ns = options.from.empty() ? state.ns : options.from;
+    request.image = options.image.empty() ? image_of(state) : options.image;
+    request.in_other_namespace = request.ns != state.ns;
     if (const kube::Pod* pod = state.nodes.empty() ? nullptr : pod_of(state, state.nodes.front()))
-        wish.model = kube::read_model_pod(*context.client(), *pod, container_of(*pod, state.nodes.front()));
-    wish.labels = options.labels;
-    wish.targets = clients::reach_targets(access);
-    wish.master_name = access.master_name;
-    wish.user = access.user;
-    wish.tls = access.tls;
-    wish.sentinel_tls = access.sentinel_tls;
-    if (upstream.redis.login && upstream.redis.read) wish.password = upstream.redis.login->password;
-    if (upstream.sentinel.login && upstream.sentinel.read) wish.sentinel_password = upstream.sentinel.login->password;
-    if (wish.targets.empty())
+        request.model = kube::read_model_pod(*context.client(), *pod, container_of(*pod, state.nodes.front()));
+    request.labels = options.labels;
+    request.targets = clients::reach_targets(access);
+    request.master_name = access.master_name;
+    request.user = access.user;
+    request.tls = access.tls;
+    request.sentinel_tls = access.sentinel_tls;
+    if (upstream.redis.login && upstream.redis.read) request.password = upstream.redis.login->password;
+    if (upstream.sentinel.login && upstream.sentinel.read)
+        request.sentinel_password = upstream.sentinel.login->password;
+    if (request.targets.empty())
         return fail(ErrorCode::not_found, fmt::format("{} has no address that clients could use", state.full_name()),
                     "no Service or node address routes to the master", Hint("uri"));
     if (access.client_certificate) {
-        TRY_ASSIGN(wish.certificate, text_for_client(context.globals().cert, "--cert"));
+        TRY_ASSIGN(request.certificate, text_for_client(context.globals().cert, "--cert"));
         TRY_ASSIGN(std::string key, text_for_client(context.globals().key, "--key"));
-        wish.certificate_key = Secret(std::move(key));
+        request.certificate_key = Secret(std::move(key));
     }
-    if (wish.image.empty())
+    if (request.image.empty())
         return fail(ErrorCode::not_found, "cannot find an image with redis-cli", "no Redis pod was found",
                     Hint::again("--image", "redis:7"));
-    return wish;
+    return request;
 }
 
 using ReachAttempt = std::pair<clients::ReachTarget, clients::Reached>;
@@ -111,13 +112,13 @@ Result<ExitCode> run(Context& context, const ReachOptions& options) {
     context.begin_operation("reach");
     TRY_ASSIGN(const Observation seen, observe::roles_of_one(context));
     const InstanceState& state = seen.state();
-    TRY_ASSIGN(const ReachWish wish, wish_of(context, seen, options));
-    TRY_ASSIGN(const std::vector<std::string> said, ask_from(context, wish, Deadline::after(options.wait)));
+    TRY_ASSIGN(const ReachRequest request, request_of(context, seen, options));
+    TRY_ASSIGN(const std::vector<std::string> said, ask_from(context, request, Deadline::after(options.wait)));
 
     output::Document document("Reach", context.kube_context());
     std::vector<ReachAttempt> attempts;
-    for (size_t i = 0; i < wish.targets.size(); i++) {
-        const clients::ReachTarget& target = wish.targets[i];
+    for (size_t i = 0; i < request.targets.size(); i++) {
+        const clients::ReachTarget& target = request.targets[i];
         const clients::Reached reached = clients::judge_reach(target, said[i]);
         const std::string address = net::to_string(target.address);
         attempts.emplace_back(target, reached);
@@ -125,12 +126,12 @@ Result<ExitCode> run(Context& context, const ReachOptions& options) {
         if (!reached.failed.empty())
             document.add_finding(
                 {"CLIENTS_CANNOT_REACH", Severity::critical, state.full_name(), "",
-                 fmt::format("clients in namespace {} cannot reach {}: {}", wish.ns, address, reached.says),
+                 fmt::format("clients in namespace {} cannot reach {}: {}", request.ns, address, reached.says),
                  reached.hint});
     }
-    document.add_item(fields_of(reach_fields, state, wish.ns, attempts).json);
+    document.add_item(fields_of(reach_fields, state, request.ns, attempts).json);
     document.add_table(
-        tabulate(fmt::format("{} from namespace {}", state.full_name(), wish.ns), reach_attempt_fields, attempts));
+        tabulate(fmt::format("{} from namespace {}", state.full_name(), request.ns), reach_attempt_fields, attempts));
     return print_judged(context, document, seen);
 }
 

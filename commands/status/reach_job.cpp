@@ -60,33 +60,33 @@ json from_secret(const char* variable, const std::string& secret, const char* ke
     return {{"name", variable}, {"valueFrom", {{"secretKeyRef", {{"name", secret}, {"key", key}}}}}};
 }
 
-json job_of(const ReachWish& wish, const std::string& name, const std::string& operation, Deadline deadline) {
+json job_of(const ReachRequest& request, const std::string& name, const std::string& operation, Deadline deadline) {
     // Verifying the certificate needs its CA; this probe only checks that the server speaks TLS.
     const auto tls = [&](bool wanted) { return wanted ? "--tls --insecure" : ""; };
     kube::HelperJob job{name, "reach", operation};
-    for (const std::string& label : wish.labels)
+    for (const std::string& label : request.labels)
         job.labels[label.substr(0, label.find('='))] = label.substr(label.find('=') + 1);
     job.seconds = std::chrono::duration_cast<std::chrono::seconds>(deadline.left()).count() + 1;
     job.gone_after_seconds = job_gone_after_seconds;
-    job.model = wish.model;
-    job.in_other_namespace = wish.in_other_namespace;
+    job.model = request.model;
+    job.in_other_namespace = request.in_other_namespace;
     json command = json::array({"sh", "-c", script, "sh"});
-    for (const clients::ReachTarget& target : wish.targets)
+    for (const clients::ReachTarget& target : request.targets)
         for (const std::string& word :
              {std::string(target.use), target.address.host, std::to_string(target.address.port)})
             command.push_back(word);
-    const std::string of_redis = tls(wish.tls) + (wish.user.empty() ? std::string() : " --user " + wish.user);
+    const std::string of_redis = tls(request.tls) + (request.user.empty() ? std::string() : " --user " + request.user);
     json env = json::array({{{"name", "REDIS_TLS"}, {"value", of_redis}},
-                            {{"name", "SENTINEL_TLS"}, {"value", tls(wish.sentinel_tls)}},
-                            {{"name", "MASTER_NAME"}, {"value", wish.master_name}}});
-    if (!wish.password.empty()) env.push_back(from_secret("REDIS_PASSWORD", name, "redis"));
-    if (!wish.sentinel_password.empty()) env.push_back(from_secret("SENTINEL_PASSWORD", name, "sentinel"));
-    if (!wish.certificate.empty()) {
+                            {{"name", "SENTINEL_TLS"}, {"value", tls(request.sentinel_tls)}},
+                            {{"name", "MASTER_NAME"}, {"value", request.master_name}}});
+    if (!request.password.empty()) env.push_back(from_secret("REDIS_PASSWORD", name, "redis"));
+    if (!request.sentinel_password.empty()) env.push_back(from_secret("SENTINEL_PASSWORD", name, "sentinel"));
+    if (!request.certificate.empty()) {
         env.push_back(from_secret("CERTIFICATE", name, "certificate"));
         env.push_back(from_secret("CERTIFICATE_KEY", name, "certificate-key"));
     }
     return kube::helper_job(job, {{"name", "client"},
-                                  {"image", wish.image},
+                                  {"image", request.image},
                                   {"command", std::move(command)},
                                   {"env", std::move(env)},
                                   {"terminationMessagePolicy", "FallbackToLogsOnError"}});
@@ -126,8 +126,11 @@ PodAnswer read_pods(const std::string& body) {
 
 class ReachJob {
   public:
-    ReachJob(Context& context, const ReachWish& wish)
-        : context_(context), wish_(wish), operation_(changes::new_operation()), name_("redisctl-reach-" + operation_) {}
+    ReachJob(Context& context, const ReachRequest& request)
+        : context_(context),
+          request_(request),
+          operation_(changes::new_operation()),
+          name_("redisctl-reach-" + operation_) {}
     ~ReachJob() { remove(); }
     ReachJob(const ReachJob&) = delete;
     ReachJob& operator=(const ReachJob&) = delete;
@@ -137,38 +140,38 @@ class ReachJob {
         const Deadline until = Deadline::after(job_round);
         begun_ = true;
         TRY_ASSIGN(const std::string made,
-                   kube::create_object(client, jobs, wish_.ns, name_, job_of(wish_, name_, operation_, deadline).dump(),
-                                       until));
+                   kube::create_object(client, jobs, request_.ns, name_,
+                                       job_of(request_, name_, operation_, deadline).dump(), until));
         TRY_ASSIGN(const kube::Meta meta, kube::parse_meta(made));
         uid_ = meta.uid;
-        if (wish_.password.empty() && wish_.sentinel_password.empty() && wish_.certificate.empty()) return {};
+        if (request_.password.empty() && request_.sentinel_password.empty() && request_.certificate.empty()) return {};
         // Create the Secret after the Job that owns it: the pod waits for the Secret, which never outlives the Job.
         const json secret{
             {"apiVersion", "v1"},
             {"kind", "Secret"},
             {"metadata", {{"name", name_}, {"ownerReferences", json::array({kube::owned_by_job(name_, uid_)})}}},
             {"stringData",
-             {{"redis", wish_.password.reveal()},
-              {"sentinel", wish_.sentinel_password.reveal()},
-              {"certificate", wish_.certificate},
-              {"certificate-key", wish_.certificate_key.reveal()}}}};
-        TRY(kube::create_object(client, kube::resource::secrets, wish_.ns, name_, secret.dump(), until));
+             {{"redis", request_.password.reveal()},
+              {"sentinel", request_.sentinel_password.reveal()},
+              {"certificate", request_.certificate},
+              {"certificate-key", request_.certificate_key.reveal()}}}};
+        TRY(kube::create_object(client, kube::resource::secrets, request_.ns, name_, secret.dump(), until));
         return {};
     }
 
     Result<std::vector<std::string>> wait(Deadline deadline) {
         const kube::Resource& pods = kube::resource::pods;
         const std::string path =
-            kube::path_of(pods, wish_.ns, "") + "?labelSelector=redisctl.io%2Foperation%3D" + operation_;
+            kube::path_of(pods, request_.ns, "") + "?labelSelector=redisctl.io%2Foperation%3D" + operation_;
         for (;;) {
             TRY_ASSIGN(const std::string body,
-                       kube::ask(*context_.client(), {kube::access_to("list", pods, wish_.ns, ""), path},
+                       kube::ask(*context_.client(), {kube::access_to("list", pods, request_.ns, ""), path},
                                  Deadline::after(job_round)));
             const PodAnswer answer = read_pods(body);
             if (answer.ended) return lines_of(answer);
             if (deadline.passed())
                 return fail(Error{ErrorCode::timeout,
-                                  fmt::format("the test client in namespace {} timed out", wish_.ns),
+                                  fmt::format("the test client in namespace {} timed out", request_.ns),
                                   printable(answer.message),
                                   "wait longer with --wait 5m, or try another image: --image redis:7", "NOT_STARTED"});
             context_.messages().progress(answer.message.empty() ? "the client is connecting"
@@ -181,9 +184,9 @@ class ReachJob {
     Result<std::vector<std::string>> lines_of(const PodAnswer& answer) const {
         std::vector<std::string> lines;
         for (const std::string_view line : split(answer.message, '\n')) lines.emplace_back(trim(line));
-        lines.resize(wish_.targets.size());
+        lines.resize(request_.targets.size());
         if (answer.exit_code == 0) return lines;
-        return fail(ErrorCode::server, fmt::format("the test client in namespace {} failed", wish_.ns),
+        return fail(ErrorCode::server, fmt::format("the test client in namespace {} failed", request_.ns),
                     fmt::format("exit code {}: {}", answer.exit_code, printable(answer.message)),
                     Hint::again("--image", "redis:7"));
     }
@@ -191,27 +194,27 @@ class ReachJob {
     void remove() {
         if (!begun_) return;
         context_.messages().progress({});
-        const interrupt::Patience patience(3);
+        const interrupt::Patience until_third_signal(3);
         std::string uid = uid_;
         // The Job may have been created even though the response was lost.
         if (uid.empty()) {
             const auto found =
                 kube::ask(*context_.client(),
-                          {kube::access_to("get", jobs, wish_.ns, name_), kube::path_of(jobs, wish_.ns, name_)},
+                          {kube::access_to("get", jobs, request_.ns, name_), kube::path_of(jobs, request_.ns, name_)},
                           Deadline::after(job_removed_in));
             if (const auto meta = found ? kube::parse_meta(*found) : Result<kube::Meta>(fail(found.error())))
                 uid = meta->uid;
         }
         if (uid.empty()) return;
         const Result<void> deleted =
-            kube::delete_object(*context_.client(), jobs, wish_.ns, name_, uid, Deadline::after(job_removed_in));
+            kube::delete_object(*context_.client(), jobs, request_.ns, name_, uid, Deadline::after(job_removed_in));
         if (deleted || deleted.error().code == ErrorCode::not_found) return;
         context_.messages().note(fmt::format("Job {} could not be removed ({}); Kubernetes removes it within minutes",
                                              name_, deleted.error().message));
     }
 
     Context& context_;
-    const ReachWish& wish_;
+    const ReachRequest& request_;
     const std::string operation_, name_;
     std::string uid_;
     bool begun_ = false;
@@ -219,8 +222,8 @@ class ReachJob {
 
 }  // namespace
 
-Result<std::vector<std::string>> ask_from(Context& context, const ReachWish& wish, Deadline deadline) {
-    ReachJob job(context, wish);
+Result<std::vector<std::string>> ask_from(Context& context, const ReachRequest& request, Deadline deadline) {
+    ReachJob job(context, request);
     TRY(job.make(deadline));
     return job.wait(deadline);
 }

@@ -14,7 +14,7 @@
 
 namespace redisctl {
 
-struct ReachWish {
+struct ReachRequest {
     std::string ns, image;
     kube::ModelPod model;
     bool in_other_namespace = false;  // the Job runs outside the instance's namespace
@@ -29,6 +29,6 @@ struct ReachWish {
 
 // Returns redis-cli's output for each target, in order. Deletes what it created, even after Ctrl-C. Errors: API errors;
 // timeout, with the reason why the pod did not start; interrupted.
-Result<std::vector<std::string>> ask_from(Context& context, const ReachWish& wish, Deadline deadline);
+Result<std::vector<std::string>> ask_from(Context& context, const ReachRequest& request, Deadline deadline);
 
 }  // namespace redisctl

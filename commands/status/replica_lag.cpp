@@ -63,7 +63,7 @@ void instance_lag_fields(Fields& out, const InstanceState& state, const Limits& 
 }
 
 Finding over_limit(const InstanceState& state, const NodeState& node, const Limits& limits) {
-    const auto told = [](const std::optional<int64_t>& lag, const char* unit) {
+    const auto reported = [](const std::optional<int64_t>& lag, const char* unit) {
         return lag ? fmt::format("{} {}", *lag, unit) : fmt::format("unknown {}", unit);
     };
     std::string asked;
@@ -75,7 +75,7 @@ Finding over_limit(const InstanceState& state, const NodeState& node, const Limi
             state.full_name(),
             node.name,
             fmt::format("{} is lagging (offset lag: {}, time lag: {}); the limit is {}", node.name,
-                        told(node.lag_bytes, "bytes"), told(node.lag_seconds, "s"), asked),
+                        reported(node.lag_bytes, "bytes"), reported(node.lag_seconds, "s"), asked),
             Hint("info", "replication", "--node", node.name)};
 }
 

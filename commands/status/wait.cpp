@@ -94,7 +94,7 @@ std::string missing(const WaitCondition& condition, const InstanceState& state) 
 }
 
 struct SeenState {
-    Result<Observation> look = fail(ErrorCode::timeout, "the instance state could not be read");
+    Result<Observation> observation = fail(ErrorCode::timeout, "the instance state could not be read");
     std::vector<std::string> missing;  // a sentence each; empty: all conditions hold
 };
 
@@ -141,16 +141,17 @@ class WaitingFor {
         while (true) {
             SeenState now{observe::roles(context_), {}};
             if (interrupt::count() > 0) return fail(ErrorCode::interrupted, "interrupted while waiting");
-            if (!now.look && (!context_.wired() || !may_pass(now.look.error()))) return fail(now.look.error());
+            if (!now.observation && (!context_.wired() || !may_pass(now.observation.error())))
+                return fail(now.observation.error());
             TRY(judge(now));
             // A password does not appear by waiting.
-            if (now.look && shown(count_answers(*now.look)) == ExitCode::not_permitted)
+            if (now.observation && shown(count_answers(*now.observation)) == ExitCode::not_permitted)
                 return say(now, ExitCode::not_permitted);
             // An observation that was cut short is less complete than the previous one.
             if (!last || !end.passed() || now.missing.empty()) last = std::move(now);
             if (last->missing.empty()) return say(*last, ExitCode::ok);
             if (end.passed()) return report_timeout(*last);
-            tell(last->missing);
+            report(last->missing);
             // The next poll reports a Ctrl-C.
             (void)context_.loop().pause(Deadline::after(options_.interval).earlier(end));
         }
@@ -170,11 +171,11 @@ class WaitingFor {
 
     // Errors: a master is asked for, and there are several systems.
     Result<void> judge(SeenState& seen) const {
-        if (!seen.look) {
-            seen.missing.push_back(seen.look.error().message);
+        if (!seen.observation) {
+            seen.missing.push_back(seen.observation.error().message);
             return {};
         }
-        const std::vector<InstanceState>& states = seen.look->instances;
+        const std::vector<InstanceState>& states = seen.observation->instances;
         for (const WaitCondition& condition : conditions_) {
             if (condition.kind == WaitCondition::Kind::master && states.size() > 1)
                 return fail(ErrorCode::not_found,
@@ -191,26 +192,26 @@ class WaitingFor {
     // An interrupted change would refuse the commands in the other findings' hints, so its own hint comes first.
     Result<ExitCode> report_timeout(SeenState& seen) {
         const bool has_open_change = !changes::read_unfinished_journals(context_.environment()).empty();
-        if (seen.look && has_open_change) observe::add_left_changes(context_, *seen.look);
+        if (seen.observation && has_open_change) observe::add_left_changes(context_, *seen.observation);
         return say(seen, ExitCode::unreachable);
     }
 
     // Only what is new.
-    void tell(const std::vector<std::string>& missing) {
+    void report(const std::vector<std::string>& missing) {
         const std::string now = fmt::format("{}", fmt::join(missing, "; "));
-        if (now != told_) context_.output().note("waiting: " + printable(now));
-        told_ = now;
+        if (now != last_reported_) context_.output().note("waiting: " + printable(now));
+        last_reported_ = now;
     }
 
     Result<ExitCode> say(const SeenState& seen, ExitCode code) {
         output::Document document("Wait", context_.kube_context());
-        if (seen.look) {
-            document = begin_document("Wait", context_, *seen.look);
-            for (const InstanceState& state : seen.look->instances) {
+        if (seen.observation) {
+            document = begin_document("Wait", context_, *seen.observation);
+            for (const InstanceState& state : seen.observation->instances) {
                 document.add_item(fields_of(wait_fields, state, conditions_).json);
                 document.add_name(state.full_name());
             }
-            document.add_table(table_of(seen.look->instances));
+            document.add_table(table_of(seen.observation->instances));
         }
         if (code == ExitCode::unreachable)
             document.add_error({"", "",
@@ -234,7 +235,7 @@ class WaitingFor {
     Context& context_;
     const WaitOptions& options_;
     std::vector<WaitCondition> conditions_;
-    std::string told_;
+    std::string last_reported_;
 };
 
 }  // namespace

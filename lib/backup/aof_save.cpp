@@ -87,7 +87,7 @@ class AofSaving {
         return of_master ? Result<void>(fail(*of_master)) : Result<void>{};
     }
 
-    // The offset of the master, or, where that does not tell, of the node that is followed: then why stands beside it.
+    // The master's offset. If the master does not report it: the source node's offset, with the reason.
     Result<int64_t> written_by_now(std::optional<Error>& of_master) {
         auto offset = offset_of(master_);
         if (offset || &master_ == source_.node || offset.error().code == ErrorCode::interrupted) return offset;

@@ -193,9 +193,9 @@ Result<SnapshotPlan> plan_snapshot(Context& context, const std::vector<std::stri
     return plan;
 }
 
-Result<SnapshotMade> make_snapshot(Context& context, SnapshotPlan& plan, Millis patience) {
+Result<SnapshotMade> make_snapshot(Context& context, SnapshotPlan& plan, Millis timeout) {
     SnapshotMade made;
-    TRY_ASSIGN(made.on_disk, bring_to_disk(context, *plan.source.node, plan.disk, Deadline::after(patience)));
+    TRY_ASSIGN(made.on_disk, bring_to_disk(context, *plan.source.node, plan.disk, Deadline::after(timeout)));
     // Read the current replication offset, which is at or after the one on disk.
     TRY_ASSIGN(const NodeDisk now, ask_disk(context, *plan.source.node));
     if (now.view.run_id != plan.disk.view.run_id)
@@ -205,7 +205,7 @@ Result<SnapshotMade> make_snapshot(Context& context, SnapshotPlan& plan, Millis 
     const TimePoint begin = SteadyClock::now();
     TRY_ASSIGN(made.snapshot, create(context, plan, made.on_disk));
     // The snapshot exists now. Ctrl-C only ends the wait, and the remaining snapshot is reported.
-    if (const auto ready = wait_until_ready(context, made.snapshot, Deadline::after(patience)); !ready)
+    if (const auto ready = wait_until_ready(context, made.snapshot, Deadline::after(timeout)); !ready)
         made.error = ready.error();
     context.messages().progress({});
     made.took_ms = std::chrono::duration_cast<Millis>(SteadyClock::now() - begin).count();

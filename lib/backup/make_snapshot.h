@@ -51,8 +51,8 @@ SnapshotNote note_for(const SnapshotPlan& plan, const OnDisk& on_disk);
 Result<SnapshotPlan> plan_snapshot(Context& context, const std::vector<std::string>& node,
                                    const std::string& snapshot_class);
 
-// `patience`: the timeout for the save, and again for the snapshot to become ready. An error means that no snapshot was
+// `timeout`: the timeout for the save, and again for the snapshot to become ready. An error means that no snapshot was
 // created.
-Result<SnapshotMade> make_snapshot(Context& context, SnapshotPlan& plan, Millis patience);
+Result<SnapshotMade> make_snapshot(Context& context, SnapshotPlan& plan, Millis timeout);
 
 }  // namespace redisctl

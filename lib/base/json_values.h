@@ -16,7 +16,7 @@ namespace redisctl {
 
 using Json = nlohmann::ordered_json;
 
-// Empty is missing.
+// An empty string becomes null.
 inline Json text_or_null(std::string_view value) {
     return value.empty() ? Json(nullptr) : Json(value);
 }

@@ -194,10 +194,10 @@ class Judge {
     void handshakes() {
         for (const HaproxyServer& server : backend_.servers) {
             // `inter` is also the timeout of each TLS handshake.
-            const Millis patience = server.until_down() + (server.fall - 1) * server.inter;
-            if (!server.check || !checked_by_tls(server) || patience >= kSlow) continue;
+            const Millis timeout = server.until_down() + (server.fall - 1) * server.inter;
+            if (!server.check || !checked_by_tls(server) || timeout >= kSlow) continue;
             add("HAPROXY_TLS_TIMEOUT", Severity::warning, server.line,
-                fmt::format("{} marks a server as down if the server is busy for {}", title(), seconds(patience)),
+                fmt::format("{} marks a server as down if the server is busy for {}", title(), seconds(timeout)),
                 "the TLS handshake of a check must finish within the check interval (`inter`), regardless of `timeout "
                 "check`",
                 good_timing(server));

@@ -174,9 +174,10 @@ std::string told_inside(const InstanceState& state) {
     for (const SentinelState& sentinel : state.sentinels)
         for (const NodeState& node : state.nodes) {
             if (!sentinel.master || node.name != sentinel.master_node) continue;
-            const net::HostPort told{sentinel.master->host,
-                                     static_cast<uint16_t>(sentinel.master->port.value_or(node.address.port))};
-            if (!clients::works_outside(told, node, clients::ways_to_node(node, state))) return net::to_string(told);
+            const net::HostPort reported{sentinel.master->host,
+                                         static_cast<uint16_t>(sentinel.master->port.value_or(node.address.port))};
+            if (!clients::works_outside(reported, node, clients::ways_to_node(node, state)))
+                return net::to_string(reported);
         }
     return {};
 }
@@ -195,8 +196,8 @@ void go_outside(std::vector<clients::UpstreamNode>& upstream, const auto& nodes,
 
 }  // namespace
 
-clients::Upstream upstream_of(Context& context, const Observation& look, size_t i, From from) {
-    const InstanceState& state = look.instances[i];
+clients::Upstream upstream_of(Context& context, const Observation& observation, size_t i, From from) {
+    const InstanceState& state = observation.instances[i];
     const Globals& globals = context.globals();
     clients::Upstream out;
     out.name = state.name;

@@ -13,8 +13,8 @@ namespace redisctl {
 // Whether the clients run inside or outside the cluster. Irrelevant without Kubernetes.
 enum class From { inside, outside };
 
-// Describes the i-th instance of `look`. The result contains passwords; print them only with --with-secrets.
-clients::Upstream upstream_of(Context& context, const Observation& look, size_t i, From from = From::inside);
+// Describes the i-th instance of `observation`. The result contains passwords; print them only with --with-secrets.
+clients::Upstream upstream_of(Context& context, const Observation& observation, size_t i, From from = From::inside);
 
 // Asks the nodes about their users, and about the commands that the checks of these backends send.
 void add_server_rules(Context& context, const InstanceState& state,

@@ -53,12 +53,12 @@ std::vector<net::HostPort> ways_to_node(const fleet::Node& node, const InstanceS
     return ways;
 }
 
-bool works_outside(const net::HostPort& told, const fleet::Node& node, const std::vector<net::HostPort>& ways) {
-    if (std::ranges::find(ways, told) != ways.end()) return true;
-    const bool is_name = std::ranges::any_of(told.host, [](unsigned char c) { return std::isalpha(c) != 0; }) &&
-                         told.host.find(':') == std::string::npos;
-    if (!is_name || told.host.find('.') == std::string::npos) return false;
-    return told.host.find(".svc") == std::string::npos && !node.dns_name.starts_with(told.host);
+bool works_outside(const net::HostPort& reported, const fleet::Node& node, const std::vector<net::HostPort>& ways) {
+    if (std::ranges::find(ways, reported) != ways.end()) return true;
+    const bool is_name = std::ranges::any_of(reported.host, [](unsigned char c) { return std::isalpha(c) != 0; }) &&
+                         reported.host.find(':') == std::string::npos;
+    if (!is_name || reported.host.find('.') == std::string::npos) return false;
+    return reported.host.find(".svc") == std::string::npos && !node.dns_name.starts_with(reported.host);
 }
 
 }  // namespace redisctl::clients

@@ -17,8 +17,8 @@ std::vector<net::HostPort> ways_into(const kube::Service& service, uint16_t port
 // The external addresses of one pod's Redis or Sentinel port, from the Services that route only to that pod.
 std::vector<net::HostPort> ways_to_node(const fleet::Node& node, const InstanceState& state);
 
-// Whether an external client reaches the node at `told`, the address that Redis or a Sentinel reports. A name outside
-// the cluster's DNS cannot be verified, and is assumed to work.
-bool works_outside(const net::HostPort& told, const fleet::Node& node, const std::vector<net::HostPort>& ways);
+// Whether an external client reaches the node at `reported`, the address that Redis or a Sentinel reports. A name
+// outside the cluster's DNS cannot be verified, and is assumed to work.
+bool works_outside(const net::HostPort& reported, const fleet::Node& node, const std::vector<net::HostPort>& ways);
 
 }  // namespace redisctl::clients

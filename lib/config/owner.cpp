@@ -31,7 +31,8 @@ std::string patch_of(const InstanceState& state, const std::string& failover, st
     return Hint::kubectl("patch redisfailover", failover, "-n", state.ns, "--type", "merge", "-p", patch.dump());
 }
 
-Result<kube::FailoverWishes> wishes_of(kube::Client& client, const std::string& ns, const std::string& failover) {
+Result<kube::FailoverWishes> read_operator_spec(kube::Client& client, const std::string& ns,
+                                                const std::string& failover) {
     return kube::read_now(client, Deadline::after(owner_read_in), kube::read_failover_wishes, ns, failover);
 }
 
@@ -40,13 +41,13 @@ Result<std::vector<std::string>> operator_notes(Context& context, const Instance
     const std::string name = observe::failover_name(state);
     std::vector<std::string> notes;
     if (name.empty() || context.client() == nullptr) return notes;
-    const Result<kube::FailoverWishes> wishes = wishes_of(*context.client(), state.ns, name);
-    if (!wishes && wishes.error().code == ErrorCode::interrupted) return fail(wishes.error());
-    if (!wishes)
+    const Result<kube::FailoverWishes> spec = read_operator_spec(*context.client(), state.ns, name);
+    if (!spec && spec.error().code == ErrorCode::interrupted) return fail(spec.error());
+    if (!spec)
         return std::vector{fmt::format("cannot check whether the operator will revert the change within 30 s: {}",
-                                       wishes.error().message)};
+                                       spec.error().message)};
     size_t reset = 0;
-    for (const std::string& line : wishes->redis_config) {
+    for (const std::string& line : spec->redis_config) {
         if (!settings.contains(name_in(line))) continue;
         notes.push_back(fmt::format("the operator resets {} within 30 s", name_in(line)));
         reset++;
@@ -57,7 +58,7 @@ Result<std::vector<std::string>> operator_notes(Context& context, const Instance
     // Passwords belong in a Secret, never in a command line.
     std::erase_if(settings, [](const auto& setting) { return redis::is_secret_parameter(setting.first); });
     if (!settings.empty())
-        notes.push_back(fmt::format("to keep the change: {}", patch_of(state, name, wishes->redis_config, settings)));
+        notes.push_back(fmt::format("to keep the change: {}", patch_of(state, name, spec->redis_config, settings)));
     return notes;
 }
 
@@ -66,13 +67,13 @@ Result<std::vector<std::string>> operator_notes(Context& context, const Instance
 std::string operator_patch(Context& context, const InstanceState& state, const SettingValues& settings) {
     const std::string name = observe::failover_name(state);
     if (name.empty() || context.client() == nullptr) return {};
-    const Result<kube::FailoverWishes> wishes = wishes_of(*context.client(), state.ns, name);
-    return wishes ? patch_of(state, name, wishes->redis_config, settings) : std::string();
+    const Result<kube::FailoverWishes> spec = read_operator_spec(*context.client(), state.ns, name);
+    return spec ? patch_of(state, name, spec->redis_config, settings) : std::string();
 }
 
-Result<std::vector<std::string>> lasting_of(Context& context, const Observation& look, const SettingValues& settings,
-                                            bool rewrite) {
-    const InstanceState& state = look.state();
+Result<std::vector<std::string>> lasting_of(Context& context, const Observation& observation,
+                                            const SettingValues& settings, bool rewrite) {
+    const InstanceState& state = observation.state();
     TRY_ASSIGN(std::vector<std::string> notes, operator_notes(context, state, settings));
     if (!notes.empty()) return notes;
     if (context.client() != nullptr)

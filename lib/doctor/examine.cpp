@@ -36,13 +36,13 @@ Surroundings look_around(Context& context, const InstanceState& state) {
     for (const kube::Pod* pod : state.pods)
         readings.emplace(pod->meta.name, kube::read_pod_condition(client, pod->meta.ns, pod->meta.name, deadline));
     const auto policies = kube::list_network_policies(client, state.ns);
-    std::optional<kube::Reading<kube::FailoverWishes>> wishes;
+    std::optional<kube::Reading<kube::FailoverWishes>> spec;
     if (const std::string name = observe::failover_name(state); !name.empty() && state.traits().has_operator())
-        wishes = kube::read_failover_wishes(client, state.ns, name, deadline);
+        spec = kube::read_failover_wishes(client, state.ns, name, deadline);
     for (auto& [name, reading] : readings) around.pods.emplace(name, kube::await(client, reading, deadline));
     around.policies = kube::await(client, *policies, deadline);
-    if (wishes)
-        if (auto read = kube::await(client, *wishes, deadline)) around.wishes = std::move(*read);
+    if (spec)
+        if (auto read = kube::await(client, *spec, deadline)) around.wishes = std::move(*read);
     return around;
 }
 
@@ -58,7 +58,7 @@ std::vector<std::string> open_nodes(Context& context, const InstanceState& state
     return open;
 }
 
-// Two looks may see the same thing.
+// Several rules may report the same finding.
 void add_new(std::vector<Finding>& all, std::vector<Finding> more) {
     const std::vector<Finding> known = all;
     for (Finding& one : more)

@@ -14,10 +14,10 @@ constexpr Millis between_requests{10}, between_tries{10};
 
 }  // namespace
 
-Client::Client(Context& context, const Whereabouts& whereabouts, Way way, Does does, std::string prefix)
-    : context_(context), whereabouts_(whereabouts), way_(std::move(way)), does_(does), prefix_(std::move(prefix)) {
+Client::Client(Context& context, const AddressTracker& tracker, Way way, Does does, std::string prefix)
+    : context_(context), tracker_(tracker), way_(std::move(way)), does_(does), prefix_(std::move(prefix)) {
     if (way_.fixed) return;
-    for (const fleet::Node& sentinel : whereabouts.sentinels())
+    for (const fleet::Node& sentinel : tracker.sentinels())
         sentinels_.emplace_back(context, sentinel,
                                 redis::Request{"SENTINEL", "GET-MASTER-ADDR-BY-NAME", way_.master_name}, between_tries);
     named_.resize(sentinels_.size());
@@ -80,7 +80,7 @@ void Client::look_for_master(TimePoint now) {
         if (!*reply || (*reply)->elements.size() != 2) continue;
         const std::string& host = (*reply)->elements[0].text;
         const int64_t port = parse_int((*reply)->elements[1].text).value_or(0);
-        named_[i] = whereabouts_.way_to({host, static_cast<uint16_t>(port)}, sentinels_[i].node());
+        named_[i] = tracker_.node_at({host, static_cast<uint16_t>(port)}, sentinels_[i].node());
     }
     for (const std::optional<fleet::Node>& place : named_)
         if (place) try_at(*place, now);

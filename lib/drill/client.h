@@ -4,9 +4,9 @@
 #pragma once
 
 #include "base/time.h"
+#include "drill/address_tracker.h"
 #include "drill/exchange.h"
 #include "drill/verdict.h"
-#include "drill/whereabouts.h"
 #include "fleet/node.h"
 #include "session/context.h"
 
@@ -32,8 +32,8 @@ class Client {
   public:
     enum class Does { writes, reads };
 
-    // `context`, `whereabouts` and the fixed node must outlive the client. Its keys are PREFIX:NUMBER.
-    Client(Context& context, const Whereabouts& whereabouts, Way way, Does does, std::string prefix);
+    // `context`, `tracker` and the fixed node must outlive the client. Its keys are PREFIX:NUMBER.
+    Client(Context& context, const AddressTracker& tracker, Way way, Does does, std::string prefix);
 
     // Advances the client without blocking. The event loop calls it every few milliseconds.
     void tick(TimePoint now);
@@ -60,7 +60,7 @@ class Client {
     void try_at(const fleet::Node& place, TimePoint now);
 
     Context& context_;
-    const Whereabouts& whereabouts_;
+    const AddressTracker& tracker_;
     const Way way_;
     const Does does_;
     const std::string prefix_;

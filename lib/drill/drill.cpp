@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "changes/runner/change.h"
+#include "drill/address_tracker.h"
 #include "drill/client.h"
 #include "drill/fault.h"
 #include "drill/guard_facts.h"
@@ -11,7 +12,6 @@
 #include "drill/plan.h"
 #include "drill/remedies.h"
 #include "drill/subject.h"
-#include "drill/whereabouts.h"
 #include "fleet/dialer.h"
 #include "model/home.h"
 #include "model/services.h"
@@ -36,8 +36,8 @@ constexpr Millis asked_before{200}, much_too_late{20};
 // Keeps the clients and observers running while the event loop waits for the fault.
 class Ticker final : public net::Task {
   public:
-    Ticker(net::Loop& loop, std::vector<std::unique_ptr<Client>>& clients, Phases& phases, Whereabouts& whereabouts)
-        : loop_(loop), clients_(clients), phases_(phases), whereabouts_(whereabouts) {
+    Ticker(net::Loop& loop, std::vector<std::unique_ptr<Client>>& clients, Phases& phases, AddressTracker& tracker)
+        : loop_(loop), clients_(clients), phases_(phases), tracker_(tracker) {
         loop_.add(*this);
     }
     ~Ticker() override { loop_.remove(*this); }
@@ -57,7 +57,7 @@ class Ticker final : public net::Task {
         }
         for (const auto& client : clients_) client->tick(now);
         phases_.tick(now);
-        whereabouts_.tick(now);
+        tracker_.tick(now);
         next_ = Deadline::after(between_ticks);
     }
     net::Interest interest() const override { return {}; }
@@ -66,7 +66,7 @@ class Ticker final : public net::Task {
     net::Loop& loop_;
     std::vector<std::unique_ptr<Client>>& clients_;
     Phases& phases_;
-    Whereabouts& whereabouts_;
+    AddressTracker& tracker_;
     Deadline next_ = Deadline::after(Millis(0));
     Millis late_{0};
     bool reads_first_ = false;
@@ -151,7 +151,7 @@ class Drill {
         for (const SentinelState& sentinel : state().sentinels)
             if (sentinel.master) master_name = sentinel.master->name;
         if (!master_name.empty()) ways.push_back({"sentinel", nullptr, master_name});
-        for (const fleet::Node& node : whereabouts_->nodes())
+        for (const fleet::Node& node : tracker_->nodes())
             if (node.name == master().name) ways.push_back({"node", &node});
         if (!master_name.empty())
             ways.push_back({.name = "no-timeout", .master_name = master_name, .keeps_connection = true});
@@ -175,16 +175,16 @@ class Drill {
         for (const Way& way : ways)
             for (const Client::Does does : {Client::Does::writes, Client::Does::reads})
                 clients_.push_back(std::make_unique<Client>(
-                    context_, *whereabouts_, way, does, fmt::format("redisctl:drill:{}:{}", change_.id(), way.name)));
+                    context_, *tracker_, way, does, fmt::format("redisctl:drill:{}:{}", change_.id(), way.name)));
     }
 
     Result<void> baseline(changes::TaskRun& run) {
         begin_report();
         report_.remedies = remedies_for(context_, subject_, options_);
-        whereabouts_.emplace(context_, state());
+        tracker_.emplace(context_, state());
         make_clients();
-        phases_.emplace(context_, *whereabouts_, state());
-        ticker_.emplace(context_.loop(), clients_, *phases_, *whereabouts_);
+        phases_.emplace(context_, *tracker_, state());
+        ticker_.emplace(context_.loop(), clients_, *phases_, *tracker_);
         began_ = SteadyClock::now();
         TRY(fault_.emplace(context_, options_, times_, state(), master(), run).prepare());
         if (context_.dialer().forwards(master()))
@@ -197,7 +197,7 @@ class Drill {
     }
 
     Result<void> make_fault(changes::TaskRun& run) {
-        if (context_.in_kubernetes() && ends_master(options_.fault)) whereabouts_->follow(master().pod);
+        if (context_.in_kubernetes() && ends_master(options_.fault)) tracker_->follow(master().pod);
         began_ = SteadyClock::now();
         TRY(fault_->begin());
         run.mark_changed();
@@ -238,7 +238,7 @@ class Drill {
         fault_->end();
         fault_->await_end();
         const TimePoint ended = SteadyClock::now();
-        tell_phases(*phases_, ended, report_);
+        report_phases(*phases_, ended, report_);
         report_.late_ms = ticker_->late().count();
         fault_.reset();
         ticker_.reset();
@@ -248,7 +248,7 @@ class Drill {
         return report_.errors.empty() ? Result<void>{} : fail(report_.errors.front());
     }
 
-    void tell_phases(const Phases& phases, TimePoint ended, Report& report) const {
+    void report_phases(const Phases& phases, TimePoint ended, Report& report) const {
         for (const Phase& phase : phases.phases()) {
             // The fault may hit a probe sent just before it, so include such events at time 0.
             const auto after = std::chrono::duration_cast<Millis>(phase.at - began_);
@@ -284,7 +284,7 @@ class Drill {
     changes::Change change_;
     Subject subject_;
     Times times_{};
-    std::optional<Whereabouts> whereabouts_;
+    std::optional<AddressTracker> tracker_;
     std::vector<std::unique_ptr<fleet::Node>> others_;  // the targets of --client
     std::vector<std::unique_ptr<Client>> clients_;
     std::set<std::string> unmeasured_;

@@ -102,7 +102,7 @@ void FaultMaker::await_pause() {
 }
 
 void FaultMaker::await_end() {
-    const interrupt::Patience patience(2);
+    const interrupt::Patience until_second_signal(2);
     await_pause();
     if (!shell_) return;
     (void)context_.loop().run([&] { return shell_->undo_code().has_value(); }, ended_by_);

@@ -3,8 +3,8 @@
 #include "backup/catalog.h"
 #include "backup/identity.h"
 #include "doctor/examine.h"
+#include "drill/address_tracker.h"
 #include "drill/mark.h"
-#include "drill/whereabouts.h"
 #include "redis/client_list.h"
 #include "redis/info_fields.h"
 

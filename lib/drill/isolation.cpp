@@ -209,7 +209,7 @@ void Isolation::cut() {
 }
 
 Isolation::~Isolation() {
-    const interrupt::Patience patience(3);
+    const interrupt::Patience until_third_signal(3);
     kube::Client& client = *context_.client();
     for (const auto& [resource, uid] :
          {std::pair{&kube::resource::network_policies, &policy_}, std::pair{&kube::helper_jobs, &job_}}) {

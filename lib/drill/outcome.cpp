@@ -63,27 +63,27 @@ Result<std::set<int64_t>> take_keys(Context& context, const fleet::Node& master,
     return there;
 }
 
-Felt& felt_by(const Client& client, Report& report) {
-    const auto felt = std::ranges::find(report.clients, client.way().name, &Felt::client);
-    return felt != report.clients.end() ? *felt : report.clients.emplace_back(Felt{client.way().name});
+ClientImpact& impact_on(const Client& client, Report& report) {
+    const auto impact = std::ranges::find(report.clients, client.way().name, &ClientImpact::client);
+    return impact != report.clients.end() ? *impact : report.clients.emplace_back(ClientImpact{client.way().name});
 }
 
-void tell_times(const Suffered& suffered, const Client& client, Report& report) {
-    Felt& felt = felt_by(client, report);
+void report_times(const Suffered& suffered, const Client& client, Report& report) {
+    ClientImpact& impact = impact_on(client, report);
     const Answers& answers = client.answers();
     const Millis was_away = away(answers, suffered.began, suffered.ended);
     if (client.does() == Client::Does::reads) {
-        felt.reads_away_ms = was_away.count();
+        impact.reads_away_ms = was_away.count();
         return;
     }
-    felt.follows = client.way().name != "node";
-    felt.writes_away_ms = was_away.count();
-    felt.acknowledged = static_cast<int64_t>(answers.numbers.size());
-    felt.came_back = !is_lost(answers, suffered.ended);
-    felt.refusals = answers.refusals;
+    impact.follows = client.way().name != "node";
+    impact.writes_away_ms = was_away.count();
+    impact.acknowledged = static_cast<int64_t>(answers.numbers.size());
+    impact.came_back = !is_lost(answers, suffered.ended);
+    impact.refusals = answers.refusals;
     if (const std::optional<TimePoint> back = back_at(answers, suffered.began, suffered.ended))
         report.happened.push_back({std::chrono::duration_cast<Millis>(*back - suffered.began).count(),
-                                   fmt::format("client '{}' can write again", felt.client)});
+                                   fmt::format("client '{}' can write again", impact.client)});
 }
 
 // Returns why drill keys remain; empty if all were deleted.
@@ -99,7 +99,7 @@ std::string count_lost(Context& context, const fleet::Node& master, const Suffer
                                      std::string(there.error().name())});
             return there.error().message;
         }
-        felt_by(*client, report).lost = missing(acknowledged, *there);
+        impact_on(*client, report).lost = missing(acknowledged, *there);
         // The first key was on all nodes throughout the baseline, so its absence means that the dataset was lost.
         if (client->way().name == "node" && !acknowledged.empty())
             report.emptied = !there->contains(acknowledged.front());
@@ -110,8 +110,8 @@ std::string count_lost(Context& context, const fleet::Node& master, const Suffer
 }  // namespace
 
 void judge(Context& context, const Suffered& suffered, Report& report) {
-    const interrupt::Patience patience(2);
-    for (const auto& client : suffered.clients) tell_times(suffered, *client, report);
+    const interrupt::Patience until_second_signal(2);
+    for (const auto& client : suffered.clients) report_times(suffered, *client, report);
     std::ranges::stable_sort(report.happened, {}, &Happened::after_ms);
     const Result<Observation> now = await_as_before(context, suffered);
     context.messages().progress({});
@@ -128,10 +128,10 @@ void expect(std::vector<Expectation> expected, Report& report) {
     if (std::ranges::find(expected, Expectation::About::lost, &Expectation::about) == expected.end())
         expected.push_back(*read_expectation("lost=0"));
     for (const Expectation& one : expected) {
-        const bool holds = std::ranges::all_of(judged_clients(report), [&](const Felt* felt) {
-            const std::optional<int64_t> value = one.about == Expectation::About::lost   ? felt->lost
-                                                 : one.about == Expectation::About::away ? felt->writes_away_ms
-                                                                                         : felt->reads_away_ms;
+        const bool holds = std::ranges::all_of(judged_clients(report), [&](const ClientImpact* impact) {
+            const std::optional<int64_t> value = one.about == Expectation::About::lost   ? impact->lost
+                                                 : one.about == Expectation::About::away ? impact->writes_away_ms
+                                                                                         : impact->reads_away_ms;
             return value && one.holds(*value);
         });
         report.expected.push_back({one.text, holds});

@@ -27,11 +27,10 @@ constexpr std::array<std::pair<std::string_view, const char*>, 5> event_texts{
 
 }  // namespace
 
-Phases::Phases(Context& context, const Whereabouts& whereabouts, const InstanceState& state)
-    : whereabouts_(whereabouts) {
-    for (const fleet::Node& node : whereabouts.nodes())
+Phases::Phases(Context& context, const AddressTracker& tracker, const InstanceState& state) : tracker_(tracker) {
+    for (const fleet::Node& node : tracker.nodes())
         nodes_.push_back({{context, node, {"INFO", "replication"}, between_questions}});
-    for (const fleet::Node& node : whereabouts.sentinels()) sentinels_.push_back(context.fleet().subscribe(node));
+    for (const fleet::Node& node : tracker.sentinels()) sentinels_.push_back(context.fleet().subscribe(node));
     for (const ServiceState& service : state.routes)
         if (service.type == "master")
             services_.push_back({service.name, std::make_unique<kube::EndpointsWatch>(
@@ -41,7 +40,7 @@ Phases::Phases(Context& context, const Whereabouts& whereabouts, const InstanceS
 void Phases::tick(TimePoint now) {
     for (Asked& one : nodes_) ask(one, now);
     for (size_t i = 0; i < sentinels_.size(); i++)
-        if (sentinels_[i]->has_news()) hear(*sentinels_[i], whereabouts_.sentinels()[i]);
+        if (sentinels_[i]->has_news()) hear(*sentinels_[i], tracker_.sentinels()[i]);
     for (Service& service : services_)
         if (service.endpoints->changed()) follow(service, now);
 }
@@ -88,8 +87,8 @@ void Phases::say_role(Asked& one, const std::string& role, TimePoint now) {
 }
 
 void Phases::hear(fleet::Subscription& sentinel, const fleet::Node& speaker) {
-    for (const fleet::Told& told : sentinel.take()) {
-        const redis::SentinelEvent event = redis::read_sentinel_event(told.channel, told.message);
+    for (const fleet::Told& message : sentinel.take()) {
+        const redis::SentinelEvent event = redis::read_sentinel_event(message.channel, message.message);
         const auto meaning = std::ranges::find(event_texts, event.channel, [](const auto& one) { return one.first; });
         if (meaning == event_texts.end() ||
             (event.kind != "master" && event.channel != "+switch-master" && event.channel != "+convert-to-slave"))
@@ -98,8 +97,8 @@ void Phases::hear(fleet::Subscription& sentinel, const fleet::Node& speaker) {
         forced_ |= event.channel == "+elected-leader" && !agreed_down_;
         const redis::SentinelAddress& about = event.channel == "+switch-master" ? event.moved : event.about;
         const std::string what =
-            fmt::format(fmt::runtime(meaning->second), whereabouts_.name_of(about.host, about.port, speaker));
-        if (told_.insert(what).second) phases_.push_back({told.at, what});
+            fmt::format(fmt::runtime(meaning->second), tracker_.name_of(about.host, about.port, speaker));
+        if (reported_.insert(what).second) phases_.push_back({message.at, what});
     }
 }
 

@@ -3,9 +3,9 @@
 #pragma once
 
 #include "base/time.h"
+#include "drill/address_tracker.h"
 #include "drill/exchange.h"
 #include "drill/verdict.h"
-#include "drill/whereabouts.h"
 #include "fleet/node.h"
 #include "fleet/subscription.h"
 #include "kube/endpoints_watch.h"
@@ -27,8 +27,8 @@ struct Phase {
 
 class Phases {
   public:
-    // `context` and `whereabouts` must outlive it.
-    Phases(Context& context, const Whereabouts& whereabouts, const InstanceState& state);
+    // `context` and `tracker` must outlive it.
+    Phases(Context& context, const AddressTracker& tracker, const InstanceState& state);
 
     void tick(TimePoint now);
 
@@ -57,11 +57,11 @@ class Phases {
     void say_role(Asked& one, const std::string& role, TimePoint now);
     void hear(fleet::Subscription& sentinel, const fleet::Node& speaker);
 
-    const Whereabouts& whereabouts_;
+    const AddressTracker& tracker_;
     std::vector<Asked> nodes_;
     std::vector<std::unique_ptr<fleet::Subscription>> sentinels_;
     std::vector<Service> services_;
-    std::set<std::string> told_;  // deduplicates the events of several Sentinels
+    std::set<std::string> reported_;  // deduplicates the events of several Sentinels
     std::vector<RoleSeen> roles_;
     std::vector<Phase> phases_;
     bool agreed_down_ = false, forced_ = false;

@@ -54,17 +54,17 @@ Report report_of(const nlohmann::json& json) {
     report.remedies = {text_at(remedies, "fence"), text_at(remedies, "save"), text_at(remedies, "follow"),
                        text_at(remedies, "pause")};
     for (const nlohmann::json& one : list_at(json, "clients")) {
-        Felt& felt = report.clients.emplace_back();
-        felt.client = text_at(one, "name");
-        felt.writes_away_ms = number_at(one, "writesAwayMs");
-        felt.reads_away_ms = number_at(one, "readsAwayMs");
-        felt.acknowledged = integer_at(one, "acknowledged");
-        felt.lost = number_at(one, "lost");
-        felt.follows = flag_at(one, "follows", true);
-        felt.came_back = flag_at(one, "cameBack", true);
+        ClientImpact& impact = report.clients.emplace_back();
+        impact.client = text_at(one, "name");
+        impact.writes_away_ms = number_at(one, "writesAwayMs");
+        impact.reads_away_ms = number_at(one, "readsAwayMs");
+        impact.acknowledged = integer_at(one, "acknowledged");
+        impact.lost = number_at(one, "lost");
+        impact.follows = flag_at(one, "follows", true);
+        impact.came_back = flag_at(one, "cameBack", true);
         if (const nlohmann::json& refusals = member(one, "refusals"); refusals.is_object())
             for (const auto& [word, times] : refusals.items())
-                if (times.is_number_integer()) felt.refusals[word] = times.get<int>();
+                if (times.is_number_integer()) impact.refusals[word] = times.get<int>();
     }
     for (const nlohmann::json& one : list_at(json, "events"))
         report.happened.push_back({integer_at(one, "afterMs"), text_at(one, "what")});
@@ -122,15 +122,15 @@ Json to_json(const Report& report) {
               {"comparedWith", text_or_null(report.compared_with)},
               {"worse", report.worse},
               {"better", report.better}};
-    for (const Felt& felt : report.clients)
-        json["clients"].push_back({{"name", felt.client},
-                                   {"follows", felt.follows},
-                                   {"writesAwayMs", value_or_null(felt.writes_away_ms)},
-                                   {"readsAwayMs", value_or_null(felt.reads_away_ms)},
-                                   {"acknowledged", felt.acknowledged},
-                                   {"lost", value_or_null(felt.lost)},
-                                   {"cameBack", felt.came_back},
-                                   {"refusals", felt.refusals}});
+    for (const ClientImpact& impact : report.clients)
+        json["clients"].push_back({{"name", impact.client},
+                                   {"follows", impact.follows},
+                                   {"writesAwayMs", value_or_null(impact.writes_away_ms)},
+                                   {"readsAwayMs", value_or_null(impact.reads_away_ms)},
+                                   {"acknowledged", impact.acknowledged},
+                                   {"lost", value_or_null(impact.lost)},
+                                   {"cameBack", impact.came_back},
+                                   {"refusals", impact.refusals}});
     for (const Happened& one : report.happened)
         json["events"].push_back({{"afterMs", one.after_ms}, {"what", one.what}});
     for (const Error& error : report.errors)
@@ -168,10 +168,10 @@ std::vector<Report> read_all(const Environment& environment) {
     return all;
 }
 
-std::vector<const Felt*> judged_clients(const Report& report) {
-    std::vector<const Felt*> following, fixed;
-    for (const Felt& felt : report.clients)
-        if (felt.writes_away_ms) (felt.follows ? following : fixed).push_back(&felt);
+std::vector<const ClientImpact*> judged_clients(const Report& report) {
+    std::vector<const ClientImpact*> following, fixed;
+    for (const ClientImpact& impact : report.clients)
+        if (impact.writes_away_ms) (impact.follows ? following : fixed).push_back(&impact);
     return following.empty() ? fixed : following;
 }
 
@@ -181,19 +181,19 @@ void compare(Report& now, const std::vector<Report>& before) {
         before, [&](const Report& one) { return one.fault == now.fault && of_same_system(one, now) && is_whole(one); });
     if (last == before.end()) return;
     now.compared_with = last->id;
-    for (const Felt& felt : now.clients) {
-        const auto then = std::ranges::find(last->clients, felt.client, &Felt::client);
+    for (const ClientImpact& impact : now.clients) {
+        const auto then = std::ranges::find(last->clients, impact.client, &ClientImpact::client);
         if (then == last->clients.end()) continue;
-        if (felt.lost && then->lost &&
-            ((*felt.lost == 0) != (*then->lost == 0) || differs(*felt.lost, *then->lost, chance_writes)))
-            (*felt.lost > *then->lost ? now.worse : now.better)
-                .push_back(fmt::format("{}: {} writes lost (previously {})", felt.client, *felt.lost, *then->lost));
-        if (!felt.writes_away_ms || !then->writes_away_ms) continue;
-        const int64_t away = *felt.writes_away_ms, was = *then->writes_away_ms;
+        if (impact.lost && then->lost &&
+            ((*impact.lost == 0) != (*then->lost == 0) || differs(*impact.lost, *then->lost, chance_writes)))
+            (*impact.lost > *then->lost ? now.worse : now.better)
+                .push_back(fmt::format("{}: {} writes lost (previously {})", impact.client, *impact.lost, *then->lost));
+        if (!impact.writes_away_ms || !then->writes_away_ms) continue;
+        const int64_t away = *impact.writes_away_ms, was = *then->writes_away_ms;
         if (differs(away, was, chance_ms))
             (away > was ? now.worse : now.better)
                 .push_back(
-                    fmt::format("{}: write downtime {} (previously {})", felt.client, seconds(away), seconds(was)));
+                    fmt::format("{}: write downtime {} (previously {})", impact.client, seconds(away), seconds(was)));
     }
 }
 

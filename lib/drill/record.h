@@ -15,7 +15,7 @@
 
 namespace redisctl::drill {
 
-struct Felt {
+struct ClientImpact {
     std::string client;
     std::optional<int64_t> writes_away_ms = {}, reads_away_ms = {};  // nullopt: not measured
     int64_t acknowledged = 0;
@@ -44,7 +44,7 @@ struct Remedies {
 struct Report {
     std::string id, fault, instance, ns, context, at;  // at: RFC 3339
     int64_t nodes = 0, sentinels = 0;
-    std::vector<Felt> clients;
+    std::vector<ClientImpact> clients;
     std::vector<Happened> happened;
     std::optional<int64_t> late_ms = {};  // the clients' longest scheduling delay on this machine
     int64_t two_masters_ms = 0;
@@ -68,7 +68,7 @@ Result<void> save(const Environment& environment, const Report& report);
 std::vector<Report> read_all(const Environment& environment);
 
 // The clients that expectations apply to: the measured ones that follow the master, or else the one that does not.
-std::vector<const Felt*> judged_clients(const Report& report);
+std::vector<const ClientImpact*> judged_clients(const Report& report);
 
 // Records in `now` the differences from the last drill with the same fault and instance. Only complete drills after
 // which the instance recovered count.

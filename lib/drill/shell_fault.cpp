@@ -41,8 +41,8 @@ Result<ShellFault> ShellFault::begin(const std::string& fault, const std::string
     Fd read_end(to[0]), line(to[1]);
     if (platform::open_pipe(from, platform::Io::blocking) != 0)
         return fail(ErrorCode::io, "cannot create a pipe from the shell", std::strerror(errno));
-    Fd told(from[0]), write_end(from[1]);
-    ::fcntl(told.get(), F_SETFL, O_NONBLOCK);
+    Fd output(from[0]), write_end(from[1]);
+    ::fcntl(output.get(), F_SETFL, O_NONBLOCK);
     // Do not pass on stderr: a command that outlives redisctl would keep its reader from seeing EOF.
     Fd log = platform::anonymous_file();
     if (!log) return fail(ErrorCode::io, "cannot create a buffer for the shell's output", std::strerror(errno));
@@ -58,7 +58,7 @@ Result<ShellFault> ShellFault::begin(const std::string& fault, const std::string
         ::execl("/bin/sh", "sh", "-c", script, "sh", fault.c_str(), undo.c_str(), nullptr);
         ::_exit(127);
     }
-    return ShellFault(std::move(line), std::move(told), std::move(log), shell);
+    return ShellFault(std::move(line), std::move(output), std::move(log), shell);
 }
 
 ShellFault::~ShellFault() {
@@ -69,7 +69,7 @@ ShellFault::~ShellFault() {
 
 std::optional<int> ShellFault::fault_code() {
     std::array<char, 16> text{};
-    if (const ssize_t n = ::read(told_.get(), text.data(), text.size()); n > 0)
+    if (const ssize_t n = ::read(output_.get(), text.data(), text.size()); n > 0)
         if (const auto code = parse_int(trim({text.data(), static_cast<size_t>(n)})))
             fault_code_ = static_cast<int>(*code);
     return fault_code_;

@@ -33,10 +33,10 @@ class ShellFault {
     std::string last_words() const;  // the last line printed by either command
 
   private:
-    ShellFault(Fd line, Fd told, Fd log, pid_t shell)
-        : line_(std::move(line)), told_(std::move(told)), log_(std::move(log)), shell_(shell) {}
+    ShellFault(Fd line, Fd output, Fd log, pid_t shell)
+        : line_(std::move(line)), output_(std::move(output)), log_(std::move(log)), shell_(shell) {}
 
-    Fd line_, told_, log_;
+    Fd line_, output_, log_;
     pid_t shell_;
     std::optional<int> fault_code_, undo_code_;
 };

@@ -39,13 +39,13 @@ std::string made_master(const InstanceState& state) {
 Result<Waited> await_sentinels(Context& context, InstanceState& state, const failover::Awaited& awaited) {
     const TimePoint began = SteadyClock::now();
     TimePoint end = began + awaited.at_most;
-    const auto tell = [&](const failover::Awaited& what) {
+    const auto report = [&](const failover::Awaited& what) {
         context.messages().note(
             fmt::format("{} {}; waiting up to {} s for the Sentinels to replace it ({})", state.masters.current,
                         state.masters.lost_role ? "was restarted and is no longer the master" : "is down",
                         what.at_most.count() / 1000, what.what));
     };
-    tell(awaited);
+    report(awaited);
     bool begun = false;
     for (;;) {
         TRY(context.loop().pause(Deadline::after(look_every)));
@@ -59,7 +59,7 @@ Result<Waited> await_sentinels(Context& context, InstanceState& state, const fai
         if (at_it && !begun && seen.awaited) {
             begun = true;
             end = SteadyClock::now() + seen.awaited->at_most;
-            tell(*seen.awaited);
+            report(*seen.awaited);
         }
         // Until the other Sentinels learn of a promotion, they report neither a failover nor the same master.
         const bool promoted = std::ranges::any_of(state.nodes, [](const auto& node) { return node.is_master(); });

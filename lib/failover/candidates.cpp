@@ -146,9 +146,8 @@ class Scores {
             list.emplace_back("it has replica-priority 0, so it must not become the master");
         if (mode_ == Mode::planned && is_chained(i))
             list.push_back(fmt::format("it replicates from {}, not from the master", state_.nodes[i].master_node));
-        if (const fleet::Stranger* stranger = state_.stranger_over(place.name))
-            list.push_back(
-                fmt::format("it holds data from {}, which belongs to another instance", stranger->node.name));
+        if (const fleet::Stranger* foreign = state_.stranger_over(place.name))
+            list.push_back(fmt::format("it holds data from {}, which belongs to another instance", foreign->node.name));
         if (mode_ == Mode::planned)
             add_planned_hindrances(i, list);
         else if (std::string why = why_not_its_data(i); !why.empty())

@@ -72,11 +72,11 @@ NotifySentinels sentinel_notice(const SentinelWatch& watch, const SwitchNode& ma
 
 Plan plan_failover_command(const SwitchInput& input, const SwitchOptions& options);
 Plan plan_fenced(const SwitchInput& input, const SwitchOptions& options);
-Plan plan_sentinel(const SwitchInput& input, const SwitchOptions& options);              // with cast.watch
-Plan plan_sentinel_coordinated(const SwitchInput& input, const SwitchOptions& options);  // with cast.watch
+Plan plan_sentinel(const SwitchInput& input, const SwitchOptions& options);              // requires input.watch
+Plan plan_sentinel_coordinated(const SwitchInput& input, const SwitchOptions& options);  // requires input.watch
 Plan plan_emergency(const SwitchInput& input,
                     const SwitchOptions& options);  // by hand; then it is named to Sentinels that watch
 Plan plan_emergency_by_sentinel(const SwitchInput& input,
-                                const SwitchOptions& options);  // with cast.watch and its leader
+                                const SwitchOptions& options);  // requires input.watch and its leader
 
 }  // namespace redisctl::failover

@@ -119,7 +119,7 @@ class SentinelPlanner : SwitchSteps {
         return std::move(plan_);
     }
 
-    struct Borrowed {
+    struct TemporaryValue {
         const SwitchNode* node;
         std::string before, now;
     };
@@ -128,8 +128,8 @@ class SentinelPlanner : SwitchSteps {
     void verify() { last_look().already = {SentinelInFailover{watch_.leader, watch_.master}}; }
 
     // A Sentinel chooses the replica itself, so leave only one eligible.
-    std::vector<Borrowed> borrowed() const {
-        std::vector<Borrowed> all;
+    std::vector<TemporaryValue> temporary() const {
+        std::vector<TemporaryValue> all;
         if (!watch_.keep_others_out) return all;
         for (const SwitchNode& other : cast_.others)
             if (other.priority != 0) all.push_back({&other, std::to_string(other.priority), "0"});
@@ -138,27 +138,28 @@ class SentinelPlanner : SwitchSteps {
         return all;
     }
 
-    static Send keep(const std::vector<Borrowed>& changed) {
+    static Send keep(const std::vector<TemporaryValue>& changed) {
         Send set;
-        for (const Borrowed& one : changed) set.to.push_back({one.node->name, {config_set(priority_setting, one.now)}});
+        for (const TemporaryValue& one : changed)
+            set.to.push_back({one.node->name, {config_set(priority_setting, one.now)}});
         return set;
     }
 
-    Send restore(const std::vector<Borrowed>& changed) const {
+    Send restore(const std::vector<TemporaryValue>& changed) const {
         Send back;
-        for (const Borrowed& one : changed)
+        for (const TemporaryValue& one : changed)
             back.to.push_back({one.node->name, with_rewrite(*one.node, {config_set(priority_setting, one.before)})});
         return back;
     }
 
     void prefer() {
-        const std::vector<Borrowed> changed = borrowed();
+        const std::vector<TemporaryValue> changed = temporary();
         if (changed.empty()) return;
         Step& step = add_step(plan_, "prefer",
                               fmt::format("Temporarily set replica-priority so that the Sentinel can promote only {}.",
                                           cast_.target.name),
                               "", keep(changed));
-        for (const Borrowed& one : changed) {
+        for (const TemporaryValue& one : changed) {
             step.after.push_back(SettingIs{one.node->name, priority_setting, one.now});
             step.undone.push_back(SettingIs{one.node->name, priority_setting, one.before});
         }
@@ -176,7 +177,7 @@ class SentinelPlanner : SwitchSteps {
     Step& await_priorities(std::string id, std::string why, const std::vector<std::string>& sentinels) {
         Step& step = add_step(plan_, std::move(id), std::move(why), "", Wait{});
         for (const std::string& sentinel : sentinels)
-            for (const Borrowed& one : borrowed())
+            for (const TemporaryValue& one : temporary())
                 step.after.push_back(SentinelSees{sentinel, watch_.master, one.node->name, std::stoll(one.now)});
         step.already = {RoleIs{cast_.target.name, "master"}};
         step.timeout_ms = seen_within_ms;
@@ -191,7 +192,7 @@ class SentinelPlanner : SwitchSteps {
                                   second_probe(), coordinated};
         if (planned) failover.held_ms = options_.timeout.count();
         if (held) failover.held_ms = options_.timeout.count() / 2, failover.refuse = refuse_writes(true);
-        failover.keep = keep(borrowed());
+        failover.keep = keep(temporary());
         Step& step = add_step(
             plan_, "sentinel-failover",
             coordinated
@@ -212,12 +213,12 @@ class SentinelPlanner : SwitchSteps {
     }
 
     void give_back_priorities() {
-        const std::vector<Borrowed> changed = borrowed();
+        const std::vector<TemporaryValue> changed = temporary();
         if (changed.empty()) return;
         Step& step = add_step(plan_, "give-back-priorities",
                               "Restore replica-priority, so that the Sentinels can promote the other replicas again.",
                               "", restore(changed));
-        for (const Borrowed& one : changed)
+        for (const TemporaryValue& one : changed)
             step.after.push_back(SettingIs{one.node->name, priority_setting, one.before});
         step.already = step.after;
         step.before = {sentinels_name(cast_.target.name, false)};

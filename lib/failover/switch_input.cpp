@@ -192,38 +192,39 @@ net::HostPort customary_address(const InstanceState& state, size_t index) {
 SwitchNode switch_node_for(const InstanceState& state, size_t index) {
     const NodeState& node = state.nodes[index];
     const NodeState& known = state.nodes[index];
-    SwitchNode player;
-    player.name = node.name;
-    player.pod = node.pod;
-    player.uid = node.uid;
-    player.host = node.address.host;
-    player.port = node.address.port;
-    player.addresses = addresses_of(state, index);
+    SwitchNode participant;
+    participant.name = node.name;
+    participant.pod = node.pod;
+    participant.uid = node.uid;
+    participant.host = node.address.host;
+    participant.port = node.address.port;
+    participant.addresses = addresses_of(state, index);
     if (node.name != state.masters.current && !is_listed_via_sidecar(state, node.name))
         // Use the address that the servers report: they may be unable to reach redisctl's (NAT, a tunnel).
         if (const redis::AttachedReplica* line = line_of(state, node.name)) {
-            player.host = player.listed_host = line->host;
-            player.port = player.listed_port = line->port;
+            participant.host = participant.listed_host = line->host;
+            participant.port = participant.listed_port = line->port;
         }
-    if (!known.view) return player;
-    if (const auto usable = address_for_others(state, index, {player.host, static_cast<uint16_t>(player.port)})) {
-        player.host = usable->host, player.port = usable->port;
-        add_once(player.addresses, joined(player.host, player.port));
+    if (!known.view) return participant;
+    if (const auto usable =
+            address_for_others(state, index, {participant.host, static_cast<uint16_t>(participant.port)})) {
+        participant.host = usable->host, participant.port = usable->port;
+        add_once(participant.addresses, joined(participant.host, participant.port));
     }
-    player.online_replicas = std::ranges::count(known.view->replicas, "online", &redis::AttachedReplica::state);
-    player.can_pause = model::at_least(known.view->version, "6.2") == true &&
-                       ability(known, "client|pause") == model::Ability::yes && known.writing_modules &&
-                       known.writing_modules->empty();
-    player.run_id = known.view->run_id;
-    player.version = known.view->version;
-    player.followed_host = known.view->master_host;
-    player.followed_port = known.view->master_port.value_or(0);
-    player.min_replicas = setting_text(known, "min-replicas-to-write");
-    player.min_replicas_lag = setting_text(known, "min-replicas-max-lag");
-    player.priority = known.view->priority.value_or(player.priority);
-    player.has_config_file = !known.view->config_file.empty();
-    player.exits_as_replica = known.view->save_failed && setting_text(known, ignore_disk_errors) == "no";
-    return player;
+    participant.online_replicas = std::ranges::count(known.view->replicas, "online", &redis::AttachedReplica::state);
+    participant.can_pause = model::at_least(known.view->version, "6.2") == true &&
+                            ability(known, "client|pause") == model::Ability::yes && known.writing_modules &&
+                            known.writing_modules->empty();
+    participant.run_id = known.view->run_id;
+    participant.version = known.view->version;
+    participant.followed_host = known.view->master_host;
+    participant.followed_port = known.view->master_port.value_or(0);
+    participant.min_replicas = setting_text(known, "min-replicas-to-write");
+    participant.min_replicas_lag = setting_text(known, "min-replicas-max-lag");
+    participant.priority = known.view->priority.value_or(participant.priority);
+    participant.has_config_file = !known.view->config_file.empty();
+    participant.exits_as_replica = known.view->save_failed && setting_text(known, ignore_disk_errors) == "no";
+    return participant;
 }
 
 std::vector<MovedLabel> labels_to_move(const InstanceState& state, size_t old, size_t target) {

@@ -34,11 +34,11 @@ constexpr int64_t three_hellos_ms = 6'000;
 }  // namespace
 
 NotifySentinels sentinel_notice(const SentinelWatch& watch, const SwitchNode& master) {
-    NotifySentinels tell{watch.words, watch.master, master.name, watch.epoch + 1};
-    tell.addresses = master.addresses;
-    for (NotifySentinels::Hello& word : tell.words)
+    NotifySentinels notice{watch.words, watch.master, master.name, watch.epoch + 1};
+    notice.addresses = master.addresses;
+    for (NotifySentinels::Hello& word : notice.words)
         if (word.host.empty()) word.host = master.host, word.port = master.port;
-    return tell;
+    return notice;
 }
 
 bool drops_expiring_keys(std::string_view replica_version, std::string_view master_version) {
@@ -54,7 +54,8 @@ SwitchSteps::SwitchSteps(const SwitchInput& input, const SwitchOptions& options)
     plan_.to = input.target.name;
     plan_.notes = input.notes;
     plan_.baseline = input.baseline;
-    for (const SwitchNode* player : {&input.old, &input.target}) plan_.addresses[player->name] = player->addresses;
+    for (const SwitchNode* participant : {&input.old, &input.target})
+        plan_.addresses[participant->name] = participant->addresses;
     for (const SwitchNode& other : input.others) {
         plan_.others.push_back(other.name);
         plan_.addresses[other.name] = other.addresses;
@@ -319,13 +320,13 @@ void SwitchSteps::lower_minimum() {
 
 void SwitchSteps::notify_sentinels(const std::string& suffix) {
     if (!cast_.watch) return;
-    NotifySentinels tell = sentinel_notice(*cast_.watch, cast_.target);
+    NotifySentinels notice = sentinel_notice(*cast_.watch, cast_.target);
     // Where they refuse the hello, the Sentinel that promoted has to finish its failover first.
-    if (sentinel_failover_of(plan_) != nullptr) tell.timeout_ms *= 3;
+    if (sentinel_failover_of(plan_) != nullptr) notice.timeout_ms *= 3;
     add_step(plan_, "tell-sentinels" + suffix,
              fmt::format("Notify each Sentinel with a hello message that {} is the master; their settings are kept.",
                          cast_.target.name),
-             "", std::move(tell))
+             "", std::move(notice))
         .already = {sentinels_name(cast_.target.name, true)};
 }
 
@@ -374,11 +375,11 @@ void SwitchSteps::redirect_clients() {
 void SwitchSteps::confirm_redirection() {
     const bool planned = plan_.mode == Mode::planned;
     if (cast_.watch) {
-        NotifySentinels tell = sentinel_notice(*cast_.watch, cast_.target);
-        tell.stable_ms = cast_.has_operator ? operator_pass_ms : late_clients_ms;
+        NotifySentinels notice = sentinel_notice(*cast_.watch, cast_.target);
+        notice.stable_ms = cast_.has_operator ? operator_pass_ms : late_clients_ms;
         Step& agree = add_step(plan_, "sentinels-agree",
                                "Check that all Sentinels still report the new master, and correct those that do not.",
-                               "", std::move(tell));
+                               "", std::move(notice));
         if (planned) agree.after = {sentinels_name(cast_.target.name, true)};
         agree.timeout_ms = three_hellos_ms;
         agree.essential = false;
@@ -549,13 +550,13 @@ void SwitchSteps::detach_old_master() {
     std::vector<Words> commands;
     if (model::at_least(cast_.old.version, "6.2") == false) commands = {close_clients().front(), {"WAIT", "1", "100"}};
     commands.push_back(replicaof(redis::parking_host, redis::parking_port));
-    Step& park = add_step(
+    Step& detach = add_step(
         plan_, "park", fmt::format("Demote {}: point it at an unused address until the new master is promoted.", old),
         old, send_to(old, std::move(commands)));
-    park.before = {SameProcess{old, cast_.old.run_id}};
-    park.already = park.after = {detached};
-    park.undo = {send_to(old, {{"REPLICAOF", "NO", "ONE"}})};
-    park.undone = {RoleIs{old, "master"}};
+    detach.before = {SameProcess{old, cast_.old.run_id}};
+    detach.already = detach.after = {detached};
+    detach.undo = {send_to(old, {{"REPLICAOF", "NO", "ONE"}})};
+    detach.undone = {RoleIs{old, "master"}};
     add_step(
         plan_, "drain",
         fmt::format("Wait until {} has applied all writes up to the final offset; no new writes can arrive.", target),
@@ -587,13 +588,13 @@ void SwitchSteps::hand_over() {
     if (cast_.proxy_interval_ms > 0) over.proxy_ms = std::min(proxy_notices_ms, over.pause_ms / 2);
     over.after_promotion = repoint_before_close();
     if (cast_.watch) {
-        const NotifySentinels tell = sentinel_notice(*cast_.watch, target);
+        const NotifySentinels notice = sentinel_notice(*cast_.watch, target);
         // The channel on the new master also reaches Sentinels that redisctl cannot. Each ignores its own hellos, so
         // two senders are needed.
         Send::To channel{target.name, {}};
         std::set<std::string> senders{""};
-        for (const NotifySentinels::Hello& word : tell.words) {
-            over.after_promotion.to.push_back({word.sentinel, hello_commands(tell, word)});
+        for (const NotifySentinels::Hello& word : notice.words) {
+            over.after_promotion.to.push_back({word.sentinel, hello_commands(notice, word)});
             if (channel.commands.size() < 2 && senders.insert(word.by_id).second)
                 channel.commands.push_back(over.after_promotion.to.back().commands.front());
         }

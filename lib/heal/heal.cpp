@@ -95,10 +95,10 @@ class Heal {
         if (request_.linked_since)
             input.longest_link_age = std::chrono::floor<Millis>(SteadyClock::now() - *request_.linked_since);
         const std::vector<std::string> masters = state.masters.claimed;
-        for (const fleet::Stranger& stranger : state.strangers)
-            if (stranger.node.name == request_.keep)
+        for (const fleet::Stranger& foreign : state.strangers)
+            if (foreign.node.name == request_.keep)
                 return fail(ErrorCode::not_found, fmt::format("{} belongs to another instance", request_.keep),
-                            stranger.why, Hint("status"));
+                            foreign.why, Hint("status"));
         if (!request_.keep.empty() && state.node(request_.keep) == nullptr)
             return fail(unknown_node(request_.keep, state.names()));
         for (const std::string& one : masters)

@@ -190,8 +190,10 @@ void check_login(const StartFacts& start, Checks& out) {
     Verdicts login(out, "login", start.sides.target, fmt::format("can log in to {}", start.sides.source),
                    "the target's masterauth would be overwritten and could not be restored: run CONFIG SET masterauth "
                    "'' on the target, or set masterauth to the target's own password");
-    if (start.lending == Lending::refused) return login.block("masterauth is set to an unknown password");
-    login.good_if(true, start.lending == Lending::none ? "logged in" : "masterauth is set temporarily");
+    if (start.masterauth_change == MasterauthChange::refused)
+        return login.block("masterauth is set to an unknown password");
+    login.good_if(true,
+                  start.masterauth_change == MasterauthChange::none ? "logged in" : "masterauth is set temporarily");
 }
 
 // Reachable Sentinels stop monitoring the target temporarily. Any other would see its master become a replica, and
@@ -219,7 +221,7 @@ bool has_any_name(const Check& check, std::initializer_list<std::string_view> na
 }
 
 // The instances may differ on purpose, so these differences are reported but do not block.
-void only_tell(Checks& checks) {
+void make_warnings(Checks& checks) {
     namespace names = failover::check_names;
     for (Check& check : checks)
         if (has_any_name(check, {names::maxmemory_policy, names::persistence, names::features, names::users}) &&
@@ -264,7 +266,7 @@ std::vector<Check> start_checks(const StartFacts& start) {
     Checks pair;
     const failover::SwitchOptions options;
     failover::check_pair({state, options, start.sides.target, source, target}, pair);
-    only_tell(pair);
+    make_warnings(pair);
     for (Check& check : pair) {
         namespace names = failover::check_names;
         if (has_any_name(check, {names::maxmemory_policy, names::settings}))
@@ -315,7 +317,7 @@ void check_way_back(const InstanceState& state, const Sides& sides, std::vector<
 }
 
 Result<std::vector<Check>> switch_checks(const InstanceState& state, const std::string& target,
-                                         const failover::SwitchOptions& options, Lending lending,
+                                         const failover::SwitchOptions& options, MasterauthChange masterauth_change,
                                          const std::string& way_out) {
     TRY_ASSIGN(std::vector<Check> checks, failover::pre_checks(state, options, target));
     // Working replication is better evidence than the version and pod checks. The migration itself set the target's
@@ -324,9 +326,9 @@ Result<std::vector<Check>> switch_checks(const InstanceState& state, const std::
         namespace names = failover::check_names;
         return has_any_name(check, {names::version, names::pod, names::target_priority, names::replication_errors,
                                     names::links}) ||
-               (check.name == names::reverse_login && lending != Lending::refused);
+               (check.name == names::reverse_login && masterauth_change != MasterauthChange::refused);
     });
-    only_tell(checks);
+    make_warnings(checks);
     for (Check& check : checks)
         if (check.name == failover::check_names::data && !check.is_ok())
             check.hint = way_out;

@@ -21,7 +21,7 @@ struct StartFacts {
     const InstanceState& state;  // masters.current is the source
     const Sides& sides;
     const Result<Lacking>& lacking;
-    Lending lending = Lending::none;  // the target's temporary masterauth
+    MasterauthChange masterauth_change = MasterauthChange::none;  // the target's temporary masterauth
     bool replace_all = false;
     // nullptr: the RDB needs no Translation. Otherwise points to nullopt if one is available, or to the reason why not.
     const std::optional<Error>* untranslated = nullptr;
@@ -38,8 +38,8 @@ Result<void> override_start_checks(std::vector<changes::Check>& checks, const st
 // A switch to `target`, which follows masters.current. `way_out`: the command to suggest if its data has diverged.
 // Errors: usage, for --override.
 Result<std::vector<changes::Check>> switch_checks(const InstanceState& state, const std::string& target,
-                                                  const failover::SwitchOptions& options, Lending lending,
-                                                  const std::string& way_out);
+                                                  const failover::SwitchOptions& options,
+                                                  MasterauthChange masterauth_change, const std::string& way_out);
 
 // Warns of commands in use that the old system could not replicate from the new one.
 void check_way_back(const InstanceState& state, const Sides& sides, std::vector<changes::Check>& out);

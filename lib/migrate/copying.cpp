@@ -12,7 +12,7 @@ namespace redisctl::migrate {
 
 namespace {
 
-constexpr Millis look_every{50}, tell_every{5'000};
+constexpr Millis look_every{50}, report_interval{5'000};
 // A full resync is retried after a transient failure. Repeated failures indicate a permanent cause.
 constexpr int64_t most_copies = 3;
 // A server may not respond while it writes or loads the RDB.
@@ -31,12 +31,12 @@ std::string how_far(const redis::InfoFields& replication) {
 Result<Copy> await_copy(Context& context, const fleet::Node& source, const fleet::Node& target, const Sides& sides,
                         int64_t followers, Deadline deadline) {
     std::optional<int64_t> copies_before;
-    Deadline tell_at = Deadline::after(tell_every), silent_until = Deadline::after(silent_at_most);
+    Deadline report_at = Deadline::after(report_interval), silent_until = Deadline::after(silent_at_most);
     std::optional<Error> silence;  // the error of the last poll
-    const auto tell = [&](const std::string& text) {
-        if (!tell_at.passed()) return;
+    const auto report = [&](const std::string& text) {
+        if (!report_at.passed()) return;
         context.messages().progress(text);
-        tell_at = Deadline::after(tell_every);
+        report_at = Deadline::after(report_interval);
     };
     do {
         const std::vector<fleet::Call> calls{{&target, {{"INFO", "replication"}}}, {&source, {{"INFO", "stats"}}}};
@@ -50,7 +50,7 @@ Result<Copy> await_copy(Context& context, const fleet::Node& source, const fleet
                       fmt::format("{} stopped responding during the full resync", (!there ? target : source).name),
                       error.message, "when it responds again: " + sides.line("start"), std::string(error.name())};
             if (silent_until.passed() || deadline.passed()) break;
-            tell(silence->message + " (Ctrl-C stops waiting)");
+            report(silence->message + " (Ctrl-C stops waiting)");
             continue;
         }
         silence.reset();
@@ -71,7 +71,7 @@ Result<Copy> await_copy(Context& context, const fleet::Node& source, const fleet
             return fail(ErrorCode::timeout, fmt::format("{} has not received all the data yet", target.name),
                         "the full resync continues", sides.line("status"));
         if (replication)
-            tell(fmt::format("full resync: {} (Ctrl-C stops waiting; the resync continues)", how_far(*replication)));
+            report(fmt::format("full resync: {} (Ctrl-C stops waiting; the resync continues)", how_far(*replication)));
     } while (context.loop().pause(Deadline::after(look_every)));
     if (silence) return fail(*silence);
     return Copy::left_alone;

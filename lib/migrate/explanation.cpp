@@ -82,7 +82,7 @@ std::optional<Finding> finished_finding(const changes::Plan& plan, const Instanc
         return Finding{"MIGRATION_FINISHED", Severity::warning, state.full_name(), node, std::move(message), ""};
     };
     for (const NodeState& node : state.nodes)
-        // Under an operator the port is the node's own (parking_of).
+        // Under an operator the port is the node's own (unused_address_of).
         if (node.view && !is_among(plan.new_nodes, node.name) && node.view->master_host == redis::parking_host &&
             (redis::is_parked(*node.view) || node.view->master_port == node.view->tcp_port))
             return finding(node.name, fmt::format("{} was migrated to {}: it is read-only and can be shut down",

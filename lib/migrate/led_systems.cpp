@@ -36,16 +36,17 @@ bool is_led(const InstanceState& state, const std::string& node) {
     return !failover_of(node_named(state, node)).empty();
 }
 
-net::HostPort parking_of(const InstanceState& state, const std::string& node) {
-    net::HostPort parking{redis::parking_host, redis::parking_port};
-    if (is_led(state, node)) parking.port = node_named(state, node).address.port;
-    return parking;
+net::HostPort unused_address_of(const InstanceState& state, const std::string& node) {
+    net::HostPort unused_address{redis::parking_host, redis::parking_port};
+    if (is_led(state, node)) unused_address.port = node_named(state, node).address.port;
+    return unused_address;
 }
 
 bool is_let_go(const InstanceState& state, const std::string& node) {
     const redis::NodeView& view = *state.view_of(node);
-    const net::HostPort parking = parking_of(state, node);
-    return view.role == redis::Role::replica && view.master_host == parking.host && view.master_port == parking.port;
+    const net::HostPort unused_address = unused_address_of(state, node);
+    return view.role == redis::Role::replica && view.master_host == unused_address.host &&
+           view.master_port == unused_address.port;
 }
 
 OperatorSteps::OperatorSteps(const InstanceState& state, const std::string& node)
@@ -72,11 +73,11 @@ void OperatorSteps::lead(Plan& plan, const net::HostPort& outside, const std::st
     await(plan, SettingIs{side_.front(), "replica-priority", "0"});
 }
 
-void OperatorSteps::park(Plan& plan, const net::HostPort& parking) const {
+void OperatorSteps::detach(Plan& plan, const net::HostPort& unused_address) const {
     if (failover_.empty()) return;
     add_step(plan, id("lead"), fmt::format("Configure the operator to keep {} detached and read-only.", failover_), "",
-             bootstrap(parking));
-    await(plan, FollowsAddress{side_.front(), parking.host, parking.port});
+             bootstrap(unused_address));
+    await(plan, FollowsAddress{side_.front(), unused_address.host, unused_address.port});
 }
 
 void OperatorSteps::set_free(Plan& plan) const {

@@ -22,7 +22,7 @@ bool is_led(const InstanceState& state, const std::string& node);
 
 // The unused address that a detached node replicates from. The operator connects to its own pods on the bootstrapNode's
 // port (service/redis/client.go MakeSlaveOfWithPort), so they use their own port, as they do at startup.
-net::HostPort parking_of(const InstanceState& state, const std::string& node);
+net::HostPort unused_address_of(const InstanceState& state, const std::string& node);
 bool is_let_go(const InstanceState& state, const std::string& node);
 
 // Adds steps for the operator of one node's system at the end of a plan; none where it has no operator.
@@ -40,7 +40,7 @@ class OperatorSteps {
     // until the operator has read the spec.
     void lead(changes::Plan& plan, const net::HostPort& outside, const std::string& whom) const;
     // Makes the operator keep the nodes detached and read-only.
-    void park(changes::Plan& plan, const net::HostPort& parking) const;
+    void detach(changes::Plan& plan, const net::HostPort& unused_address) const;
     // Lets the operator manage the instance's master again.
     void set_free(changes::Plan& plan) const;
     // After lead(): makes the operator point its Sentinels at the external master.

@@ -8,21 +8,22 @@ namespace redisctl::migrate {
 
 using changes::LogInAs;
 
-Lending lending_to(const NodeState& replica, const std::optional<Result<void>>& admitted,
-                   const std::optional<redis::Login>& own) {
-    if (!admitted || *admitted) return Lending::none;
-    if (!replica.settings) return Lending::refused;
+MasterauthChange masterauth_change_for(const NodeState& replica, const std::optional<Result<void>>& admitted,
+                                       const std::optional<redis::Login>& own) {
+    if (!admitted || *admitted) return MasterauthChange::none;
+    if (!replica.settings) return MasterauthChange::refused;
     const Secret& now = replica.link_password;
-    if (now.empty()) return Lending::to_empty;
-    return own && own->password == now ? Lending::to_own : Lending::refused;
+    if (now.empty()) return MasterauthChange::to_empty;
+    return own && own->password == now ? MasterauthChange::to_own : MasterauthChange::refused;
 }
 
-void add_lending(changes::Plan& plan, Lending lending, const std::string& replica, const std::string& master) {
-    if (lending == Lending::none) return;
+void add_masterauth_change(changes::Plan& plan, MasterauthChange masterauth_change, const std::string& replica,
+                           const std::string& master) {
+    if (masterauth_change == MasterauthChange::none) return;
     changes::add_step(plan, "lend-login",
                       fmt::format("Set the masterauth of {} so that it can log in to {}.", replica, master), replica,
                       LogInAs{replica, master})
-        .undo = {LogInAs{replica, lending == Lending::to_own ? replica : ""}};
+        .undo = {LogInAs{replica, masterauth_change == MasterauthChange::to_own ? replica : ""}};
 }
 
 namespace {
@@ -67,8 +68,9 @@ void add_followers_login(changes::Plan& plan, const std::vector<std::string>& re
             .undo = {LogInAs{replica, before}};
 }
 
-std::optional<LogInAs> giving_back(const NodeState& replica, const std::string& name,
-                                   const std::optional<redis::Login>& own, const std::optional<redis::Login>& others) {
+std::optional<LogInAs> restoring_login(const NodeState& replica, const std::string& name,
+                                       const std::optional<redis::Login>& own,
+                                       const std::optional<redis::Login>& others) {
     const Secret none;
     const Secret &its = own ? own->password : none, &theirs = others ? others->password : none;
     if (!replica.settings || its == theirs || !(replica.link_password == theirs)) return std::nullopt;

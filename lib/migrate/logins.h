@@ -12,7 +12,7 @@
 
 namespace redisctl::migrate {
 
-enum class Lending {
+enum class MasterauthChange {
     none,      // the current masterauth works
     to_empty,  // masterauth is currently empty
     to_own,    // masterauth is the password of the node's own instance
@@ -21,11 +21,12 @@ enum class Lending {
 
 // Decides how the replica's masterauth must change. `admitted`: the result of testing it on the future master, if it
 // was tested. `own`: redisctl's login for the replica.
-Lending lending_to(const NodeState& replica, const std::optional<Result<void>>& admitted,
-                   const std::optional<redis::Login>& own);
+MasterauthChange masterauth_change_for(const NodeState& replica, const std::optional<Result<void>>& admitted,
+                                       const std::optional<redis::Login>& own);
 
 // Appends a step that sets the replica's masterauth to redisctl's login for `master`, unless none is needed.
-void add_lending(changes::Plan& plan, Lending lending, const std::string& replica, const std::string& master);
+void add_masterauth_change(changes::Plan& plan, MasterauthChange masterauth_change, const std::string& replica,
+                           const std::string& master);
 
 // The old instance's Sentinels use one password for all monitored nodes. So `nodes`, the new instance, also accept the
 // password of `source` until the migration ends. The step that removes it is skipped if it is already gone.
@@ -38,8 +39,8 @@ void add_followers_login(changes::Plan& plan, const std::vector<std::string>& re
                          const std::string& before);
 
 // The action that restores the replica's own masterauth; nullopt unless it has the other instance's password.
-std::optional<changes::LogInAs> giving_back(const NodeState& replica, const std::string& name,
-                                            const std::optional<redis::Login>& own,
-                                            const std::optional<redis::Login>& others);
+std::optional<changes::LogInAs> restoring_login(const NodeState& replica, const std::string& name,
+                                                const std::optional<redis::Login>& own,
+                                                const std::optional<redis::Login>& others);
 
 }  // namespace redisctl::migrate

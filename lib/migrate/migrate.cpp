@@ -13,7 +13,6 @@
 #include "kube/request.h"
 #include "migrate/checks.h"
 #include "migrate/copying.h"
-#include "migrate/doors.h"
 #include "migrate/history.h"
 #include "migrate/inherited.h"
 #include "migrate/joined_instance.h"
@@ -23,6 +22,7 @@
 #include "migrate/move_plan.h"
 #include "migrate/places.h"
 #include "migrate/plans.h"
+#include "migrate/relay_ports.h"
 #include "migrate/sentinel_clients.h"
 #include "migrate/translation.h"
 #include "migrate/user_rules.h"
@@ -121,7 +121,7 @@ class Migration {
         // A `migrate start` that was killed while it relayed the RDB leaves the target a replica.
         if (target.view->role != redis::Role::master)
             if (const Result<void> clear = none_unfinished(); !clear) return change_.refuse(clear.error());
-        start_.lending = lending_to(target, target.admitted_by_master, login_at(sides_.target));
+        start_.masterauth_change = masterauth_change_for(target, target.admitted_by_master, login_at(sides_.target));
         start_.over_tls = has_tls(sides_.source);
         start_.other_password = other_password();
         start_.second_password = start_.other_password && knows_both_passwords();
@@ -140,7 +140,7 @@ class Migration {
         std::unique_ptr<Translation> translation;
         std::optional<Error> untranslated;
         if (options_.relayed) {
-            TRY_ASSIGN(start_.door, door_beside(node(sides_.target), relay_port_to_old));
+            TRY_ASSIGN(start_.relay_address, relay_address_for(node(sides_.target), relay_port_to_old));
         } else if (translated) {
             auto begun = Translation::start(context_, node(sides_.source), node(sides_.target));
             if (begun)
@@ -149,7 +149,7 @@ class Migration {
                 untranslated = begun.error();
         }
         const InstanceState then = options_.copy_settings ? with_client_settings(state, sides_) : state;
-        std::vector<Check> checks = start_checks({then, sides_, lacking, start_.lending, options_.replace_all,
+        std::vector<Check> checks = start_checks({then, sides_, lacking, start_.masterauth_change, options_.replace_all,
                                                   translated ? &untranslated : nullptr, options_.relayed,
                                                   start_.over_tls, has_tls(sides_.target), rules.refused});
         TRY(override_start_checks(checks, options_.of_switch.overrides));
@@ -165,8 +165,8 @@ class Migration {
         if (started && !started->report.steps.empty() && started->report.steps.back().id == "reached" &&
             started->report.steps.back().error)
             started->report.errors.front().hint =
-                (start_.door ? "the relay must be running: "
-                             : "if there is no network route, redisctl can relay the replication traffic: ") +
+                (start_.relay_address ? "the relay must be running: "
+                                      : "if there is no network route, redisctl can relay the replication traffic: ") +
                 sides_.line("relay");
         return await_data(std::move(started));
     }
@@ -211,17 +211,17 @@ class Migration {
         failover::SwitchOptions options = options_.of_switch;
         options.probe = options.probe && replicates_own_keys();
         if (model::watched_by_sentinels(state)) options.engine = failover::choose_migration_engine(state, to, options);
-        TRY_ASSIGN(std::vector<Check> checks, switch_checks(state, to, options, input.lending, way_out));
+        TRY_ASSIGN(std::vector<Check> checks, switch_checks(state, to, options, input.masterauth_change, way_out));
         std::erase_if(checks, [&](const Check& check) {
             return (check.name == failover::check_names::sentinels &&
                     (all_left_out || (input.back && !input.groups.new_ones.empty()))) ||
-                   (check.name == failover::check_names::tls_replication && input.door);
+                   (check.name == failover::check_names::tls_replication && input.relay_address);
         });
         if (!input.back) check_way_back(state, sides_, checks);
         // Behind NAT the master knows no usable address of its replica, so it could not replicate from it after the
         // switch.
         for (Check& check : checks)
-            if (check.name == failover::check_names::target_announced && !input.door && !input.back &&
+            if (check.name == failover::check_names::target_announced && !input.relay_address && !input.back &&
                 state.view_of(to)->link_up == true)
                 check.hint = sides_.line("cancel") + "\n" + sides_.line("relay");
         if (!change_.is_dry_run()) {
@@ -238,7 +238,8 @@ class Migration {
         input.target = to;
         input.target_flags = flags_to(context_, state, node(to));
         input.back = verb_ == Verb::back;
-        input.lending = lending_to(*state.node(from), state.node(to)->admits_master, login_at(from));
+        input.masterauth_change =
+            masterauth_change_for(*state.node(from), state.node(to)->admits_master, login_at(from));
         input.other_password = other_password();
         const fleet::OtherSystem& other = context_.other_system();
         input.across = other.given() && !(context_.in_kubernetes() && other.in_same_cluster());
@@ -248,10 +249,11 @@ class Migration {
                               options_.of_switch.engine == changes::engines::fenced ||
                               !failover::why_no_failover_command(state, to, options_.of_switch.overrides).empty();
         const bool promotes_led = promotes && is_led(state, sides_.target);
-        input.old_ones_left_out = sides_.door || is_led(state, sides_.source) || promotes_led;
-        if (sides_.door) {
-            TRY_ASSIGN(input.door, door_beside(node(from), input.back ? relay_port_to_old : relay_port_to_new));
-            if (input.back) input.groups.old_ones = told_to_forget(state, history_, switch_command);
+        input.old_ones_left_out = sides_.relay_address || is_led(state, sides_.source) || promotes_led;
+        if (sides_.relay_address) {
+            TRY_ASSIGN(input.relay_address,
+                       relay_address_for(node(from), input.back ? relay_port_to_old : relay_port_to_new));
+            if (input.back) input.groups.old_ones = sentinels_to_reset(state, history_, switch_command);
         }
         TRY_ASSIGN(input.routes, routes_to(node(to)));
         if (input.back)
@@ -377,7 +379,7 @@ class Migration {
         std::vector<changes::LogInAs> logins;
         for (const auto& [top, other] : {std::pair{sides_.source, sides_.target}, {sides_.target, sides_.source}})
             for (const std::string& name : side_of(state, top))
-                if (auto login = giving_back(*state.node(name), name, login_at(top), login_at(other)))
+                if (auto login = restoring_login(*state.node(name), name, login_at(top), login_at(other)))
                     logins.push_back(std::move(*login));
         return logins;
     }

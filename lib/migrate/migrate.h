@@ -16,7 +16,7 @@ struct Options {
     Millis copied_in{24 * 3'600'000};                // timeout for the full resync
     bool replace_all = false;                        // the new instance's keys may be deleted
     bool copy_users = false, copy_settings = false;  // inherited.h
-    bool relayed = false;  // replicate through redisctl, if there is no direct route (doors.h)
+    bool relayed = false;  // replicate through redisctl, if there is no direct route (relay_ports.h)
 };
 
 enum class Verb { start, move, back, finish, cancel };

@@ -5,9 +5,9 @@
 #include "failover/engine_choice.h"
 #include "failover/planner.h"
 #include "failover/switch_input.h"
-#include "migrate/borrowed.h"
 #include "migrate/checks.h"
 #include "migrate/led_systems.h"
+#include "migrate/temporary_settings.h"
 
 #include <fmt/core.h>
 
@@ -63,7 +63,7 @@ class MovePlanner {
 
     // Under an operator, use the IP: its Sentinels do not resolve host names, and it identifies its master by IP.
     net::HostPort new_address() const {
-        if (input_.door) return *input_.door;
+        if (input_.relay_address) return *input_.relay_address;
         const bool by_ip = (is_led(state_, from_) || is_led(state_, to_)) && !node_named(state_, to_).pod.empty();
         return by_ip ? node_named(state_, to_).address : address_to_follow(state_, to_);
     }
@@ -78,70 +78,71 @@ class MovePlanner {
     }
 
     SwitchInput switch_input() const {
-        SwitchInput cast = switch_input_for(state_, to_);
-        cast.command = input_.back ? back_command : switch_command;
-        cast.operation = input_.operation;
-        std::erase_if(cast.others,
-                      [&](const SwitchNode& one) { return !goes_along(one.name, cast.watch.has_value()); });
+        SwitchInput participants = switch_input_for(state_, to_);
+        participants.command = input_.back ? back_command : switch_command;
+        participants.operation = input_.operation;
+        std::erase_if(participants.others,
+                      [&](const SwitchNode& one) { return !goes_along(one.name, participants.watch.has_value()); });
         // A pod's configuration file is regenerated at each start.
-        for (SwitchNode& other : cast.others) other.has_config_file &= other.pod.empty();
-        for (SwitchNode* node : {&cast.old, &cast.target}) node->has_config_file &= node->pod.empty();
+        for (SwitchNode& other : participants.others) other.has_config_file &= other.pod.empty();
+        for (SwitchNode* node : {&participants.old, &participants.target}) node->has_config_file &= node->pod.empty();
         // With Sentinels, keep the address that they send to all replicas. A replica that is given two addresses loses
         // the state needed for a partial resync.
-        if (input_.door || ((input_.across || !cast.target.pod.empty()) && !cast.watch)) {
+        if (input_.relay_address || ((input_.across || !participants.target.pod.empty()) && !participants.watch)) {
             const net::HostPort address = new_address();
-            cast.target.host = address.host, cast.target.port = address.port;
-            cast.target.addresses.push_back(net::to_string(address));
+            participants.target.host = address.host, participants.target.port = address.port;
+            participants.target.addresses.push_back(net::to_string(address));
         }
-        cast.services = input_.routes.ahead;
-        cast.home.clear();
-        cast.notes.insert(cast.notes.end(), input_.routes.notes.begin(), input_.routes.notes.end());
-        cast.notes.push_back(fmt::format(
-            "after the switch, {} must connect to {}{}: {}", cast.services.empty() ? "clients" : "all other clients",
-            to_, input_.other_password ? ", using its password" : "", Hint("uri", input_.target_flags)));
+        participants.services = input_.routes.ahead;
+        participants.home.clear();
+        participants.notes.insert(participants.notes.end(), input_.routes.notes.begin(), input_.routes.notes.end());
+        participants.notes.push_back(fmt::format("after the switch, {} must connect to {}{}: {}",
+                                                 participants.services.empty() ? "clients" : "all other clients", to_,
+                                                 input_.other_password ? ", using its password" : "",
+                                                 Hint("uri", input_.target_flags)));
         if (!input_.back && groups_meet())
-            cast.notes.emplace_back(
+            participants.notes.emplace_back(
                 "the Sentinels of both instances will monitor the same master and may not reach a majority: finish the "
                 "migration soon");
-        return cast;
+        return participants;
     }
 
     bool groups_meet() const {
-        return !input_.door && !input_.groups.old_ones.empty() && !input_.groups.new_ones.empty();
+        return !input_.relay_address && !input_.groups.old_ones.empty() && !input_.groups.new_ones.empty();
     }
 
-    std::string why_no_failover(const SwitchInput& cast) const {
-        if (input_.door) return "the servers cannot reach each other";
+    std::string why_no_failover(const SwitchInput& participants) const {
+        if (input_.relay_address) return "the servers cannot reach each other";
         // FAILOVER connects to the address that the master lists, which may be a NAT address or a name from another
         // cluster.
-        if (input_.across && cast.target.listed_host != cast.target.host)
+        if (input_.across && participants.target.listed_host != participants.target.host)
             return fmt::format("{} lists {} under the address {}, which may not be reachable", from_, to_,
-                               cast.target.listed_host);
+                               participants.target.listed_host);
         return why_no_failover_command(state_, to_, options_.overrides);
     }
 
     Plan plain_switch() const {
-        SwitchInput cast = switch_input();
-        const std::string why_not = why_no_failover(cast);
-        if (!why_not.empty()) cast.notes.push_back("FAILOVER is not used: " + why_not);
-        if (cast.watch)
-            return options_.engine == changes::engines::sentinel_ahead ? plan_failover_command(cast, options_)
-                                                                       : plan_sentinel(cast, options_);
+        SwitchInput participants = switch_input();
+        const std::string why_not = why_no_failover(participants);
+        if (!why_not.empty()) participants.notes.push_back("FAILOVER is not used: " + why_not);
+        if (participants.watch)
+            return options_.engine == changes::engines::sentinel_ahead ? plan_failover_command(participants, options_)
+                                                                       : plan_sentinel(participants, options_);
         const bool fenced = options_.engine == changes::engines::fenced || !why_not.empty();
-        return fenced ? plan_fenced(cast, options_) : plan_failover_command(cast, options_);
+        return fenced ? plan_fenced(participants, options_) : plan_failover_command(participants, options_);
     }
 
     Plan preparing() const {
         Plan part;
         if (input_.back)
             add_unwatching(part, input_.groups.new_ones);
-        else if (input_.door)
+        else if (input_.relay_address)
             add_unwatching(part, input_.groups.old_ones);
-        add_lending(part, input_.lending, from_, to_);
+        add_masterauth_change(part, input_.masterauth_change, from_, to_);
         for (const std::string& top : {from_, to_})
             if (input_.other_password && is_led(state_, top))
                 add_followers_login(part, replicas_of(state_, top), to_, from_);
-        if (input_.door) add_replication_tls(part, state_, from_, false);
+        if (input_.relay_address) add_replication_tls(part, state_, from_, false);
         if (refused_commands(state_.node(from_)->info).value_or(0) != 0)
             add_step(
                 part, "count-anew",
@@ -161,7 +162,7 @@ class MovePlanner {
     // The steps that redirect Sentinels and Services, before clients are disconnected and rediscover the master.
     Plan leading_clients() const {
         Plan part;
-        if (input_.old_ones_left_out && !input_.door) {
+        if (input_.old_ones_left_out && !input_.relay_address) {
             std::vector<Monitor> moved = input_.groups.old_ones;
             for (Monitor& one : moved) {
                 const net::HostPort address = new_address();
@@ -172,7 +173,7 @@ class MovePlanner {
         }
         if (!input_.back)
             add_watching(part, input_.groups.new_ones);
-        else if (input_.door)
+        else if (input_.relay_address)
             add_watching(part, input_.groups.old_ones);
         for (const MovedService& service : input_.routes.behind) add_route(part, service, to_);
         return part;
@@ -188,7 +189,7 @@ class MovePlanner {
         (input_.back ? entered_ : left_).await_sentinels(part, input_.groups.old_ones, new_address());
         add_own_settings(part, state_, history_, to_);
         const bool watched = !input_.groups.old_ones.empty() || (!input_.back && !input_.groups.new_ones.empty());
-        if (watched && !input_.door) add_barring(part, state_, from_);
+        if (watched && !input_.relay_address) add_barring(part, state_, from_);
         if (!input_.back) return part;
         // An operator resets its Sentinels at each reconciliation while they list too many peers.
         if (groups_meet() && !is_led(state_, to_))

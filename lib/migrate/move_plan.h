@@ -18,13 +18,14 @@ namespace redisctl::migrate {
 
 struct MoveInput {
     std::string operation;
-    std::string target;                 // follows masters.current, and takes its place
-    Hint::Words target_flags;           // the flags that select the target's instance
-    bool back = false;                  // the target belongs to the old instance
-    Lending lending = Lending::none;    // temporary masterauth of masters.current, the future replica
-    bool other_password = false;        // the target has a different password
-    std::optional<net::HostPort> door;  // relay address of the target for masters.current; nullopt: direct
-    bool across = false;                // from one cluster to another, or between pods and plain hosts
+    std::string target;        // follows masters.current, and takes its place
+    Hint::Words target_flags;  // the flags that select the target's instance
+    bool back = false;         // the target belongs to the old instance
+    MasterauthChange masterauth_change =
+        MasterauthChange::none;                  // temporary masterauth of masters.current, the future replica
+    bool other_password = false;                 // the target has a different password
+    std::optional<net::HostPort> relay_address;  // relay address of the target for masters.current; nullopt: direct
+    bool across = false;                         // from one cluster to another, or between pods and plain hosts
     SentinelGroups groups;
     // The engine does not notify the old Sentinels. With a relay they cannot reach the new master, and stop monitoring
     // it. An operator resets its Sentinels at each reconciliation, so they may not know each other.

@@ -2,11 +2,11 @@
 
 #include "changes/plan/steps.h"
 #include "failover/switch_input.h"
-#include "migrate/borrowed.h"
 #include "migrate/checks.h"
 #include "migrate/inherited.h"
 #include "migrate/led_systems.h"
 #include "migrate/services.h"
+#include "migrate/temporary_settings.h"
 #include "migrate/watchers.h"
 #include "redis/node_view.h"
 
@@ -102,15 +102,16 @@ void add_preparing(Plan& plan, const InstanceState& state, const Sides& sides, c
         plan.notes.push_back(
             fmt::format("the new instance's Sentinels will resume monitoring {} after the switch", target));
     // With a relay, the source's Sentinels do not discover the target.
-    const Result<model::Connections>& company = state.node(source)->connections;
-    if (!options.door && (!watchers_of(state, source).empty() || (company && !company->sentinels.empty()))) {
+    const Result<model::Connections>& connections = state.node(source)->connections;
+    if (!options.relay_address &&
+        (!watchers_of(state, source).empty() || (connections && !connections->sentinels.empty()))) {
         if (options.second_password) add_second_password(plan, side_of(state, target), source);
         add_barring(plan, state, target);
     }
-    add_lending(plan, options.lending, target, source);
+    add_masterauth_change(plan, options.masterauth_change, target, source);
     if (options.other_password && is_led(state, target))
         add_followers_login(plan, replicas_of(state, target), source, target);
-    add_replication_tls(plan, state, target, options.over_tls && !options.door);
+    add_replication_tls(plan, state, target, options.over_tls && !options.relay_address);
     add_users(plan, state, sides, options.users, options.dropped_rules);
     if (options.copy_settings) add_client_settings(plan, state, sides);
 }
@@ -131,13 +132,13 @@ Plan plan_start(const InstanceState& state, const Sides& sides, const StartOptio
     plan.replica = target;
     plan.loss_bound = 0;
     plan.notes.push_back(fmt::format("clients are not affected: {} continues to accept all writes", source));
-    const net::HostPort own = options.door.value_or(address_to_follow(state, source)),
+    const net::HostPort own = options.relay_address.value_or(address_to_follow(state, source)),
                         address = options.copied_through.value_or(own);
     const OperatorSteps led(state, target);
     led.hold_off_all(plan);
     led.lead(plan, own, source);
     add_preparing(plan, state, sides, options);
-    if (options.door) {
+    if (options.relay_address) {
         plan.addresses[source].push_back(net::to_string(address));
         plan.notes.push_back(
             "redisctl relays the replication traffic: while the relay is stopped, the replica falls behind");
@@ -155,7 +156,7 @@ Plan plan_start(const InstanceState& state, const Sides& sides, const StartOptio
                      SameProcess{target, state.view_of(target)->run_id}, RoleIs{target, "master"}};
     attach.already = attach.after = {FollowsAddress{target, address.host, address.port}};
     attach.undo = {send_to(target, leave_and_empty(state.view_of(target)->replid))};
-    if (auto forget = options.door ? std::nullopt : forget_replicas(watchers_of(state, source)))
+    if (auto forget = options.relay_address ? std::nullopt : forget_replicas(watchers_of(state, source)))
         attach.undo.emplace_back(std::move(*forget));
     attach.undone = {RoleIs{target, "master"}};
 
@@ -194,7 +195,7 @@ Plan plan_cancel(const InstanceState& state, const Sides& sides, const History& 
     detach.already = detach.after = {RoleIs{target, "master"}};
     detach.achieved = fmt::format("{} is detached; {} remains the master", target, source);
     add_own_replicas(plan, state, target, source, false);
-    if (!sides.door)
+    if (!sides.relay_address)
         add_forgetting(plan, groups.old_ones, target + ", which they would otherwise turn back into a replica",
                        plan.addresses[target]);
     add_watching(plan, groups.new_ones);
@@ -211,7 +212,7 @@ Plan plan_finish(const InstanceState& state, const Sides& sides, const History& 
                  const std::vector<LogInAs>& own_logins) {
     const std::string &source = sides.source, &target = sides.target;
     Plan plan = begin_parting(state, finish_command, target);
-    const net::HostPort address = sides.door.value_or(address_to_follow(state, target));
+    const net::HostPort address = sides.relay_address.value_or(address_to_follow(state, target));
     SentinelGroups groups = sentinel_groups_of(state, history);
     // Include Sentinels that monitor the old master again after a restart: they would fail it over.
     std::ranges::move(watchers_of(state, source), std::back_inserter(groups.old_ones));
@@ -221,16 +222,16 @@ Plan plan_finish(const InstanceState& state, const Sides& sides, const History& 
                         target, groups.old_ones.front().master, address.host, address.port));
     plan.notes.push_back(fmt::format("this cannot be undone: {} stops replicating from {}", source, target));
     add_own_replicas(plan, state, target, source, true);
-    const net::HostPort parking = parking_of(state, source);
-    OperatorSteps(state, source).park(plan, parking);
+    const net::HostPort unused_address = unused_address_of(state, source);
+    OperatorSteps(state, source).detach(plan, unused_address);
     add_unwatching(plan, groups.old_ones);
     Step& release =
         add_step(plan, "let-go",
                  fmt::format("Detach {} from {} by pointing it at an unused address, so that it stays read-only.",
                              source, target),
-                 source, send_to(source, {replicaof(parking.host, parking.port)}));
+                 source, send_to(source, {replicaof(unused_address.host, unused_address.port)}));
     release.before = {RoleIs{target, "master"}};
-    release.after = {FollowsAddress{source, parking.host, parking.port}};
+    release.after = {FollowsAddress{source, unused_address.host, unused_address.port}};
     if (sides.stage == Stage::moved) {
         release.before.emplace_back(RoleIs{source, "replica"});
         release.undo = {send_to(source, {replicaof(address.host, address.port)})};
@@ -239,7 +240,7 @@ Plan plan_finish(const InstanceState& state, const Sides& sides, const History& 
     release.achieved = fmt::format("{} is independent; {} is read-only and can be shut down", target, source);
     if (!is_led(state, source)) add_own_replicas(plan, state, source, target, false);
     add_watching(plan, groups.new_ones);
-    if (!sides.door) add_forgetting(plan, groups.new_ones, "the old instance", plan.addresses[source]);
+    if (!sides.relay_address) add_forgetting(plan, groups.new_ones, "the old instance", plan.addresses[source]);
     add_giving_back(plan, state, sides, history, own_logins);
     add_persist(plan, state, state.names());
     return plan;

@@ -15,15 +15,15 @@
 namespace redisctl::migrate {
 
 struct StartOptions {
-    Lending lending = Lending::none;         // the target's temporary masterauth
-    bool over_tls = false;                   // the source listens with TLS
-    bool other_password = false;             // the target's password differs from the source's
-    bool second_password = false;            // it can accept the source's too
-    std::vector<std::string> users = {};     // the ACL users to copy
-    std::vector<std::string> dropped_rules;  // of those users
+    MasterauthChange masterauth_change = MasterauthChange::none;  // the target's temporary masterauth
+    bool over_tls = false;                                        // the source listens with TLS
+    bool other_password = false;                                  // the target's password differs from the source's
+    bool second_password = false;                                 // it can accept the source's too
+    std::vector<std::string> users = {};                          // the ACL users to copy
+    std::vector<std::string> dropped_rules;                       // of those users
     bool copy_settings = false;
     std::optional<net::HostPort> copied_through = {};  // a Translation's address; nullopt: direct sync
-    std::optional<net::HostPort> door = {};            // relay address of the source; nullopt: direct
+    std::optional<net::HostPort> relay_address = {};   // relay address of the source; nullopt: direct
 };
 // The target becomes a replica of the source, which is masters.current.
 changes::Plan plan_start(const InstanceState& state, const Sides& sides, const StartOptions& options);

@@ -92,7 +92,7 @@ void advise(Context& context, const InstanceState& state, Progress& progress) {
     if (!progress.link_up && !progress.copying)
         report("MIGRATION_LINK_DOWN", Severity::critical, follower,
                fmt::format("{} is not connected to {}", follower, sides.master()),
-               sides.door ? sides.line("relay") : Hint("replication-info", flags_for(follower)));
+               sides.relay_address ? sides.line("relay") : Hint("replication-info", flags_for(follower)));
     if (sides.stage == Stage::follows) {
         if (diverged) return suggest("cancel", "then restart the migration");
         if (linked) return suggest("switch", "makes the new instance the master");

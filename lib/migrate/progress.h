@@ -39,7 +39,7 @@ struct Progress {
 };
 
 struct ProgressLook {
-    Observation look;
+    Observation observation;
     Progress progress;
 };
 // Errors: usage; those of the observation, and of sides_of().

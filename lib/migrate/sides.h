@@ -26,8 +26,8 @@ struct Sides {
     bool from_hosts = true;   // the source is named by its host; else the command line has it already
     Hint::Words to_instance;  // see Places
 
-    // The relay address that the replicating side uses, if any (doors.h).
-    std::optional<net::HostPort> door = {};
+    // The relay address that the replicating side uses, if any (relay_ports.h).
+    std::optional<net::HostPort> relay_address = {};
 
     const std::string& master() const { return stage == Stage::moved ? target : source; }
     // The command "redisctl migrate VERB" with the flags for both instances.

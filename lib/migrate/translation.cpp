@@ -12,7 +12,7 @@ namespace redisctl::migrate {
 
 namespace {
 
-constexpr Millis errors_every{200}, told_every{5'000}, connect_in{5'000};
+constexpr Millis errors_every{200}, progress_interval{5'000}, connect_in{5'000};
 
 Error cannot(std::string cause) {
     return {ErrorCode::refused, "the RDB cannot be converted", std::move(cause), {}, "TRANSLATION"};
@@ -61,7 +61,7 @@ Translation::Translation(Context& context, net::HostPort address)
     : context_(context),
       address_(std::move(address)),
       look_at_(Deadline::after(errors_every)),
-      tell_at_(Deadline::after(told_every)) {
+      report_at_(Deadline::after(progress_interval)) {
     context_.loop().add(*this);
 }
 
@@ -77,8 +77,8 @@ void Translation::advance() {
         // Reject reconnects: the target would restart the resync and fail at the same value.
         relay_->lead_to(std::nullopt);
     }
-    if (!tell_at_.passed() || passed_ == 0) return;
-    tell_at_ = Deadline::after(told_every);
+    if (!report_at_.passed() || passed_ == 0) return;
+    report_at_ = Deadline::after(progress_interval);
     context_.messages().progress(fmt::format("full resync: {} sent", human_bytes(passed_)));
 }
 

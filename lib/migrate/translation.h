@@ -43,7 +43,7 @@ class Translation final : private net::Task {
     net::HostPort address_;
     std::unique_ptr<fleet::Relay> relay_;
     uint64_t passed_ = 0;  // bytes to the target
-    Deadline look_at_, tell_at_;
+    Deadline look_at_, report_at_;
     std::optional<Error> error_;
 };
 

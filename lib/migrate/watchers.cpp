@@ -34,9 +34,10 @@ std::vector<Monitor> watchers_of(const InstanceState& state, const std::string& 
     for (const SentinelState& sentinel : state.sentinels) {
         if (!sentinel.details || !sentinel.details->master.port) continue;
         const redis::SentinelMaster& master = sentinel.details->master;
-        const net::HostPort told{master.host, static_cast<uint16_t>(*master.port)};
-        if (book.find(told.host, told.port, sentinel) != state.index_of(node)) continue;
-        watchers.push_back({sentinel.name, {}, master.name, told.host, told.port, changes::settings_of(master), node});
+        const net::HostPort reported{master.host, static_cast<uint16_t>(*master.port)};
+        if (book.find(reported.host, reported.port, sentinel) != state.index_of(node)) continue;
+        watchers.push_back(
+            {sentinel.name, {}, master.name, reported.host, reported.port, changes::settings_of(master), node});
     }
     return watchers;
 }
@@ -64,7 +65,7 @@ void add_watching(changes::Plan& plan, const std::vector<Monitor>& watchers) {
     }
 }
 
-std::vector<Monitor> told_to_forget(const InstanceState& state, const History& history, std::string_view command) {
+std::vector<Monitor> sentinels_to_reset(const InstanceState& state, const History& history, std::string_view command) {
     std::vector<Monitor> watchers;
     for (const Step* step : history.steps(unwatch, command)) {
         const auto* monitor = step->undo.empty() ? nullptr : std::get_if<Monitor>(&step->undo.front());
@@ -79,7 +80,7 @@ std::vector<Monitor> told_to_forget(const InstanceState& state, const History& h
 }
 
 SentinelGroups sentinel_groups_of(const InstanceState& state, const History& history) {
-    const std::vector<Monitor> forgetful = told_to_forget(state, history, start_command);
+    const std::vector<Monitor> forgetful = sentinels_to_reset(state, history, start_command);
     SentinelGroups groups;
     for (Monitor& one : watchers_of(state, state.masters.current)) {
         const bool is_new = has_sentinel(forgetful, one.node) ||

@@ -25,8 +25,8 @@ void add_unwatching(changes::Plan& plan, const std::vector<changes::Monitor>& wa
 void add_watching(changes::Plan& plan, const std::vector<changes::Monitor>& watchers);
 
 // The Sentinels that `command` sent SENTINEL REMOVE to, and that still exist.
-std::vector<changes::Monitor> told_to_forget(const InstanceState& state, const History& history,
-                                             std::string_view command);
+std::vector<changes::Monitor> sentinels_to_reset(const InstanceState& state, const History& history,
+                                                 std::string_view command);
 
 struct SentinelGroups {
     std::vector<changes::Monitor> old_ones;  // the old instance's Sentinels that monitor masters.current

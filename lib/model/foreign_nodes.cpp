@@ -85,8 +85,8 @@ class Border {
 
 }  // namespace
 
-std::vector<std::optional<Strange>> find_strangers(const Answers& answers, const std::vector<Ties>& ties,
-                                                   std::set<std::string> sentinels) {
+std::vector<std::optional<Strange>> find_foreign_nodes(const Answers& answers, const std::vector<Ties>& ties,
+                                                       std::set<std::string> sentinels) {
     return Border(answers, ties, std::move(sentinels)).draw();
 }
 

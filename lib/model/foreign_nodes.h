@@ -27,8 +27,8 @@ struct Strange {
 
 // One entry per node; nullopt if it belongs to the instance. `sentinels`: ours; if empty, those of the first master
 // that the user named are used. If the user named none of the nodes, none is foreign.
-std::vector<std::optional<Strange>> find_strangers(const Answers& answers, const std::vector<Ties>& ties,
-                                                   std::set<std::string> sentinels);
+std::vector<std::optional<Strange>> find_foreign_nodes(const Answers& answers, const std::vector<Ties>& ties,
+                                                       std::set<std::string> sentinels);
 
 // True for one history and at most one master, in which case membership needs no further requests.
 bool one_system(const Answers& answers);

@@ -62,23 +62,23 @@ class Comparison {
         out.my_id = memory.my_id;
         out.quorum_ok = memory.quorum_ok;
         out.quorum_words = memory.quorum_words;
-        for (const auto& told : memory.replicas) out.replicas.push_back(recall(told, i, Kind::replica));
-        for (const auto& told : memory.sentinels) out.sentinels.push_back(recall(told, i, Kind::sentinel));
+        for (const auto& reported : memory.replicas) out.replicas.push_back(recall(reported, i, Kind::replica));
+        for (const auto& reported : memory.sentinels) out.sentinels.push_back(recall(reported, i, Kind::sentinel));
         return out;
     }
 
     enum class Kind { replica, sentinel };
 
-    ListedProcess recall(const Remembered& told, size_t speaker, Kind kind) const {
+    ListedProcess recall(const Remembered& reported, size_t speaker, Kind kind) const {
         ListedProcess out;
-        out.told = told;
-        out.address = reported_address(told.host, told.port);
-        const bool down =
-            has_flag(told.flags, "s_down") || has_flag(told.flags, "o_down") || has_flag(told.flags, "disconnected");
-        out.heard = !down && told.silent_ms.value_or(fresh_ms + 1) <= fresh_ms;
+        out.reported = reported;
+        out.address = reported_address(reported.host, reported.port);
+        const bool down = has_flag(reported.flags, "s_down") || has_flag(reported.flags, "o_down") ||
+                          has_flag(reported.flags, "disconnected");
+        out.heard = !down && reported.silent_ms.value_or(fresh_ms + 1) <= fresh_ms;
         const auto ours = kind == Kind::replica
-                              ? nodes_.find(told.host, told.port.value_or(0), state_.sentinels[speaker])
-                              : find_sentinel(told, speaker);
+                              ? nodes_.find(reported.host, reported.port.value_or(0), state_.sentinels[speaker])
+                              : find_sentinel(reported, speaker);
         if (ours) {
             const bool is_replica = kind == Kind::replica;
             const Error* error = is_replica ? state_.nodes[*ours].error() : state_.sentinels[*ours].error();
@@ -86,33 +86,33 @@ class Comparison {
             // An existing pod may recover. For a plain host, nothing else shows that the process should exist.
             out.standing = error ? Standing::silent : Standing::here;
             if (error && is_gone(*error) && down && state_.process(out.node)->pod.empty() &&
-                !may_come_back(told, speaker, kind))
+                !may_come_back(reported, speaker, kind))
                 out.standing = Standing::ghost;
             return out;
         }
-        out.node = owner_of_(told.host, told.port.value_or(0));
-        out.standing = !out.node.empty()                    ? Standing::crossed
-                       : out.heard                          ? Standing::elsewhere
-                       : may_come_back(told, speaker, kind) ? Standing::silent
-                                                            : Standing::ghost;
+        out.node = owner_of_(reported.host, reported.port.value_or(0));
+        out.standing = !out.node.empty()                        ? Standing::crossed
+                       : out.heard                              ? Standing::elsewhere
+                       : may_come_back(reported, speaker, kind) ? Standing::silent
+                                                                : Standing::ghost;
         return out;
     }
 
     // If the old master is forgotten after a failover, for example, it returns as a second master. A returning Sentinel
     // announces itself with a hello, and a replaced pod does not get its old IP back.
-    bool may_come_back(const Remembered& told, size_t speaker, Kind kind) const {
+    bool may_come_back(const Remembered& reported, size_t speaker, Kind kind) const {
         const auto& master = state_.sentinels[speaker].master;
-        if (kind == Kind::sentinel || !master || (!is_host_name(told.host) && !state_.ns.empty())) return false;
-        return told.silent_ms.value_or(0) < gone_after_ms(*master);
+        if (kind == Kind::sentinel || !master || (!is_host_name(reported.host) && !state_.ns.empty())) return false;
+        return reported.silent_ms.value_or(0) < gone_after_ms(*master);
     }
 
     // Match by ID first: a Sentinel keeps it when its address changes.
-    std::optional<size_t> find_sentinel(const Remembered& told, size_t speaker) const {
+    std::optional<size_t> find_sentinel(const Remembered& reported, size_t speaker) const {
         for (size_t i = 0; i < state_.sentinels.size(); i++)
-            if (!told.id.empty() && id_of(i) == told.id) return i;
-        const auto at = sentinels_.find(told.host, told.port.value_or(0), state_.sentinels[speaker]);
+            if (!reported.id.empty() && id_of(i) == reported.id) return i;
+        const auto at = sentinels_.find(reported.host, reported.port.value_or(0), state_.sentinels[speaker]);
         // Another Sentinel has that address now.
-        if (at && !told.id.empty() && !id_of(*at).empty()) return std::nullopt;
+        if (at && !reported.id.empty() && !id_of(*at).empty()) return std::nullopt;
         return at;
     }
 
@@ -150,8 +150,8 @@ class Comparison {
         const std::string& name = other.node.empty() ? other.address : other.node;
         if (other.standing == Standing::crossed) return name + " belongs to another instance";
         if (!other.heard)
-            return other.told.silent_ms
-                       ? fmt::format("{} has not responded for {}", name, rough_time(*other.told.silent_ms))
+            return other.reported.silent_ms
+                       ? fmt::format("{} has not responded for {}", name, rough_time(*other.reported.silent_ms))
                        : name + " does not respond";
         if (other.standing != Standing::here) return {};
         const std::string& monitored = state_.sentinel(other.node)->group.watches;
@@ -169,7 +169,7 @@ class Comparison {
     std::string why_no_candidate(const ListedProcess& replica, const redis::SentinelMaster& master) const {
         const std::string& name = replica.node.empty() ? replica.address : replica.node;
         if (replica.standing == Standing::crossed) return name + " belongs to another instance";
-        std::string why = why_not_promoted(master, replica.told);
+        std::string why = why_not_promoted(master, replica.reported);
         if (const NodeState* node = state_.node(name); why.empty() && node != nullptr)
             why = why_refuses_sentinels(*node);
         return why.empty() ? why : fmt::format("{}: {}", name, why);

@@ -33,7 +33,7 @@ enum class Standing {
 
 // A replica or another Sentinel in a Sentinel's lists.
 struct ListedProcess {
-    redis::Remembered told;
+    redis::Remembered reported;
     std::string address;  // "host:port", as the Sentinel reports it
     std::string node;     // a name, or "namespace/instance/node" in another instance; empty if unknown
     Standing standing = Standing::ghost;

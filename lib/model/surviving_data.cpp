@@ -187,11 +187,11 @@ bool has_live_link(const NodeView& replica) {
 std::string find_silent_master(const InstanceState& state) {
     // In a broken chain, several nodes have lost replicas. The Sentinels, or else the highest offset, show the master.
     std::set<std::tuple<bool, int64_t, std::string>> upstreams;
-    bool has_parked_node = false;
+    bool has_detached_node = false;
     for (const NodeState& node : state.nodes) {
         if (!node.is_replica()) continue;
         const bool is_parked = redis::is_parked(*node.view);
-        has_parked_node = has_parked_node || is_parked;
+        has_detached_node = has_detached_node || is_parked;
         const std::string name = is_parked ? std::string() : silent_upstream(state, node);
         if (name.empty()) continue;
         const NodeState* upstream = state.node(name);
@@ -203,7 +203,7 @@ std::string find_silent_master(const InstanceState& state) {
     if (!upstreams.empty()) return std::get<std::string>(*upstreams.rbegin());
     // A node that redisctl has detached no longer names its master, which can only be one that does not respond.
     const auto silent = std::ranges::find_if(state.nodes, is_silent_node);
-    return has_parked_node && silent != state.nodes.end() ? silent->name : std::string();
+    return has_detached_node && silent != state.nodes.end() ? silent->name : std::string();
 }
 
 }  // namespace redisctl::model

@@ -22,7 +22,7 @@ struct Listener {
 Result<Listener> listen_on(const HostPort& address, int queue = SOMAXCONN);
 
 struct Incoming {
-    Fd socket;  // none: nobody waits
+    Fd socket;  // invalid if no connection is pending
     std::string from;
 };
 Incoming accept_from(const Fd& listener);

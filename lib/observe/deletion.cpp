@@ -81,9 +81,10 @@ std::vector<DoomedVolume> data_volumes(Context& context, const Observation& seen
             }
     std::vector<DoomedVolume> volumes;
     for (const fleet::Outcome& outcome : context.ask(calls)) {
-        const bool told = outcome.replies && outcome.replies->front().elements.size() == 2;
+        const bool reported = outcome.replies && outcome.replies->front().elements.size() == 2;
         const size_t i = volumes.size();
-        volumes.push_back(data_volume(*pods[i], *calls[i].node, told ? outcome.replies->front().elements[1].text : ""));
+        volumes.push_back(
+            data_volume(*pods[i], *calls[i].node, reported ? outcome.replies->front().elements[1].text : ""));
     }
     return volumes;
 }

@@ -215,12 +215,12 @@ class Survey {
         const Deadline end = Deadline::after(ended_runs_leave_in).earlier(deadline_);
         while (!end.passed()) {
             std::vector<fleet::Call> calls;
-            std::vector<Connections*> companies;
+            std::vector<Connections*> all_connections;
             for (const size_t i : present()) {
-                Result<Connections>& company = state_.nodes[i].connections;
-                if (!company || company->operations.empty()) continue;
+                Result<Connections>& connections = state_.nodes[i].connections;
+                if (!connections || connections->operations.empty()) continue;
                 calls.push_back({&state_.nodes[i], {{"CLIENT", "LIST"}}});
-                companies.push_back(&*company);
+                all_connections.push_back(&*connections);
             }
             if (calls.empty()) break;
             TRY(loop.pause(Deadline::after(ask_who_left_every)));
@@ -229,11 +229,11 @@ class Survey {
             for (size_t i = 0; i < outcomes.size(); i++) {
                 if (!outcomes[i].replies || outcomes[i].replies->front().is_error()) continue;
                 TRY_ASSIGN(const auto connected, redis::read_client_list(outcomes[i].replies->front()));
-                std::erase_if(companies[i]->operations, [&](const std::string& name) {
+                std::erase_if(all_connections[i]->operations, [&](const std::string& name) {
                     return std::ranges::find(connected, name, &redis::ConnectedClient::name) == connected.end();
                 });
                 may_leave = may_leave || std::ranges::any_of(connected, [&](const redis::ConnectedClient& one) {
-                                return std::ranges::count(companies[i]->operations, one.name) > 0 &&
+                                return std::ranges::count(all_connections[i]->operations, one.name) > 0 &&
                                        std::chrono::seconds(one.idle_seconds.value_or(0)) <= ended_runs_leave_in;
                             });
             }

@@ -50,8 +50,8 @@ fleet::Instance listed_only_by_sentinels(const InstanceState& state) {
     };
     for (const SentinelState& sentinel : state.sentinels) {
         if (!sentinel.group.on_master) continue;
-        for (const auto& entry : sentinel.group.sentinels) add(entry.told, sentinel, fleet::NodeKind::sentinel);
-        for (const auto& entry : sentinel.group.replicas) add(entry.told, sentinel, fleet::NodeKind::redis);
+        for (const auto& entry : sentinel.group.sentinels) add(entry.reported, sentinel, fleet::NodeKind::sentinel);
+        for (const auto& entry : sentinel.group.replicas) add(entry.reported, sentinel, fleet::NodeKind::redis);
     }
     return listed;
 }

@@ -16,7 +16,7 @@ namespace redisctl::output {
 namespace {
 
 // Whether a finding already reports this node's error.
-bool told_by(const std::vector<Finding>& findings, const ErrorItem& item) {
+bool is_reported_by(const std::vector<Finding>& findings, const ErrorItem& item) {
     return std::ranges::any_of(findings, [&](const Finding& finding) {
         const bool is_about_error = finding.code.starts_with("NODE_") || finding.code == "LOADING";
         return is_about_error && !item.node.empty() && finding.node == item.node;
@@ -48,7 +48,7 @@ Result<void> Output::print(Document& document) {
     if (!beside) say(findings);
     std::set<std::string> hints;
     for (const ErrorItem& item : document.errors()) {
-        if (document.tells_errors_once() && told_by(document.findings(), item)) continue;
+        if (document.tells_errors_once() && is_reported_by(document.findings(), item)) continue;
         Error shown = item.error;
         if (!hints.insert(shown.hint).second) shown.hint.clear();
         error(shown);

@@ -44,34 +44,34 @@ redisReplyObjectFunctions scalar_functions() {
 }
 
 // The first bytes of other protocols.
-struct Stranger {
+struct OtherProtocol {
     std::string_view begins, speaks, hint;
 };
 
 using namespace std::string_view_literals;
-constexpr std::array strangers{
-    Stranger{"HTTP/"sv, "HTTP", "check the port: this is a web server"},
-    Stranger{"<"sv, "HTML", "check the port: this is a web server"},
-    Stranger{"\x15\x03"sv, "TLS", "add --tls"},
-    Stranger{"SSH-"sv, "SSH", "check the port: this is an SSH server"},
-    Stranger{"ERROR\r\n"sv, "the memcached protocol", "check the port: this is memcached"},
+constexpr std::array other_protocols{
+    OtherProtocol{"HTTP/"sv, "HTTP", "check the port: this is a web server"},
+    OtherProtocol{"<"sv, "HTML", "check the port: this is a web server"},
+    OtherProtocol{"\x15\x03"sv, "TLS", "add --tls"},
+    OtherProtocol{"SSH-"sv, "SSH", "check the port: this is an SSH server"},
+    OtherProtocol{"ERROR\r\n"sv, "the memcached protocol", "check the port: this is memcached"},
 };
 
-std::optional<Error> name_stranger(std::string_view said) {
-    for (const auto& stranger : strangers) {
-        if (!said.starts_with(stranger.begins)) continue;
+std::optional<Error> name_other_protocol(std::string_view said) {
+    for (const auto& other : other_protocols) {
+        if (!said.starts_with(other.begins)) continue;
         return Error{
-            ErrorCode::protocol, fmt::format("the server speaks {}, not Redis", stranger.speaks),
+            ErrorCode::protocol, fmt::format("the server speaks {}, not Redis", other.speaks),
             fmt::format("it sent \"{}\"", printable(said.substr(0, std::min<size_t>(said.find_first_of("\r\n"), 60)))),
-            std::string(stranger.hint), "NOT_REDIS"};
+            std::string(other.hint), "NOT_REDIS"};
     }
     return std::nullopt;
 }
 
 // Whether the bytes are an incomplete prefix of one of those protocols.
-bool may_be_stranger(std::string_view said) {
-    for (const auto& stranger : strangers)
-        if (said.size() < stranger.begins.size() && stranger.begins.starts_with(said)) return true;
+bool may_be_other_protocol(std::string_view said) {
+    for (const auto& other : other_protocols)
+        if (said.size() < other.begins.size() && other.begins.starts_with(said)) return true;
     return false;
 }
 
@@ -113,8 +113,8 @@ struct Decoder::Impl {
         const std::string_view bytes = unread();
         const std::string cause = fmt::format("it sent \"{}\"", printable(bytes.substr(0, 60)));
         if (!open.empty()) return violation(cause);
-        if (!has_answered && may_be_stranger(bytes)) return {};
-        if (const std::optional<Error> known = name_stranger(bytes); known && !has_answered) return fail(*known);
+        if (!has_answered && may_be_other_protocol(bytes)) return {};
+        if (const std::optional<Error> known = name_other_protocol(bytes); known && !has_answered) return fail(*known);
         return fail(Error{ErrorCode::protocol, "the server does not speak the Redis protocol", cause, {}, "NOT_REDIS"});
     }
 

@@ -15,19 +15,19 @@ void add_node_errors(output::Document& document, const InstanceState& state) {
         if (node.error()) document.add_error({state.full_name(), node.name, *node.error()});
 }
 
-output::Document begin_document(std::string_view kind, const Context& context, const Observation& look) {
+output::Document begin_document(std::string_view kind, const Context& context, const Observation& observation) {
     output::Document document(kind, context.kube_context());
-    for (const InstanceState& state : look.instances) {
+    for (const InstanceState& state : observation.instances) {
         add_node_errors(document, state);
         for (const SentinelState& sentinel : state.sentinels)
             if (sentinel.error()) document.add_error({state.full_name(), sentinel.name, *sentinel.error()});
         document.add_findings(state.findings, rules::summarize_findings(state));
     }
-    if (count_answers(look).yes > 0) document.tell_errors_once();
-    if (look.found.services_error)
+    if (count_answers(observation).yes > 0) document.tell_errors_once();
+    if (observation.found.services_error)
         document.add_finding({"SERVICES_UNKNOWN", Severity::warning, "", "",
-                              fmt::format("cannot read the Services: {}", look.found.services_error->message),
-                              look.found.services_error->hint});
+                              fmt::format("cannot read the Services: {}", observation.found.services_error->message),
+                              observation.found.services_error->hint});
     return document;
 }
 
@@ -43,9 +43,9 @@ void Answered::count(const std::optional<Error>& error) {
     missing += error->code == ErrorCode::not_found;
 }
 
-Answered count_answers(const Observation& look) {
+Answered count_answers(const Observation& observation) {
     Answered answered;
-    for (const InstanceState& state : look.instances) {
+    for (const InstanceState& state : observation.instances) {
         for (const NodeState& node : state.nodes) answered.count(error_of(node.view));
         for (const SentinelState& sentinel : state.sentinels) answered.count(error_of(sentinel.view));
     }
@@ -73,9 +73,9 @@ Result<ExitCode> print_shown(Context& context, output::Document& document, const
     return shown(answered);
 }
 
-Result<ExitCode> print_judged(Context& context, output::Document& document, const Observation& look) {
+Result<ExitCode> print_judged(Context& context, output::Document& document, const Observation& observation) {
     TRY(context.output().print(document));
-    return judged(count_answers(look), document.findings(), context.globals());
+    return judged(count_answers(observation), document.findings(), context.globals());
 }
 
 }  // namespace redisctl

@@ -51,7 +51,7 @@ Cell acked(Node node) {
 }
 
 template <auto member>
-Cell told(Node node) {
+Cell reported(Node node) {
     return node.view ? Cell((*node.view).*member) : Cell();
 }
 
@@ -67,10 +67,10 @@ const std::vector<NodeColumn>& all_columns() {
         {numbers("LAG"), lag},
         {numbers("LAG-BYTES"), [](Node node) -> Cell { return node.lag_bytes; }},
         {numbers("ACKED"), acked},
-        {numbers("LAST-IO"), told<&NodeView::last_io_seconds>},
-        {numbers("REPLICAS"), told<&NodeView::connected_replicas>},
-        {{"VERSION"}, told<&NodeView::version>},
-        {numbers("PRIORITY"), told<&NodeView::priority>},
+        {numbers("LAST-IO"), reported<&NodeView::last_io_seconds>},
+        {numbers("REPLICAS"), reported<&NodeView::connected_replicas>},
+        {{"VERSION"}, reported<&NodeView::version>},
+        {numbers("PRIORITY"), reported<&NodeView::priority>},
         {{"REPLID"}, [](Node node) -> Cell { return node.view ? node.view->replid.substr(0, 8) : std::string(); }},
         {{"LABEL"}, [](Node node) -> Cell { return node.role_label; }},
         {{"ADDRESS"}, [](Node node) -> Cell { return node.address_text(); }},

@@ -149,8 +149,9 @@ class RestoreJudge {
             return add("memory", Verdict::unknown, "unknown", "enough memory for the data", Hint("memory"), true);
         if (*target_.maxmemory == 0) return add("memory", Verdict::ok, "no maxmemory", "enough memory for the data");
         const auto note = file_.facts.notes.find("used-mem");
-        const std::optional<int64_t> told = note == file_.facts.notes.end() ? std::nullopt : parse_int(note->second);
-        const int64_t whole = std::max<int64_t>(told.value_or(0), static_cast<int64_t>(file_.bytes));
+        const std::optional<int64_t> reported =
+            note == file_.facts.notes.end() ? std::nullopt : parse_int(note->second);
+        const int64_t whole = std::max<int64_t>(reported.value_or(0), static_cast<int64_t>(file_.bytes));
         const auto needed = static_cast<int64_t>(static_cast<double>(whole) * still_to_come());
         const int64_t used = empties() ? 0 : *target_.used_memory;
         const bool fits = used + needed <= *target_.maxmemory;

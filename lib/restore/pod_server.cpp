@@ -174,7 +174,7 @@ void TemporaryServer::remove() {
     if (objects_.empty()) return;
     std::vector<Object> objects = std::exchange(objects_, {});
     context_.messages().progress({});
-    const interrupt::Patience patience(3);
+    const interrupt::Patience until_third_signal(3);
     std::optional<Error> error;
     for (Object& made : objects) {
         // An object without a UID may still have been created. Only the pod needs a lookup, because it owns the others.

@@ -26,7 +26,7 @@ struct Difference {
 std::vector<Difference> compare_with_master(const InstanceState& state, const std::string& master,
                                             const std::string& candidate);
 
-// What the master has and the candidate lacks. Empty if one of them does not tell.
+// What the master has and the candidate lacks. Empty if either could not be read.
 std::vector<std::string> lacking_modules(const ProcessState& master, const ProcessState& candidate);
 std::vector<std::string> lacking_users(const ProcessState& master, const ProcessState& candidate);
 // The write commands that the master has run. A replica skips them without telling anybody.

@@ -62,11 +62,12 @@ void about_no_master(Findings& out, const InstanceState& state, const model::Gra
     if (!silent.empty())
         return add(fmt::format("no reachable node is a master; no response from {}", some_of(silent)),
                    out.cure_or("failover"));
-    const auto parked =
+    const auto detached =
         std::ranges::find_if(state.nodes, [](const auto& node) { return node.view && redis::is_parked(*node.view); });
-    if (parked == state.nodes.end()) return add("no node is a master: every write is refused", out.cure_or("failover"));
+    if (detached == state.nodes.end())
+        return add("no node is a master: every write is refused", out.cure_or("failover"));
     add(fmt::format("no node is a master: redisctl detached {} during an unfinished operation or `migrate finish`",
-                    parked->name),
+                    detached->name),
         out.cure_or("heal"));
 }
 

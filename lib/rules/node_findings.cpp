@@ -96,7 +96,7 @@ void about_writes(Findings& out, const fleet::Node& asked, const NodeState& node
         if (another_saves) fix = out.command("failover");
     } else if (word == "OOM") {
         why = "its memory is full, and it cannot evict any key";
-        // A pod's server tells the memory of its machine, not the limit of its container.
+        // A pod's server reports the memory of its machine, not the limit of its container.
         fix = asked.pod.empty() && node.view->larger_maxmemory > 0
                   ? set_maxmemory(out, state, node, node.view->larger_maxmemory)
                   : out.command("bigkeys");
@@ -288,10 +288,10 @@ void find_about_nodes(Findings& out, const InstanceState& state, const model::Gr
                     fmt::format("{} replicates from {}, which is being deleted{}", node.name, leaving.name,
                                 view.link_up == true ? " but still responds" : ""),
                     out.command("failover", "--dry-run"));
-        } else if (const fleet::Stranger* stranger = state.stranger_over(node.name)) {
+        } else if (const fleet::Stranger* foreign = state.stranger_over(node.name)) {
             out.add(Severity::critical, "ORPHAN", node.name,
                     fmt::format("{} replicates from {}, which belongs to another instance: {}", node.name,
-                                stranger->node.name, stranger->why),
+                                foreign->node.name, foreign->why),
                     out.command("heal"));
         } else if (!followed && !view.master_host.empty() && state.masters.unselected.empty()) {
             const bool meant = view.link_up == true && !has_master;
@@ -307,18 +307,18 @@ void find_about_nodes(Findings& out, const InstanceState& state, const model::Gr
     for (const SentinelState& sentinel : state.sentinels)
         if (sentinel.error()) about_error(out, sentinel.name, *sentinel.error(), sentinel, state);
 
-    for (const fleet::Stranger& stranger : state.strangers)
-        if (!stranger.named && !stranger.certain && stranger.master && !state.sentinels.empty())
-            out.add(Severity::critical, "OTHER_SYSTEM", stranger.node.name,
+    for (const fleet::Stranger& foreign : state.strangers)
+        if (!foreign.named && !foreign.certain && foreign.master && !state.sentinels.empty())
+            out.add(Severity::critical, "OTHER_SYSTEM", foreign.node.name,
                     fmt::format("{} is a master with a separate replication history, but the Sentinels list it as a "
                                 "replica: within about 10 s they will demote it, and its data will be lost",
-                                stranger.node.name),
-                    Hint("status", "--host", stranger.node.name));
-        else if (stranger.named)
-            out.add(Severity::warning, "OTHER_SYSTEM", stranger.node.name,
-                    fmt::format("{} belongs to another instance and will not be changed: {}", stranger.node.name,
-                                stranger.why),
-                    Hint("status", "--host", stranger.node.name));
+                                foreign.node.name),
+                    Hint("status", "--host", foreign.node.name));
+        else if (foreign.named)
+            out.add(Severity::warning, "OTHER_SYSTEM", foreign.node.name,
+                    fmt::format("{} belongs to another instance and will not be changed: {}", foreign.node.name,
+                                foreign.why),
+                    Hint("status", "--host", foreign.node.name));
 
     if (versions.size() > 1) {
         std::string list;

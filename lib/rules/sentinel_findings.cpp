@@ -267,8 +267,9 @@ class Judgement {
             const auto add = [&](const std::vector<model::ListedProcess>& entries, const char* kind) {
                 for (const model::ListedProcess& one : entries) {
                     if (one.standing != model::Standing::ghost) continue;
-                    ghosts[one.address] = {kind, std::max(ghosts[one.address].second, one.told.silent_ms.value_or(0))};
-                    if (is_still_announced(one.told)) announced.insert(one.address);
+                    ghosts[one.address] = {kind,
+                                           std::max(ghosts[one.address].second, one.reported.silent_ms.value_or(0))};
+                    if (is_still_announced(one.reported)) announced.insert(one.address);
                 }
             };
             add(state_.sentinels[i].group.sentinels, "Sentinel");
@@ -307,7 +308,7 @@ class Judgement {
             const auto& id = state_.sentinels[j].group.my_id;
             const bool known = (!id.empty() && id == me.my_id) ||
                                std::ranges::any_of(me.sentinels, [&](const model::ListedProcess& one) {
-                                   return one.node == other.name || (!id.empty() && one.told.id == id);
+                                   return one.node == other.name || (!id.empty() && one.reported.id == id);
                                });
             if (!known) unknown.push_back(other.name);
         }

@@ -126,7 +126,7 @@ class SentinelChange {
         for (SentinelState& sentinel : state.sentinels)
             for (auto* list : {&sentinel.group.replicas, &sentinel.group.sentinels})
                 for (model::ListedProcess& entry : *list)
-                    if (options_.is_gone(entry.told.host)) entry.standing = model::Standing::ghost;
+                    if (options_.is_gone(entry.reported.host)) entry.standing = model::Standing::ghost;
     }
 
     Context& context_;

@@ -52,11 +52,11 @@ SentinelKnows live_nodes(const InstanceState& state, size_t sentinel, const std:
         const GroupMember& member = one.group;
         if (!member.on_master) continue;
         for (const ListedProcess& entry : member.replicas)
-            if (is_live(entry) && entry.heard) knows.replicas.emplace(entry.address, entry.told.id);
+            if (is_live(entry) && entry.heard) knows.replicas.emplace(entry.address, entry.reported.id);
         for (const ListedProcess& entry : member.sentinels) {
             if (!is_live(entry) || entry.node == knows.node) continue;
             const SentinelState* other = state.sentinel(entry.node);
-            if (!other || other->group.on_master) knows.sentinels.emplace(entry.address, entry.told.id);
+            if (!other || other->group.on_master) knows.sentinels.emplace(entry.address, entry.reported.id);
         }
     }
     return knows;

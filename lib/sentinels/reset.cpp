@@ -40,7 +40,7 @@ std::vector<const ListedProcess*> stale_entries(const GroupMember& member) {
 bool found_again(const ListedProcess& replica, const InstanceState& state) {
     const NodeState& master = *expected_master(state);
     for (const redis::AttachedReplica& line : master.view->replicas)
-        if (line.host == replica.told.host && line.port == replica.told.port) return true;
+        if (line.host == replica.reported.host && line.port == replica.reported.port) return true;
     for (const NodeState& node : state.nodes)
         if (node.name == replica.node && node.view && node.master_node == master.name &&
             node.view->link_up.value_or(false))
@@ -67,7 +67,7 @@ std::vector<std::string> lost_by_reset(const InstanceState& state, size_t i) {
         if (is_stale(entry) || entry.standing == Standing::silent) continue;
         const SentinelState* other = state.sentinel(entry.node);
         const bool sends_hello =
-            other ? other->group.on_master : entry.told.hello_ms.value_or(hello_fresh_ms + 1) <= hello_fresh_ms;
+            other ? other->group.on_master : entry.reported.hello_ms.value_or(hello_fresh_ms + 1) <= hello_fresh_ms;
         if (!sends_hello) lost.push_back(fmt::format("{} is not publishing hello messages on this master", name));
     }
     return lost;
@@ -116,7 +116,7 @@ std::map<std::string, std::string> silent_replicas(const InstanceState& state) {
                 silent.try_emplace(entry.node.empty() ? entry.address : entry.node,
                                    fmt::format("no response for {}; it is considered permanently down after {}. Until "
                                                "then, the Sentinels will reconfigure it as a replica if it comes back",
-                                               rough_time(entry.told.silent_ms.value_or(0)),
+                                               rough_time(entry.reported.silent_ms.value_or(0)),
                                                rough_time(model::gone_after_ms(*master))));
     }
     return silent;
@@ -124,7 +124,7 @@ std::map<std::string, std::string> silent_replicas(const InstanceState& state) {
 
 bool has_unconfirmed_entry(const InstanceState& state, Millis period) {
     const auto is_unconfirmed = [&](const ListedProcess& entry) {
-        return entry.standing == Standing::elsewhere && entry.told.silent_ms >= period.count();
+        return entry.standing == Standing::elsewhere && entry.reported.silent_ms >= period.count();
     };
     return std::ranges::any_of(state.sentinels, [&](const SentinelState& sentinel) {
         return std::ranges::any_of(sentinel.group.replicas, is_unconfirmed) ||
@@ -177,8 +177,8 @@ Plan plan_reset(const InstanceState& state, const ResetOptions& options) {
         for (const ListedProcess* entry : stale_entries(state.sentinels[i].group)) {
             forgot.addresses.push_back(entry->address);
             gone.push_back(entry->standing == Standing::crossed ? fmt::format("{} ({})", entry->address, entry->node)
-                           : entry->told.silent_ms              ? fmt::format("{} (no response for {})", entry->address,
-                                                                              rough_time(*entry->told.silent_ms))
+                           : entry->reported.silent_ms          ? fmt::format("{} (no response for {})", entry->address,
+                                                                              rough_time(*entry->reported.silent_ms))
                                                                 : entry->address);
         }
         for (const ListedProcess& entry : state.sentinels[i].group.sentinels)

@@ -87,7 +87,7 @@ Result<redis::SentinelView> first_sentinel_view(const std::vector<redis::Value>&
 }
 
 // A switch closes client connections, including ours, so a call that was cut off is retried once.
-std::vector<fleet::Outcome> ask_patiently(Context& context, const std::vector<fleet::Call>& calls) {
+std::vector<fleet::Outcome> ask_with_retry(Context& context, const std::vector<fleet::Call>& calls) {
     std::vector<fleet::Outcome> outcomes = context.ask(calls);
     std::vector<size_t> cut_off;
     std::vector<fleet::Call> again;
@@ -152,7 +152,7 @@ void ask_proxies(Context& context, const std::vector<fleet::Instance>& instances
         }
     }
     if (calls.empty()) return;
-    const std::vector<fleet::Outcome> outcomes = ask_patiently(context, calls);
+    const std::vector<fleet::Outcome> outcomes = ask_with_retry(context, calls);
     for (size_t i = 0; i < outcomes.size(); i++) {
         const auto& replies = outcomes[i].replies;
         if (!replies)
@@ -171,7 +171,7 @@ void ask_views(Context& context, std::vector<fleet::Instance>& instances, std::v
         for (size_t n = views[i].sentinels.size(); n < instances[i].sentinels.size(); n++)
             calls.push_back(sentinel_call(instances[i].sentinels[n], expected));
     }
-    std::vector<fleet::Outcome> outcomes = ask_patiently(context, calls);
+    std::vector<fleet::Outcome> outcomes = ask_with_retry(context, calls);
     size_t next = 0;
     for (size_t i = 0; i < instances.size(); i++) {
         while (views[i].nodes.size() < instances[i].nodes.size()) {
@@ -196,7 +196,7 @@ void refresh_views(Context& context, const std::vector<fleet::Instance>& instanc
         for (size_t n = 0; n < views[i].sentinels.size(); n++)
             if (views[i].sentinels[n]) calls.push_back(sentinel_call(instances[i].sentinels[n], expected));
     }
-    std::vector<fleet::Outcome> outcomes = ask_patiently(context, calls);
+    std::vector<fleet::Outcome> outcomes = ask_with_retry(context, calls);
     // This round has less time than the first, so a timeout in it is no evidence against the node.
     const auto replace = [](auto& view, auto fresh) {
         if (!has_timed_out(fresh)) view = std::move(fresh);

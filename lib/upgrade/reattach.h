@@ -34,7 +34,7 @@ struct ReplicationLogin {
     Secret password;
 };
 
-// masteruser and masterauth of this node; nullopt if it has no password, or does not tell.
+// masteruser and masterauth of this node; nullopt if it has no password, or it is unreadable.
 std::optional<ReplicationLogin> read_replication_login(fleet::Fleet& fleet, const fleet::Node& node);
 
 // Errors, here and below: those of the node and its connection.

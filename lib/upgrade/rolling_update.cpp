@@ -8,9 +8,9 @@
 #include "model/home.h"
 #include "rules/sentinel_links.h"
 #include "upgrade/baseline.h"
-#include "upgrade/patient_switch.h"
 #include "upgrade/readiness.h"
 #include "upgrade/reattach.h"
+#include "upgrade/retried_switch.h"
 #include "upgrade/safeguards.h"
 
 #include <fmt/format.h>
@@ -242,7 +242,7 @@ class Roll {
     // The first signal waits until the pod is back, because it may come back as a second master.
     Result<void> delete_and_wait(changes::TaskRun& run, const std::string& node) {
         if (interrupt::count() > 0) return fail(ErrorCode::interrupted, "interrupted before replacing " + node);
-        const interrupt::Patience patience(2);
+        const interrupt::Patience until_second_signal(2);
         const std::string uid = pod_of(state(), node)->meta.uid, pod = pod_of(state(), node)->meta.name;
         replaced_[node] = {uid, read_replication_login(context_.fleet(), node_called(node))};
         TRY(run.lock().check());
@@ -304,7 +304,7 @@ class Roll {
         options.from = state().masters.agreed;
         options.overrides = job_.overrides;
         TRY_ASSIGN(const changes::Report report,
-                   switch_patiently(context_, options, !state().sentinels.empty(), run, observer_));
+                   switch_with_retry(context_, options, !state().sentinels.empty(), run, observer_));
         using enum changes::Outcome;
         if (report.outcome == refused || report.outcome == rolled_back)
             return fail(switch_failed(options.from, report));

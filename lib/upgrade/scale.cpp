@@ -10,7 +10,7 @@
 #include "observe/observe.h"
 #include "observe/roles.h"
 #include "sentinels/change.h"
-#include "upgrade/patient_switch.h"
+#include "upgrade/retried_switch.h"
 #include "upgrade/scale_target.h"
 
 #include <fmt/format.h>
@@ -96,7 +96,7 @@ class Scale {
                        .why = "Wait until all pods exist and are in sync.",
                        .kind = changes::Task::Kind::reads,
                        .run = [this](changes::TaskRun& run) {
-                           return wait_until(run, "the pods are not in sync", options_.patience,
+                           return wait_until(run, "the pods are not in sync", options_.timeout,
                                              [this](const Observation& seen) { return settled(seen.state()); });
                        }});
         if (has_sentinels_)
@@ -115,7 +115,7 @@ class Scale {
         options.overrides = of_switch_;
         for (const std::string& node : state.names())
             if (leaves(node) && node != master) options.avoid.push_back(node);
-        TRY_ASSIGN(const changes::Report report, switch_patiently(context_, options, has_sentinels_, run, observer_));
+        TRY_ASSIGN(const changes::Report report, switch_with_retry(context_, options, has_sentinels_, run, observer_));
         if (report.outcome == Outcome::done || report.outcome == Outcome::noop) return {};
         return fail(switch_failed(master, report));
     }
@@ -180,7 +180,7 @@ class Scale {
 
     // Sentinels discover new processes but forget none, and a removed one counts as gone only after a delay.
     Result<void> wait_for_sentinels(changes::TaskRun& run) {
-        const Deadline end = Deadline::after(options_.patience);
+        const Deadline end = Deadline::after(options_.timeout);
         for (;;) {
             Result<void> right = wait_until(run, "the Sentinels still report incorrect replica or Sentinel counts",
                                             sentinels_hear, counts_wrong);

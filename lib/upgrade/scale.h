@@ -20,7 +20,7 @@ struct ScaleOptions {
     Scaled what = Scaled::replicas;
     int64_t count = 0;                   // pods of the owner
     std::vector<std::string> overrides;  // names of checks: "operator", and those of the switch
-    Millis patience{300'000};            // until all pods are there, in sync and known
+    Millis timeout{300'000};             // until all pods are there, in sync and known
 };
 
 // A refusal or a failure is in the result; repeating the command resumes. Errors: usage; those of the observation and

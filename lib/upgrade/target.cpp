@@ -61,7 +61,7 @@ Result<std::string> redis_container_of(const kube::Rollout& rollout, const std::
 // Restores the image and the strategy of the first `count` sets.
 Result<void> restore_sets(kube::Client& client, std::vector<UpgradedSet>& sets, size_t count,
                           const std::vector<std::string>& images_before) {
-    const interrupt::Patience patience(2);
+    const interrupt::Patience until_second_signal(2);
     TRY(read_again(client, sets));
     for (size_t i = 0; i < count; i++) {
         const kube::PreviousSet& before = sets[i].previous;
@@ -216,7 +216,7 @@ Result<void> hold_sets(kube::Client& client, std::vector<UpgradedSet>& sets, boo
 
 Result<void> release_sets(kube::Client& client, std::vector<UpgradedSet>& sets) {
     TRY(read_again(client, sets));
-    const interrupt::Patience patience(2);
+    const interrupt::Patience until_second_signal(2);
     for (const UpgradedSet& set : sets)
         TRY(kube::release_rollout(client, set.rollout, set.container, set.image, set.previous.strategy,
                                   Deadline::after(one_request)));

@@ -47,7 +47,7 @@ class ImageChange {
                   observer),
           rollback_safeguard_(context, options_.backup_directory,
                               std::ranges::count(options_.overrides, backup_check) > 0) {
-        job_.patience = options_.patience;
+        job_.patience = options_.timeout;
         job_.max_lag = options_.max_lag;
     }
 
@@ -56,13 +56,13 @@ class ImageChange {
         InstanceState state;
         failover::SwitchOptions of_switch;
         of_switch.overrides = job_.overrides;
-        const auto look = [&]() -> Result<void> {
+        const auto poll = [&]() -> Result<void> {
             TRY_ASSIGN(state, observe::for_change(context_, failover::access_for(of_switch)));
             observe::probe_hellos(context_.fleet(), state, Deadline::after(upgrade_review_in));
             change_.examined(state);
             return {};
         };
-        TRY(look());
+        TRY(poll());
         const Result<void> found = find_work(state);
         if (!found && found.error().code == ErrorCode::refused) return change_.refuse(found.error());
         TRY(found);
@@ -72,7 +72,7 @@ class ImageChange {
             TRY_ASSIGN(const bool again, settling.look_again(context_, plan.checks));
             if (!again) break;
             const std::set<std::string> planned_for = object_uids(state);
-            TRY(look());
+            TRY(poll());
             if (object_uids(state) != planned_for)
                 return change_.refuse({ErrorCode::refused, "a pod or Service was replaced during the preflight checks",
                                        "", context_.line_with({}), "CHECK_FAILED"});
@@ -193,7 +193,7 @@ class ImageChange {
                           Hint("upgrade run", "--image", "PREVIOUS-IMAGE"), "NO_RECORD"});
     }
 
-    Result<changes::Plan> plan_for(const InstanceState& state, const failover::SwitchOptions& wish) {
+    Result<changes::Plan> plan_for(const InstanceState& state, const failover::SwitchOptions& request) {
         changes::Plan head = change_.empty_plan();
         const UpgradeState now = upgrade_states(context_, {&state, 1}).front();
         TRY_ASSIGN(const std::vector<changes::Check> gates, gates_before(state, now));
@@ -207,7 +207,7 @@ class ImageChange {
         TRY(failover::apply_overrides(head.checks, own_overrides_, overridable_upgrade_checks()));
         // The master is replaced last, after a switch.
         if (!begun_ && !job_.nodes.empty() && job_.nodes.back() == state.masters.agreed)
-            TRY(look_at_switch(state, wish, head.checks));
+            TRY(look_at_switch(state, request, head.checks));
         job_.is_new = !begun_ && options_.way == UpgradeWay::forward;
         job_.record = record_;
         // A restart compares the keys at the end too, but saves no file: it has no rollback.
@@ -249,9 +249,9 @@ class ImageChange {
     }
 
     // Run the switch's checks now, so that a refusal comes before any change.
-    static Result<void> look_at_switch(const InstanceState& state, const failover::SwitchOptions& wish,
+    static Result<void> look_at_switch(const InstanceState& state, const failover::SwitchOptions& request,
                                        std::vector<Check>& checks) {
-        TRY_ASSIGN(std::vector<Check> of_switch, failover::readiness_checks(state, wish));
+        TRY_ASSIGN(std::vector<Check> of_switch, failover::readiness_checks(state, request));
         const auto is_listed = [&](const Check& one) { return std::ranges::count(checks, one.name, &Check::name) > 0; };
         std::erase_if(of_switch, is_listed);
         checks.insert(checks.end(), of_switch.begin(), of_switch.end());

@@ -22,7 +22,7 @@ struct RollOptions {
     std::string backup_directory;        // forward; empty: the current one
     std::vector<std::string> nodes;      // to restart; empty: all
     std::vector<std::string> overrides;  // names of checks, of the switch too
-    Millis patience{300'000};            // for one pod to come back and catch up
+    Millis timeout{300'000};             // for one pod to come back and catch up
     int64_t max_lag = 1 << 20;           // bytes; a replica that is further behind is not in sync
 };
 

@@ -78,7 +78,7 @@ class Migrate(Migrating):
         self.assertIn("redisctl migrate relay", self.migrate("start", code=8).answer.err)
 
         relay = self.enterContext(RunningInCluster(start("migrate", "relay", *self.target)))
-        eventually("both doors are open", lambda: len(relay.lines) == 2, 30)
+        eventually("both relay ports are open", lambda: len(relay.lines) == 2, 30)
         old, new = self.old.lead, f"far/{enclosed.namespace}/{self.new.lead}"
         self.assertEqual(sorted(relay.lines), [f"{new} reaches {old} at 127.0.0.1:16378\n", f"{old} reaches {new} at 127.0.0.1:16379\n"])
         self.migrate("start", "--link", "relay")
@@ -99,7 +99,7 @@ class Migrate(Migrating):
         refused = self.migrate("start", code=6)
         self.assertRegex(refused.answer.err, "(?s)refused by preflight checks: tls.*redisctl migrate relay")
         relay = self.enterContext(RunningInCluster(start("migrate", "relay", *self.target)))
-        eventually("both doors are open", lambda: len(relay.lines) == 2, 30)
+        eventually("both relay ports are open", lambda: len(relay.lines) == 2, 30)
         self.migrate("start", "--link", "relay")
         self.assertEqual(self.migrate("switch").result["proof"]["resyncs"], {"fir-redis-0": "partial"})
         self.migrate("finish")

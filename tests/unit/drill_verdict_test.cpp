@@ -28,11 +28,11 @@ Report report_with(std::string client, int64_t away, int64_t lost) {
     report.id = "now";
     report.fault = "kill";
     report.instance = "redis";
-    Felt felt;
-    felt.client = std::move(client);
-    felt.writes_away_ms = away;
-    felt.lost = lost;
-    report.clients = {felt};
+    ClientImpact impact;
+    impact.client = std::move(client);
+    impact.writes_away_ms = away;
+    impact.lost = lost;
+    report.clients = {impact};
     return report;
 }
 

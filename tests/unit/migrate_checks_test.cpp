@@ -20,7 +20,8 @@ struct MigrationCase {
         world.view("redis-1").role = redis::Role::master;
     }
     std::string check(const char* name, bool replace_all = false) const {
-        return verdict(migrate::start_checks({world.state, sides, lacking, migrate::Lending::none, replace_all}), name);
+        return verdict(
+            migrate::start_checks({world.state, sides, lacking, migrate::MasterauthChange::none, replace_all}), name);
     }
 
     HealthyInstance world;

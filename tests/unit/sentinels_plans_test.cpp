@@ -20,11 +20,11 @@ model::ListedProcess recalled(const std::string& node, const std::string& addres
     model::ListedProcess one;
     one.node = node;
     one.address = address;
-    one.told.host = address.substr(0, address.find(':'));
-    one.told.port = std::stoi(address.substr(address.find(':') + 1));
-    one.told.id = "id of " + address;
-    one.told.silent_ms = standing == Standing::here ? 100 : 7'200'000;
-    one.told.hello_ms = 500;
+    one.reported.host = address.substr(0, address.find(':'));
+    one.reported.port = std::stoi(address.substr(address.find(':') + 1));
+    one.reported.id = "id of " + address;
+    one.reported.silent_ms = standing == Standing::here ? 100 : 7'200'000;
+    one.reported.hello_ms = 500;
     one.standing = standing;
     one.heard = standing == Standing::here;
     return one;
@@ -147,7 +147,7 @@ TEST_CASE("a reset is refused if it would remove a live node, or leave too few S
         {[](auto& f) {
              auto one = recalled("", "10.0.1.8:26379", Standing::elsewhere);
              one.heard = true;
-             one.told.hello_ms = 60'000;
+             one.reported.hello_ms = 60'000;
              f.sentinels[0].group.sentinels.push_back(one);
          },
          {"live-nodes"}},
@@ -172,7 +172,7 @@ TEST_CASE("a reset is refused if it would remove a live node, or leave too few S
     }
     // A replica that follows the master is found again, even if the master lists it by another name.
     InstanceState state = healthy();
-    state.sentinels[0].group.replicas[0].told.host = "redis-1.redis.default.svc";
+    state.sentinels[0].group.replicas[0].reported.host = "redis-1.redis.default.svc";
     NodeState replica;
     replica.name = "r1";
     replica.master_node = "m";

@@ -51,7 +51,7 @@ void CoverageCheck::check_caught_up() {
     if (!catch_up_ || catch_up_->expires.passed()) {
         const Result<redis::NodeView> view = read_source();
         if (!view && view.error().code == ErrorCode::timeout) return;
-        // If the source refuses to tell, the stream alone decides.
+        // If the source refuses the request, the stream alone decides.
         catch_up_ = {view ? view->master_offset.value_or(0) : 0, Deadline::after(caught_up_within)};
         // A replica without its master does not know the latest writes.
         if (view && view->role == redis::Role::replica && view->link_up != true) catch_up_->offset++;

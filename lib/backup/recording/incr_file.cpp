@@ -14,7 +14,7 @@ namespace {
 // Written at once, and held at most of what may have to be cut off.
 constexpr size_t incr_piece = 256u << 10, held_at_most = 1u << 20;
 
-// What a master tells its replicas and writes into no AOF (redis src/replication.c replicationCron, pubsub.c
+// Commands that a master replicates but omits from its AOF (redis src/replication.c replicationCron, pubsub.c
 // publishCommand).
 constexpr std::array<std::string_view, 4> only_for_replicas{"PING", "REPLCONF", "PUBLISH", "SPUBLISH"};
 

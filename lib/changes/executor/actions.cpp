@@ -59,7 +59,7 @@ bool is_applied_but_not_saved(const redis::Value& reply) {
     return reply.text.starts_with("ERR Failed to save config file");
 }
 
-// A Sentinel does not tell whether it has an ACL file, so it is sent ACL SAVE in any case.
+// A Sentinel does not report whether it has an ACL file, so it is sent ACL SAVE in any case.
 bool has_no_acl_file(const redis::Value& reply) {
     return reply.text.find("not configured to use an ACL file") != std::string::npos;
 }

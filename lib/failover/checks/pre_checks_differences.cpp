@@ -1,4 +1,4 @@
-// Whether clients would find on the target what they have on the master.
+// Checks that the target has the master's data, modules, commands and users.
 #include "failover/checks/check_names.h"
 #include "failover/checks/pre_checks_parts.h"
 #include "rules/comparison.h"

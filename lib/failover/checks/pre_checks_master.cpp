@@ -134,12 +134,12 @@ void check_engine(const Pair& pair, Checks& out) {
                                     ? why_no_coordination(pair.state, pair.target_name, pair.options.overrides)
                                     : why_no_failover_command(pair.state, pair.target_name, pair.options.overrides);
     if (coordinated && !why_not.empty()) {
-        const auto& company = pair.master.connections;
+        const auto& connections = pair.master.connections;
         if (const std::string rules = missing_sentinel_rights(pair.state);
-            company && !company->sentinel_users.empty() && !rules.empty())
+            connections && !connections->sentinel_users.empty() && !rules.empty())
             engine.hint(fmt::format(
                 "run this on every node, and add the rules to each ACL file: ACL SETUSER {} {}; or omit --engine",
-                company->sentinel_users.front(), rules));
+                connections->sentinel_users.front(), rules));
         return engine.block(why_not);
     }
     const std::string found =

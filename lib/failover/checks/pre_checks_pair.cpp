@@ -46,8 +46,8 @@ void check_version(const Pair& pair, Checks& out) {
 }
 
 void check_logins(const Pair& pair, Checks& out) {
-    const auto tell = [&](const char* name, const std::string& node, const std::string& who,
-                          const std::optional<Result<void>>& tried, const std::string& hint) {
+    const auto report = [&](const char* name, const std::string& node, const std::string& who,
+                            const std::optional<Result<void>>& tried, const std::string& hint) {
         Verdicts login(out, name, node, fmt::format("{} can log in", who), Hint("ping"));
         if (!tried)
             login.unknown("not tried");
@@ -58,10 +58,10 @@ void check_logins(const Pair& pair, Checks& out) {
         else
             login.unknown(tried->error());
     };
-    tell(check_names::reverse_login, pair.target_name, pair.master_name(), pair.target.admits_master,
-         rules::login_repair(pair.master, pair.master_name()));
-    tell("rollback-login", pair.master_name(), pair.target_name, pair.target.admitted_by_master,
-         rules::login_repair(pair.target, pair.target_name));
+    report(check_names::reverse_login, pair.target_name, pair.master_name(), pair.target.admits_master,
+           rules::login_repair(pair.master, pair.master_name()));
+    report("rollback-login", pair.master_name(), pair.target_name, pair.target.admitted_by_master,
+           rules::login_repair(pair.target, pair.target_name));
 }
 
 // "save 3600 1 → (empty)" for each setting that differs; nullopt if either side is unknown.

@@ -44,12 +44,12 @@ class Borders {
                 ties.watchers.clear();
                 if (ties.named) ties.other_name.clear();
             }
-        const std::vector<std::optional<Strange>> strange = model::find_strangers(views_, ties_, sentinels_);
+        const std::vector<std::optional<Strange>> strange = model::find_foreign_nodes(views_, ties_, sentinels_);
         for (size_t i = strange.size(); i-- > 0;)
             if (strange[i]) set_apart(i, *strange[i]);
         std::ranges::reverse(instance_.strangers);
         find_names();
-        for (fleet::Stranger& stranger : instance_.strangers) find_followers(stranger);
+        for (fleet::Stranger& foreign : instance_.strangers) find_followers(foreign);
     }
 
   private:
@@ -78,7 +78,7 @@ class Borders {
             nodes.push_back(i);
         }
         const std::vector<fleet::Outcome> outcomes = context_.ask(calls);
-        // The nodes first: what a Sentinel remembers of them is judged by what they hold.
+        // Nodes come first, because their data decides whether a Sentinel's entry for them is foreign.
         for (size_t i = outcomes.size(); i-- > 0;) {
             if (!outcomes[i].replies) continue;
             if (i < sentinels.size()) {
@@ -170,10 +170,10 @@ class Borders {
     void find_names() {
         std::vector<const fleet::Node*> nodes;
         std::vector<fleet::Stranger*> watched;
-        for (fleet::Stranger& stranger : instance_.strangers) {
-            if (!stranger.certain || !stranger.master) continue;
-            nodes.push_back(&stranger.node);
-            watched.push_back(&stranger);
+        for (fleet::Stranger& foreign : instance_.strangers) {
+            if (!foreign.certain || !foreign.master) continue;
+            nodes.push_back(&foreign.node);
+            watched.push_back(&foreign);
         }
         (void)hear_hellos(context_, nodes, [&](size_t i, const redis::SentinelHello& hello) {
             if (sentinels_.contains(short_id(hello.id))) return true;
@@ -184,12 +184,12 @@ class Borders {
         });
     }
 
-    void find_followers(fleet::Stranger& stranger) const {
+    void find_followers(fleet::Stranger& foreign) const {
         for (size_t i = 0; i < instance_.nodes.size(); i++) {
             const Result<redis::NodeView>& view = views_.nodes[i];
             if (!view || view->role != redis::Role::replica || !view->master_port) continue;
-            if (known_as(stranger.node, as_we_see(view->master_host, view->master_port, instance_.nodes[i])))
-                stranger.followers.push_back(instance_.nodes[i].name);
+            if (known_as(foreign.node, as_we_see(view->master_host, view->master_port, instance_.nodes[i])))
+                foreign.followers.push_back(instance_.nodes[i].name);
         }
     }
 

@@ -29,8 +29,8 @@ Result<void> hear_hellos(Context& context, const std::vector<const fleet::Node*>
         for (size_t i = 0; i < lines.size(); i++) {
             if (!lines[i]) continue;
             bool more = true;
-            for (const fleet::Told& told : lines[i]->take())
-                if (const auto hello = redis::read_hello(told.channel, told.message); hello && more)
+            for (const fleet::Told& message : lines[i]->take())
+                if (const auto hello = redis::read_hello(message.channel, message.message); hello && more)
                     more = take(i, *hello);
             if (!more) lines[i].reset();
         }

@@ -23,9 +23,9 @@ void remember(fleet::Instance& instance, const net::HostPort& address) {
     instance.nodes.back().remembered = true;
 }
 
-std::optional<net::HostPort> address_of(const redis::Remembered& told, const fleet::Node& speaker) {
-    if (told.host.empty() || told.port.value_or(0) == 0) return std::nullopt;
-    return as_we_see(told.host, told.port, speaker);
+std::optional<net::HostPort> address_of(const redis::Remembered& reported, const fleet::Node& speaker) {
+    if (reported.host.empty() || reported.port.value_or(0) == 0) return std::nullopt;
+    return as_we_see(reported.host, reported.port, speaker);
 }
 
 // The master address that most Sentinels monitor; nullopt if there is no such address. A Sentinel that monitors another
@@ -110,13 +110,13 @@ void RememberedNodes::ask_sentinels(fleet::Instance& instance, Views& views) {
         if (!outcomes[i].replies || outcomes[i].replies->size() != 2) continue;
         const fleet::Node& speaker = *calls[i].node;
         if (const auto replicas = redis::parse_sentinel_replicas(outcomes[i].replies->front()))
-            for (const redis::Remembered& told : *replicas)
-                if (const auto address = address_of(told, speaker)) remember(instance, *address);
+            for (const redis::Remembered& reported : *replicas)
+                if (const auto address = address_of(reported, speaker)) remember(instance, *address);
         if (const auto sentinels = redis::parse_sentinel_replicas(outcomes[i].replies->back()))
-            for (const redis::Remembered& told : *sentinels)
-                if (const auto address = address_of(told, speaker); address &&
-                                                                    !any_known_as(instance.sentinels, *address) &&
-                                                                    !any_known_as(others.front().sentinels, *address))
+            for (const redis::Remembered& reported : *sentinels)
+                if (const auto address = address_of(reported, speaker);
+                    address && !any_known_as(instance.sentinels, *address) &&
+                    !any_known_as(others.front().sentinels, *address))
                     others.front().sentinels.push_back(fleet::host_node(*address, fleet::NodeKind::sentinel));
     }
 

@@ -16,11 +16,11 @@ namespace redisctl::rules {
 
 namespace {
 
-using Wished = std::map<std::string, std::string>;
+using SpecifiedSettings = std::map<std::string, std::string>;
 
 // "maxmemory 512mb"; the last of a repeated name counts.
-Wished read(const std::vector<std::string>& lines) {
-    Wished out;
+SpecifiedSettings read(const std::vector<std::string>& lines) {
+    SpecifiedSettings out;
     for (const std::string& line : lines) {
         const std::string_view text = trim(line);
         const size_t blank = text.find(' ');
@@ -36,16 +36,16 @@ bool same(const std::string& wanted, const std::string& is) {
     return a && b && *a == *b;
 }
 
-void about_bootstrap(Findings& out, const kube::FailoverWishes& wishes) {
-    if (wishes.bootstrap_port.empty() || wishes.bootstrap_port == std::to_string(wishes.redis_port)) return;
+void about_bootstrap(Findings& out, const kube::FailoverWishes& spec) {
+    if (spec.bootstrap_port.empty() || spec.bootstrap_port == std::to_string(spec.redis_port)) return;
     out.add(Severity::critical, "OPERATOR_BOOTSTRAP_PORT", "",
             fmt::format("bootstrapNode has port {}, but the pods have port {}. The operator also uses the "
                         "bootstrapNode port for its own pods, so it cannot make them replicas of the bootstrap node",
-                        printable(wishes.bootstrap_port), wishes.redis_port),
+                        printable(spec.bootstrap_port), spec.redis_port),
             out.kubectl("get redisfailovers", "-o", "yaml"));
 }
 
-void about_aof(Findings& out, const InstanceState& state, const Wished& for_redis) {
+void about_aof(Findings& out, const InstanceState& state, const SpecifiedSettings& for_redis) {
     std::vector<std::string> with;
     for (const NodeState& node : state.nodes) {
         const std::string* aof = node.view ? node.find_setting("appendonly") : nullptr;
@@ -63,8 +63,8 @@ void about_aof(Findings& out, const InstanceState& state, const Wished& for_redi
             "rely on snapshots instead: add a `save` rule to spec.redis.customConfig of the RedisFailover");
 }
 
-void about_custom_config(Findings& out, const InstanceState& state, const Wished& for_redis,
-                         const Wished& for_sentinels) {
+void about_custom_config(Findings& out, const InstanceState& state, const SpecifiedSettings& for_redis,
+                         const SpecifiedSettings& for_sentinels) {
     std::vector<std::string> differ;
     const auto add = [&](const std::string& node, const std::string& key, const std::string& wanted,
                          const std::string& is) {
@@ -100,11 +100,11 @@ void about_custom_config(Findings& out, const InstanceState& state, const Wished
 
 }  // namespace
 
-void find_about_wishes(Findings& out, const InstanceState& state, const kube::FailoverWishes& wishes) {
-    const Wished for_redis = read(wishes.redis_config);
-    about_bootstrap(out, wishes);
+void find_about_wishes(Findings& out, const InstanceState& state, const kube::FailoverWishes& spec) {
+    const SpecifiedSettings for_redis = read(spec.redis_config);
+    about_bootstrap(out, spec);
     about_aof(out, state, for_redis);
-    about_custom_config(out, state, for_redis, read(wishes.sentinel_config));
+    about_custom_config(out, state, for_redis, read(spec.sentinel_config));
 }
 
 }  // namespace redisctl::rules

@@ -1,4 +1,4 @@
-#include "upgrade/patient_switch.h"
+#include "upgrade/retried_switch.h"
 
 #include "base/interrupt.h"
 #include "failover/switching.h"
@@ -7,8 +7,8 @@
 
 namespace redisctl {
 
-Result<changes::Report> switch_patiently(Context& context, failover::SwitchOptions options, bool watched,
-                                         changes::TaskRun& parent, changes::ChangeObserver& observer) {
+Result<changes::Report> switch_with_retry(Context& context, failover::SwitchOptions options, bool watched,
+                                          changes::TaskRun& parent, changes::ChangeObserver& observer) {
     constexpr Millis sentinels_hear_in{10'000};  // the interval of their INFO
     constexpr int switch_tries = 3;
     using enum changes::Outcome;

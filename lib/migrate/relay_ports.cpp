@@ -1,4 +1,4 @@
-#include "migrate/doors.h"
+#include "migrate/relay_ports.h"
 
 #include "kube/reads.h"
 #include "kube/request.h"
@@ -33,56 +33,56 @@ Result<std::vector<std::string>> containers_of(kube::Client& client, const fleet
 
 }  // namespace
 
-Result<net::HostPort> door_beside(const fleet::Node& node, uint16_t port) {
+Result<net::HostPort> relay_address_for(const fleet::Node& node, uint16_t port) {
     if (!node.pod.empty()) return net::HostPort{"127.0.0.1", port};
     TRY_ASSIGN(net::Route route, net::route_to(node.address));
     return net::HostPort{std::move(route.own), port};
 }
 
-Result<std::unique_ptr<Doors>> Doors::open(Context& context, const InstanceState& state, const Sides& sides) {
+Result<std::unique_ptr<RelayPorts>> RelayPorts::open(Context& context, const InstanceState& state, const Sides& sides) {
     const fleet::Node &source = node_named(state, sides.source), &target = node_named(state, sides.target);
-    auto doors = std::make_unique<Doors>();
-    TRY(doors->add(context, target, source, relay_port_to_old, needs_translation(state, sides)));
-    TRY(doors->add(context, source, target, relay_port_to_new, false));
-    return doors;
+    auto relay_ports = std::make_unique<RelayPorts>();
+    TRY(relay_ports->add(context, target, source, relay_port_to_old, needs_translation(state, sides)));
+    TRY(relay_ports->add(context, source, target, relay_port_to_new, false));
+    return relay_ports;
 }
 
-Result<void> Doors::add(Context& context, const fleet::Node& beside, const fleet::Node& leads_to, uint16_t port,
-                        bool translated) {
-    Door& door = doors_.emplace_back();
-    TRY_ASSIGN(const net::HostPort address, door_beside(beside, port));
-    door.state = {beside.name, leads_to.name, address};
+Result<void> RelayPorts::add(Context& context, const fleet::Node& beside, const fleet::Node& leads_to, uint16_t port,
+                             bool translated) {
+    RelayPort& relay = relays_.emplace_back();
+    TRY_ASSIGN(const net::HostPort address, relay_address_for(beside, port));
+    relay.state = {beside.name, leads_to.name, address};
     const auto passage = [translated] { return carried(translated); };
     fleet::Dialer& dialer = context.dialer();
     if (kube::Client* client = dialer.client_of(beside)) {
         TRY_ASSIGN(std::vector<std::string> containers, containers_of(*client, beside));
-        door.in_pod =
+        relay.in_pod =
             std::make_unique<PodRelay>(dialer, *client, PodPort{beside.ns, beside.pod, std::move(containers), port},
                                        leads_to, context.tls(leads_to), passage, connected_in);
         return {};
     }
     TRY_ASSIGN(const net::Route route, net::route_to(beside.address));
-    TRY_ASSIGN(door.here, fleet::Relay::listen(dialer, {address.host, port, route.peer, passage, context.tls(leads_to)},
-                                               connected_in));
-    door.here->lead_to(leads_to);
+    TRY_ASSIGN(relay.here, fleet::Relay::listen(
+                               dialer, {address.host, port, route.peer, passage, context.tls(leads_to)}, connected_in));
+    relay.here->lead_to(leads_to);
     return {};
 }
 
-std::vector<Doors::State> Doors::states() const {
+std::vector<RelayPorts::State> RelayPorts::states() const {
     std::vector<State> states;
-    for (const Door& door : doors_) {
-        states.push_back(door.state);
-        states.back().open = door.here || door.in_pod->is_open();
+    for (const RelayPort& relay : relays_) {
+        states.push_back(relay.state);
+        states.back().open = relay.here || relay.in_pod->is_open();
     }
     return states;
 }
 
-std::vector<Error> Doors::take_errors() {
+std::vector<Error> RelayPorts::take_errors() {
     std::vector<Error> errors;
-    for (Door& door : doors_) {
-        if (door.here)
-            for (Error& error : door.here->take_errors()) errors.push_back(std::move(error));
-        else if (auto error = door.in_pod->take_error())
+    for (RelayPort& relay : relays_) {
+        if (relay.here)
+            for (Error& error : relay.here->take_errors()) errors.push_back(std::move(error));
+        else if (auto error = relay.in_pod->take_error())
             errors.push_back(std::move(*error));
     }
     return errors;

@@ -1,4 +1,4 @@
-#include "migrate/borrowed.h"
+#include "migrate/temporary_settings.h"
 
 #include "changes/plan/steps.h"
 #include "migrate/led_systems.h"
@@ -29,17 +29,17 @@ Send setting_all(const std::vector<Condition>& settings) {
     return send;
 }
 
-void add_borrowing(Plan& plan, const InstanceState& state, const char* id, std::string why,
-                   const std::vector<std::string>& nodes, const char* name, const std::string& value) {
-    std::vector<Condition> borrowed, own;
+void add_temporary_setting(Plan& plan, const InstanceState& state, const char* id, std::string why,
+                           const std::vector<std::string>& nodes, const char* name, const std::string& value) {
+    std::vector<Condition> temporary, own;
     for (const std::string& node : nodes)
         if (const std::string* now = state.node(node)->find_setting(name); now != nullptr && *now != value) {
-            borrowed.emplace_back(SettingIs{node, name, value});
+            temporary.emplace_back(SettingIs{node, name, value});
             own.emplace_back(SettingIs{node, name, *now});
         }
-    if (borrowed.empty()) return;
-    Step& step = add_step(plan, id, std::move(why), nodes.size() == 1 ? nodes.front() : "", setting_all(borrowed));
-    step.already = step.after = std::move(borrowed);
+    if (temporary.empty()) return;
+    Step& step = add_step(plan, id, std::move(why), nodes.size() == 1 ? nodes.front() : "", setting_all(temporary));
+    step.already = step.after = std::move(temporary);
     step.undo = {setting_all(own)};
     step.undone = std::move(own);
 }
@@ -47,7 +47,7 @@ void add_borrowing(Plan& plan, const InstanceState& state, const char* id, std::
 }  // namespace
 
 void add_replication_tls(Plan& plan, const InstanceState& state, const std::string& node, bool tls) {
-    add_borrowing(
+    add_temporary_setting(
         plan, state, tls ? over_tls_step : in_clear_step,
         tls ? fmt::format("Enable TLS replication on {}.", node) : fmt::format("Disable TLS replication on {}.", node),
         {node}, replicate_over_tls, tls ? "yes" : "no");
@@ -55,8 +55,9 @@ void add_replication_tls(Plan& plan, const InstanceState& state, const std::stri
 
 void add_barring(Plan& plan, const InstanceState& state, const std::string& node) {
     if (is_led(state, node)) return;  // the operator sets the priority
-    add_borrowing(plan, state, bar_step, fmt::format("Prevent Sentinels from promoting {} or its replicas.", node),
-                  side_of(state, node), priority_setting, "0");
+    add_temporary_setting(plan, state, bar_step,
+                          fmt::format("Prevent Sentinels from promoting {} or its replicas.", node),
+                          side_of(state, node), priority_setting, "0");
 }
 
 void add_own_settings(Plan& plan, const InstanceState& state, const History& history, const std::string& node) {

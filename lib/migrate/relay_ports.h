@@ -18,12 +18,12 @@
 namespace redisctl::migrate {
 
 // The address at which this node reaches the relay port. Errors: unreachable.
-Result<net::HostPort> door_beside(const fleet::Node& node, uint16_t port);
+Result<net::HostPort> relay_address_for(const fleet::Node& node, uint16_t port);
 
-class Doors {
+class RelayPorts {
   public:
     // Opens both relay ports. Errors: forbidden, unreachable and timeout for a pod that cannot be read.
-    static Result<std::unique_ptr<Doors>> open(Context& context, const InstanceState& state, const Sides& sides);
+    static Result<std::unique_ptr<RelayPorts>> open(Context& context, const InstanceState& state, const Sides& sides);
 
     struct State {
         std::string node, leads_to;
@@ -35,7 +35,7 @@ class Doors {
     std::vector<Error> take_errors();
 
   private:
-    struct Door {
+    struct RelayPort {
         State state;
         std::unique_ptr<PodRelay> in_pod;
         std::unique_ptr<fleet::Relay> here;
@@ -44,7 +44,7 @@ class Doors {
     Result<void> add(Context& context, const fleet::Node& beside, const fleet::Node& leads_to, uint16_t port,
                      bool translated);
 
-    std::vector<Door> doors_;
+    std::vector<RelayPort> relays_;
 };
 
 }  // namespace redisctl::migrate

@@ -1,4 +1,4 @@
-#include "drill/whereabouts.h"
+#include "drill/address_tracker.h"
 
 #include "fleet/dialer.h"
 #include "net/own_address.h"
@@ -17,7 +17,7 @@ constexpr Millis between_first_reads{20}, between_reads{500}, read_in{2'000};
 
 // Whether the master name that Sentinel reports resolves to the master's pod from here. If so, the drill's clients use
 // cluster DNS, and wait for a new pod's record as applications do.
-bool can_go_as_told(Context& context, const InstanceState& state) {
+bool can_use_reported_addresses(Context& context, const InstanceState& state) {
     for (const SentinelState& sentinel : state.sentinels) {
         const auto node = std::ranges::find(state.nodes, sentinel.master_node, &fleet::Node::name);
         if (!sentinel.master || node == state.nodes.end()) continue;
@@ -37,28 +37,28 @@ fleet::Node like_a_node(fleet::Node node, const net::HostPort& address) {
     return node;
 }
 
-Whereabouts::Whereabouts(Context& context, InstanceState state)
+AddressTracker::AddressTracker(Context& context, InstanceState state)
     : context_(context),
       state_(std::move(state)),
       before_(state_),
       book_(state_),
-      goes_as_told_(can_go_as_told(context, state_)) {}
+      uses_reported_addresses_(can_use_reported_addresses(context, state_)) {}
 
-fleet::Node Whereabouts::way_to(const net::HostPort& told, const fleet::Node& speaker) const {
-    const std::optional<size_t> found = book_.find(told.host, told.port, speaker);
-    if (!found) return like_a_node(state_.nodes.front(), told);
+fleet::Node AddressTracker::node_at(const net::HostPort& reported, const fleet::Node& speaker) const {
+    const std::optional<size_t> found = book_.find(reported.host, reported.port, speaker);
+    if (!found) return like_a_node(state_.nodes.front(), reported);
     fleet::Node node = state_.nodes[*found];
-    if (goes_as_told_ && !model::is_loopback(told.host)) node.address.host = told.host;
+    if (uses_reported_addresses_ && !model::is_loopback(reported.host)) node.address.host = reported.host;
     return node;
 }
 
-std::string Whereabouts::name_of(const std::string& host, int64_t port, const fleet::Node& speaker) const {
+std::string AddressTracker::name_of(const std::string& host, int64_t port, const fleet::Node& speaker) const {
     for (const model::AddressBook* book : {&book_, &before_})
         if (const std::optional<size_t> found = book->find(host, port, speaker)) return state_.nodes[*found].name;
     return fmt::format("{}:{}", host, port);
 }
 
-void Whereabouts::tick(TimePoint now) {
+void AddressTracker::tick(TimePoint now) {
     if (pod_.empty() || now < next_at_) return;
     if (!reading_) {
         reading_ = kube::read_pod(*context_.client(), state_.ns, pod_, Deadline::after(read_in));

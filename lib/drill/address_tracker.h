@@ -19,17 +19,17 @@ namespace redisctl::drill {
 // A Node for `address`, with the credentials of `node`.
 fleet::Node like_a_node(fleet::Node node, const net::HostPort& address);
 
-class Whereabouts {
+class AddressTracker {
   public:
     // `context` must outlive the tracker.
-    Whereabouts(Context& context, InstanceState state);
+    AddressTracker(Context& context, InstanceState state);
 
     // References to the nodes stay valid; only their network addresses change.
     const std::vector<NodeState>& nodes() const { return state_.nodes; }
     const std::vector<SentinelState>& sentinels() const { return state_.sentinels; }
 
-    // The node that a client connects to when `speaker` reports the address `told`.
-    fleet::Node way_to(const net::HostPort& told, const fleet::Node& speaker) const;
+    // The node that a client connects to when `speaker` reports the address `reported`.
+    fleet::Node node_at(const net::HostPort& reported, const fleet::Node& speaker) const;
     // The name of the node that has or had this address; otherwise HOST:PORT.
     std::string name_of(const std::string& host, int64_t port, const fleet::Node& speaker) const;
 
@@ -41,7 +41,7 @@ class Whereabouts {
     Context& context_;
     InstanceState state_;
     model::AddressBook before_, book_;
-    bool goes_as_told_;
+    bool uses_reported_addresses_;
     std::string pod_;  // empty: none is followed
     std::optional<kube::Reading<kube::Pod>> reading_;
     TimePoint next_at_{};
