@@ -55,11 +55,18 @@ std::string missing_of(const InstanceState& state, const std::vector<UpgradedSet
 }
 
 std::string critical_findings(const InstanceState& state, const std::vector<std::string>& still_to_come) {
+    // A Sentinel in the same pod is replaced with its node.
+    std::set<std::string> excused(still_to_come.begin(), still_to_come.end());
+    for (const SentinelState& sentinel : state.sentinels)
+        for (const std::string& name : still_to_come)
+            if (const NodeState* node = state.node(name); node != nullptr && node->pod == sentinel.pod)
+                excused.insert(sentinel.name);
+
     std::set<std::string> sentences;
     for (const Finding& finding : state.findings) {
         // Away from home is where a roll has to be for a while.
         if (finding.severity != Severity::critical || finding.code == "HOME_DRIFT") continue;
-        if (std::ranges::count(still_to_come, finding.node) > 0) continue;
+        if (excused.contains(finding.node)) continue;
         sentences.insert(fmt::format("{}: {}", finding.code, finding.message));
     }
     return fmt::format("{}", fmt::join(sentences, "; "));

@@ -65,7 +65,7 @@ class Roll {
     }
 
     Result<void> replace(changes::TaskRun& run, const std::string& node) {
-        TRY(steady(run));
+        TRY(steady(run, node));
         if (std::ranges::count(still_to_come(), node) == 0) {
             run.mark_already_done();
             return {};
@@ -218,7 +218,7 @@ class Roll {
     }
 
     // Before replacing a pod, wait until the controller has seen the new template and the replaced pods are in sync.
-    Result<void> steady(changes::TaskRun& run) {
+    Result<void> steady(changes::TaskRun& run, const std::string& next = {}) {
         return wait_until(run, "some replaced pods are not yet in-sync replicas", [&]() -> std::string {
             for (const UpgradedSet& set : job_.sets)
                 if (!set.rollout.seen())
@@ -235,6 +235,9 @@ class Roll {
                 if (std::string lack = missing_of(state(), job_.sets, {node.name, {}}, job_.max_lag); !lack.empty())
                     return lack;
             }
+            // A pod that does not run may cause the findings, and replacing it takes nothing away.
+            const NodeState* replaced = state().node(next);
+            if (replaced != nullptr && replaced->not_running) return {};
             return critical_findings(state(), left);
         });
     }

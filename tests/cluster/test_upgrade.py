@@ -308,3 +308,13 @@ class WatchedBySentinels(Upgrading):
         self.assertNotEqual(master, "eel-redis-node-0", "there is no home to return to")
         self.check_given_back(NEW, master)
         self.assertEqual({name: next(c["image"] for c in pod["spec"]["containers"] if c["name"] == "sentinel") for name, pod in pods(self.redis.namespace).items()}, sentinels)
+
+    def test_wrong_tag_and_rollback(self):
+        """The pod that cannot start takes its Sentinel down with it."""
+        image, = set(self.images().values())
+        master = next(name for name, role in self.redis.roles().items() if role == "master")
+        stopped = self.upgrade("run", "--image", NOWHERE, *ANYWAY, code=9, outcome="incomplete")
+        self.assertEqual(stopped.result["errors"][0]["code"], "IMAGE_PULL", stopped)
+        broken = [name for name, one in self.images().items() if one == NOWHERE]
+        self.assertEqual(self.replaced(self.upgrade("rollback", *ANYWAY, code=0, outcome="done")), broken)
+        self.check_given_back(image, master)
