@@ -47,6 +47,7 @@ class ParallelEvacuation final : public Console {
 
     Result<changes::Ended> run(const AffectedInstances& instances) {
         if (!instances.empty() && !is_dry_run()) TRY(confirm(instances));
+        if (instances.empty() && is_dry_run()) show(options_.k8s_node, "nothing to do, no selected pod runs there");
         const interrupt::Patience until_children_end(3);
         auto next = instances.begin();
         while (next != instances.end() || !running_.empty()) {

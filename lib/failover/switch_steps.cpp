@@ -456,8 +456,10 @@ void SwitchSteps::annotate() {
     const size_t first = plan_.steps.size();
     for (const std::string& service : at_home ? cast_.annotated : names_of_services())
         add_drift(plan_, service, at_home ? "" : drift_text(cast_.target.pod, cast_.home, cast_.operation));
-    if (!at_home && plan_.steps.size() > first)
-        plan_.steps[first].achieved = "before any restart, drain or helm upgrade, run: " + Hint("return-home");
+    if (at_home || plan_.steps.size() == first) return;
+    const std::string when =
+        cast_.command == "evacuate" ? "after the drain" : "before any restart, drain or helm upgrade";
+    plan_.steps[first].achieved = when + ", run: " + Hint("return-home");
 }
 
 // Without CONFIG REWRITE, a restarted node returns to the role in its configuration file.

@@ -5,6 +5,7 @@ import signal
 from changing import PASSWORD, Changing, is_master
 from cluster import NAME, POD_NAME, refused
 from instance import NAME as MASTER_NAME
+from program import redisctl
 from servers import eventually
 from switching import FIRST, SECOND, THIRD, Switching
 from workloads import Workloads
@@ -36,7 +37,9 @@ class Evacuate(Draining):
     def test_the_master_leaves_and_later_returns_home(self):
         self.write()
         self.assert_says(self.evacuate("machine-0", code=6, outcome="refused"), "CHECK_FAILED", NAME, "guard of", "redisctl guard")
-        master = self.evacuate("machine-0", "--override", "guard").result["to"]
+        moved = self.evacuate("machine-0", "--override", "guard").result
+        self.assertEqual([line.partition(",")[0] for line in moved["achieved"] if "return-home" in line], ["after the drain"])
+        master = moved["to"]
         self.check_state(master)
         self.write()
         self.evacuate(f"node/machine-{master[-1]}")
@@ -47,6 +50,7 @@ class Evacuate(Draining):
         for name in "machine-2", "empty":
             self.evacuate(name, outcome="noop")
             self.finished(self.begin("switchover", "--from", f"k8s-node/{name}", "--avoid", "k8s-node/empty"), 0, "noop")
+        self.assertIn("empty", redisctl("evacuate", "empty", "--kubeconfig", self.config, "--dry-run").out)
         for words in ["evacuate", "typo"], ["switchover", "--from", "typo"], ["switchover", "--avoid", "k8s-node/typo"]:
             self.assertEqual(self.begin(*words).finish().code, 3, words)
         self.check_state(FIRST)
