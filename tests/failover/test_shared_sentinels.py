@@ -38,6 +38,12 @@ class SharedSentinels(Changing):
             self.assertEqual(listed(*flags), [], flags)
             self.assertEqual(self.start("report", *flags).finish().code, 3, flags)
 
+    def test_a_host_never_leads_to_the_failover_of_another_master(self):
+        answer = self.start("failover", "--master-name", CACHE, "--yes", nodes=[self.instance.master]).finish()
+        self.assertEqual(answer.code, 3, answer)
+        self.assertIn(f"--master-name {NAME}", answer.out + answer.err)
+        self.assertTrue(is_master(self.instance.master) and is_master(self.cache[0]))
+
     def test_an_unfinished_failover_concerns_only_its_own_master(self):
         before = self.findings(NAME)
         killed = self.change("failover", *self.flags(CACHE), "--yes", code=None, env=dying.at_intent("hand-over", "die", die_whole=1))

@@ -1,5 +1,6 @@
 #include "observe/members/heard_sentinels.h"
 
+#include "base/text.h"
 #include "fleet/subscription.h"
 #include "observe/members/reported_nodes.h"
 
@@ -7,7 +8,9 @@
 
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace redisctl::observe {
@@ -41,18 +44,30 @@ Result<void> hear_hellos(Context& context, const std::vector<const fleet::Node*>
 Result<bool> hear_sentinels(Context& context, const std::vector<const fleet::Node*>& nodes,
                             const std::vector<fleet::Node>& known) {
     std::vector<net::HostPort> heard;
-    std::string master_name;
+    std::set<std::pair<size_t, std::string>> names;  // by the index of the node
     TRY(hear_hellos(context, nodes, [&](size_t i, const redis::SentinelHello& hello) {
         const net::HostPort at = as_we_see(hello.sentinel.host, hello.sentinel.port, *nodes[i]);
         const auto is_it = [&](const fleet::Node& one) {
             return known_as(one, at) || (!one.pod.empty() && at.host.starts_with(one.pod + "."));
         };
+        names.emplace(i, hello.master_name);
         if (std::ranges::any_of(known, is_it)) return true;
         if (std::ranges::find(heard, at) == heard.end()) heard.push_back(at);
-        master_name = hello.master_name;
         return true;
     }));
     if (heard.empty()) return false;
+
+    // Sentinels may monitor several masters, so only a name that they use for these nodes identifies the instance.
+    const std::string& given = context.globals().master_name;
+    const auto is_given = [&](const auto& entry) { return given.empty() || entry.second == given; };
+    const auto name = std::ranges::find_if(names, is_given);
+    if (name == names.end()) {
+        const auto& [index, actual] = *names.begin();
+        return fail(ErrorCode::not_found, fmt::format("{} does not belong to {}", nodes[index]->name, printable(given)),
+                    fmt::format("its Sentinels monitor it under the name {}", printable(actual)),
+                    Hint::again("--master-name", actual));
+    }
+    const std::string& master_name = name->second;
     context.messages().note(fmt::format(
         "found Sentinels that monitor this master under the name {}: {}", master_name,
         net::to_string(heard.front()) + (heard.size() > 1 ? fmt::format(" and {} more", heard.size() - 1) : "")));
