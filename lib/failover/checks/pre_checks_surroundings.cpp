@@ -75,6 +75,8 @@ void check_commands_of(const std::string& name, const NodeState& node, const std
         if (can == model::Ability::denied) denied.push_back(command);
         if (can == model::Ability::unknown) unknown.push_back(command);
     }
+    // Without the ACL command, no permission would make the answer readable.
+    const bool is_acl_disabled = !node.users && node.users.error().reason == "UNKNOWN_COMMAND";
     if (!missing.empty())
         commands.hint(hint_for_missing_commands(name, node, missing))
             .block(fmt::format("renamed or disabled: {}", fmt::join(missing, ", ")));
@@ -83,6 +85,8 @@ void check_commands_of(const std::string& name, const NodeState& node, const std
             .hint(fmt::format("ask an administrator to run: ACL SETUSER {} +{}{}", node.own_user,
                               fmt::join(denied, " +"), std::ranges::count(denied, "set") > 0 ? " ~redisctl:*" : ""))
             .block(fmt::format("not allowed for {}: {}", node.own_user, fmt::join(denied, ", ")));
+    else if (!unknown.empty() && is_acl_disabled && !node.abilities.empty())
+        commands.warn_unknown("the commands exist, but ACL is disabled, so your permission to run them is unverified");
     else if (!unknown.empty())
         commands
             .hint("grant redisctl's user the ACL rules +command|info +acl|whoami +acl|dryrun (before 7.0 +acl|getuser)")
