@@ -37,6 +37,11 @@ Result<Observation> read_roles_again(Context& context, const Options& options, c
     return seen;
 }
 
+// Whether the command works without Sentinels that it has discovered, and so must not depend on them.
+bool are_sentinels_optional(const Options& options) {
+    return options.scope == Scope::all || options.depth == Depth::members;
+}
+
 bool has_no_subscriber(const redis::NodeView& view) {
     return redis::info_count(view, "pubsub_channels") == 0;
 }
@@ -77,8 +82,8 @@ Result<bool> discover_sentinels(Context& context, Observation& seen, const Optio
     }
     TRY_ASSIGN(const auto outcomes, context.fleet().exec_unless_interrupted(calls, Deadline::after(round_timeout)));
     if (std::ranges::none_of(outcomes, may_have_sentinel)) return false;
-    // A report keeps the name that `status` and backups use for the same flags.
-    if (options.scope == Scope::all) context.aim_at_instance("", "", state.name);
+    // The instance keeps the name that backups and --confirm use for the same flags.
+    if (are_sentinels_optional(options)) context.aim_at_instance("", "", state.name);
     TRY_ASSIGN(const bool heard, hear_sentinels(context, nodes, seen.found.inventory.instances.front().sentinels));
     if (heard) return true;
     const std::string why = "no hello message was received; your user may not be allowed to subscribe";
@@ -94,7 +99,7 @@ Result<Observation> read_roles_with_sentinels(Context& context, const Options& o
     if (!discovered) return seen;
     TRY_ASSIGN(seen, read_roles_again(context, options, seen));
     const auto was_read = [](const SentinelState& sentinel) { return sentinel.view.has_value(); };
-    if (options.scope != Scope::all || std::ranges::any_of(seen.state().sentinels, was_read)) return seen;
+    if (!are_sentinels_optional(options) || std::ranges::any_of(seen.state().sentinels, was_read)) return seen;
     // The caller has no password or no route for them, which is no fault of the instance.
     context.add_sentinels({}, "");
     TRY_ASSIGN(seen, read_roles_again(context, options, seen));

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "changes/runner/task_run.h"
 #include "observe/info_fields.h"
+#include "observe/observe.h"
 #include "redis/command_facts.h"
 #include "redis/info_fields.h"
 #include "redis/reply_error.h"
@@ -147,7 +148,7 @@ Result<FlushPlan> plan_flush(Context& context, std::optional<int64_t> database, 
     plan.database = database;
     plan.command = {database ? "FLUSHDB" : "FLUSHALL"};
     if (in_background) plan.command.emplace_back("ASYNC");
-    TRY_ASSIGN(plan.seen, observe::roles_of_one(context));
+    TRY_ASSIGN(plan.seen, observe::observe(context, {observe::Depth::members, observe::Scope::one}));
     TRY(find_nodes(plan));
     for (const std::string& node : context.globals().nodes)
         if (node != plan.state().masters.agreed)

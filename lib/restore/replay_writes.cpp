@@ -2,7 +2,7 @@
 
 #include "base/text.h"
 #include "model/system.h"
-#include "observe/roles.h"
+#include "observe/observe.h"
 #include "redis/codec.h"
 #include "redis/replication_log.h"
 
@@ -83,7 +83,7 @@ Result<changes::Ended> replay_saved_writes(Context& context, const std::string& 
                                            changes::ChangeObserver& observer) {
     TRY_ASSIGN(const SavedWrites saved, read_saved_writes(path));
     changes::Change change(context, "restore aof --replay", observer);
-    TRY_ASSIGN(const Observation seen, observe::roles_of_one(context));
+    TRY_ASSIGN(const Observation seen, observe::observe(context, {observe::Depth::members, observe::Scope::one}));
     const InstanceState& state = seen.state();
     change.examined(state);
     const auto master = std::ranges::find(state.nodes, state.masters.agreed, &fleet::Node::name);

@@ -5,6 +5,7 @@
 #include "base/reasons.h"
 #include "base/text.h"
 #include "model/system.h"
+#include "observe/observe.h"
 #include "restore/journal.h"
 #include "session/identity.h"
 #include "storage/storage.h"
@@ -44,7 +45,7 @@ Restore::Restore(Context& context, const RestoreOptions& options, changes::Chang
       replica_timeout_(parse_duration(options.wait).value_or(Millis(60'000))) {}
 
 Result<changes::Ended> Restore::run(const FetchBackup& fetch) {
-    TRY_ASSIGN(const Observation seen, observe::roles_of_one(context_));
+    TRY_ASSIGN(const Observation seen, observe::observe(context_, {observe::Depth::members, observe::Scope::one}));
     Result<void> ready = find_master(seen).and_then(fetch).and_then(std::bind_front(&Restore::load, this));
     if (ready && options_.resume) ready = find_stopped_one();
     if (!ready && ready.error().code == ErrorCode::refused) return change_.refuse(ready.error());

@@ -26,6 +26,25 @@ class Observation(Changing):
         item, = self.ask("upgrade check", master).document["items"]
         self.assertEqual((item["ready"], item["instance"]), (False, master.address), "backups are filed under this name")
 
+    def test_nothing_is_written_to_a_master_that_the_sentinels_will_demote(self):
+        instance = self.start_instance(sentinels=1, quorum=1, down_after=60_000)
+        stray = instance.replicas[0]
+        self.assertEqual(self.ask("backup rdb", instance.master, "--dir", self.state / "backups").code, 0)
+        # Keeps the Sentinel from ending the split brain before redisctl sees it.
+        instance.sentinels[0].command("SENTINEL", "SET", NAME, "rename-command", "SLAVEOF", "ECHO")
+        stray.command("REPLICAOF", "NO", "ONE")
+        backup, = (self.state / "backups").rglob("*.rdb")
+        for command, *arguments in ("flush", "--all"), ("restore rdb", backup, "--merge"):
+            eventually("the Sentinel is connected", lambda: stray.info("stats")["pubsub_channels"] == "1")
+            answer = self.ask(command, stray, *arguments, "--dry-run")
+            self.assertEqual(answer.code, 6, answer)
+            self.assertIn("NO_MASTER", answer.out)
+
+    def test_a_disabled_acl_command_does_not_prevent_a_failover(self):
+        nodes = self.written('rename-command ACL ""')
+        promoted = self.change("failover", "--yes", nodes=nodes).result["to"]
+        self.assertEqual([node.address for node in nodes if is_master(node)], [promoted])
+
     def test_a_frozen_replica_gets_the_same_verdict_from_the_master_and_from_a_sentinel(self):
         instance = self.start_instance(SAVES, "repl-timeout 300", sentinels=1, quorum=1, down_after=30_000)
         instance.replicas[1].freeze()
