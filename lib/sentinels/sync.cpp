@@ -8,6 +8,7 @@
 #include "model/addresses.h"
 #include "rules/findings.h"
 #include "rules/sentinel_links.h"
+#include "rules/sync_hint.h"
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>
@@ -117,7 +118,7 @@ void check_majority(const InstanceState& state, const Agreement& agreement, std:
 
 // Corrected Sentinels demote a second master and discard its writes, which `heal` would save first.
 void check_one_master(const InstanceState& state, std::vector<Check>& out) {
-    const std::vector<std::string>& masters = state.masters.claimed;
+    const std::vector<std::string> masters = rules::own_masters(state);
     const std::string value = masters.empty() ? "none" : some_of(masters);
     Verdicts(out, "one-master", "", "at most one master", Hint("heal")).good_if(masters.size() <= 1, value);
     out.back().overridable = true;

@@ -155,6 +155,8 @@ class Astray(Syncing):
         crossed.command("SENTINEL", "DEBUG", *SHORT_PERIODS)
         ports = lambda one: {each["port"] for each in known(one, "SENTINELS")}  # noqa: E731
         eventually("they know each other", lambda: str(crossed.port) in ports(theirs) and str(theirs.port) in ports(crossed))
+        hints = [one["hint"] or "" for one in self.start("sentinel check", *council.flags()).finish().document["findings"]]
+        self.assertTrue(any("sentinel sync" in hint for hint in hints), hints)
         self.sync(council, "--yes")
         self.assertEqual(master(crossed)["port"], str(council.master.port))
         # It goes on greeting the one that it remembers; whose it is shows.

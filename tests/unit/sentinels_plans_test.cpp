@@ -285,9 +285,17 @@ TEST_CASE("a sync corrects Sentinels that were all restarted with the first mast
     CHECK(refusing(sync_checks(state, agreement_of(state), options)) == Lines{"majority", "settings"});
 }
 
-TEST_CASE("a second master refuses a sync") {
+TEST_CASE("a second master refuses a sync, unless it belongs to another instance") {
     InstanceState state = healthy();
+    NodeState second = state.nodes.front();
+    second.name = "second";
+    second.view->replid = "another history";
+    state.nodes.front().view->replid = "history";
+    state.nodes.push_back(second);
     state.masters.claimed = {"m", "second"};
+    CHECK(refusing(sync_checks(state, agreement_of(state), {})) == Lines{});
+
+    state.nodes.back().view->replid2 = "history";
     CHECK(refusing(sync_checks(state, agreement_of(state), {})) == Lines{"one-master"});
     SyncOptions options;
     options.overrides = {"one-master"};
