@@ -1,6 +1,7 @@
 #include "observe/ask_each.h"
 
 #include "session/node_names.h"
+#include "session/views.h"
 
 namespace redisctl::observe {
 
@@ -35,7 +36,7 @@ Result<Asked> ask_each(Context& context, fleet::Found found, const std::vector<s
         return fail(ErrorCode::not_found, "no Redis server was selected",
                     "only Sentinels were found or specified, but this command reads from masters and replicas",
                     Hint("status"));
-    std::vector<fleet::Outcome> outcomes = context.ask(calls);
+    std::vector<fleet::Outcome> outcomes = ask_with_retry(context, calls);
     for (size_t i = 0; i < outcomes.size(); i++) {
         asked.nodes[i].replies = std::move(outcomes[i].replies);
         asked.nodes[i].took = outcomes[i].took;

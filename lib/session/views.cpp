@@ -86,7 +86,14 @@ Result<redis::SentinelView> first_sentinel_view(const std::vector<redis::Value>&
     return redis::parse_sentinel_view({replies.begin(), replies.begin() + std::ssize(redis::sentinel_view_requests())});
 }
 
-// A switch closes client connections, including ours, so a call that was cut off is retried once.
+std::string expected_master_name(const Context& context) {
+    return context.globals().master_name.empty() ? "mymaster" : context.globals().master_name;
+}
+
+constexpr auto has_timed_out = [](const auto& view) { return !view && view.error().code == ErrorCode::timeout; };
+
+}  // namespace
+
 std::vector<fleet::Outcome> ask_with_retry(Context& context, const std::vector<fleet::Call>& calls) {
     std::vector<fleet::Outcome> outcomes = context.ask(calls);
     std::vector<size_t> cut_off;
@@ -101,14 +108,6 @@ std::vector<fleet::Outcome> ask_with_retry(Context& context, const std::vector<f
     for (size_t i = 0; i < cut_off.size(); i++) outcomes[cut_off[i]] = std::move(later[i]);
     return outcomes;
 }
-
-std::string expected_master_name(const Context& context) {
-    return context.globals().master_name.empty() ? "mymaster" : context.globals().master_name;
-}
-
-constexpr auto has_timed_out = [](const auto& view) { return !view && view.error().code == ErrorCode::timeout; };
-
-}  // namespace
 
 // Asking for the expected name at once saves most instances a second round trip.
 fleet::Call sentinel_call(const fleet::Node& sentinel, const std::string& expected) {

@@ -27,4 +27,7 @@ void ask_proxies(Context& context, const std::vector<fleet::Instance>& instances
 fleet::Call sentinel_call(const fleet::Node& sentinel, const std::string& expected);
 Result<redis::SentinelView> sentinel_view(const fleet::Outcome& outcome, const std::string& expected);
 
+// A switch closes client connections, including ours, so a call that was cut off is retried once. For reads only.
+std::vector<fleet::Outcome> ask_with_retry(Context& context, const std::vector<fleet::Call>& calls);
+
 }  // namespace redisctl

@@ -1,6 +1,8 @@
 """All commands see the same instance, and judge it by the same rules."""
+import dying
 from changing import Changing, is_master
 from instance import NAME
+from links import DOWN, Relay
 from servers import eventually
 
 SAVES = "save 3600 1"
@@ -39,6 +41,16 @@ class Observation(Changing):
             answer = self.ask(command, stray, *arguments, "--dry-run")
             self.assertEqual(answer.code, 6, answer)
             self.assertIn("NO_MASTER", answer.out)
+
+    def test_a_read_survives_a_closed_connection(self):
+        master, = self.system(replicas=0)
+        relay = self.enterContext(Relay(master.address))
+        relay.delay(0.5, DOWN)  # the reply is still in transit when the connection is reset
+        for command in "metrics", "dbsize":
+            running = self.start(command, "--host", relay.address, "--timeout", "30s", env=dying.at_send("keyspace")).until_stopped()
+            relay.reset()
+            answer = running.go_on().finish()
+            self.assertEqual(answer.code, 0, answer)
 
     def test_a_disabled_acl_command_does_not_prevent_a_failover(self):
         nodes = self.written('rename-command ACL ""')
