@@ -295,6 +295,10 @@ class Logins(Rotating):
         self.change("password rotate", *flags, "--yes", nodes=[master])
         running = self.start("password rotate", "--finish", *flags, "--trial", "20s", "--yes", nodes=[master])
         eventually("the trial refuses the old password", lambda: not lets_in(master, "of-app", "app"))
+        # That login may have preceded the trial, which begins just after the password is removed.
+        while running.process.poll() is None:
+            lets_in(master, "of-app", "app")
+            time.sleep(0.05)
         change = self.finished(running, 8, "rolled-back")
         self.assertEqual(change.result["errors"][0]["code"], "LOGINS_FAIL", change)
         self.assertEqual((lets_in(master, "of-app", "app"), master.command("ACL", "USERS")), (True, [b"app", b"default"]))
