@@ -19,7 +19,7 @@ constexpr Millis as_before_in{60'000}, look_once_more_in{500};
 constexpr int64_t keys_at_once = 500;
 
 // The problems that remain after the drill, with the hints that `status` would print.
-std::vector<Error> troubles(const Suffered& drill, const Result<Observation>& now) {
+std::vector<Error> troubles(const FaultRecord& drill, const Result<Observation>& now) {
     const InstanceState& before = drill.before;
     if (!now)
         return {{ErrorCode::conflict, fmt::format("cannot determine whether {} has recovered", before.full_name()),
@@ -34,7 +34,7 @@ std::vector<Error> troubles(const Suffered& drill, const Result<Observation>& no
     return found;
 }
 
-Result<Observation> await_as_before(Context& context, const Suffered& drill) {
+Result<Observation> await_as_before(Context& context, const FaultRecord& drill) {
     for (const Deadline end = Deadline::after(as_before_in);;) {
         if (interrupt::wanted()) return fail(ErrorCode::interrupted, "the drill was interrupted twice");
         Result<Observation> now = observe::roles_of_one(context);
@@ -68,10 +68,10 @@ ClientImpact& impact_on(const Client& client, Report& report) {
     return impact != report.clients.end() ? *impact : report.clients.emplace_back(ClientImpact{client.way().name});
 }
 
-void report_times(const Suffered& suffered, const Client& client, Report& report) {
+void report_times(const FaultRecord& record, const Client& client, Report& report) {
     ClientImpact& impact = impact_on(client, report);
     const Answers& answers = client.answers();
-    const Millis was_away = away(answers, suffered.began, suffered.ended);
+    const Millis was_away = away(answers, record.began, record.ended);
     if (client.does() == Client::Does::reads) {
         impact.reads_away_ms = was_away.count();
         return;
@@ -79,17 +79,17 @@ void report_times(const Suffered& suffered, const Client& client, Report& report
     impact.follows = client.way().name != "node";
     impact.writes_away_ms = was_away.count();
     impact.acknowledged = static_cast<int64_t>(answers.numbers.size());
-    impact.came_back = !is_lost(answers, suffered.ended);
+    impact.came_back = !is_lost(answers, record.ended);
     impact.refusals = answers.refusals;
-    if (const std::optional<TimePoint> back = back_at(answers, suffered.began, suffered.ended))
-        report.happened.push_back({std::chrono::duration_cast<Millis>(*back - suffered.began).count(),
+    if (const std::optional<TimePoint> back = back_at(answers, record.began, record.ended))
+        report.happened.push_back({std::chrono::duration_cast<Millis>(*back - record.began).count(),
                                    fmt::format("client '{}' can write again", impact.client)});
 }
 
 // Returns why drill keys remain; empty if all were deleted.
-std::string count_lost(Context& context, const fleet::Node& master, const Suffered& suffered, Report& report) {
+std::string count_lost(Context& context, const fleet::Node& master, const FaultRecord& record, Report& report) {
     std::string left;
-    for (const auto& client : suffered.clients) {
+    for (const auto& client : record.clients) {
         const std::vector<int64_t>& acknowledged = client->answers().numbers;
         if (client->does() == Client::Does::reads) continue;
         const Result<std::set<int64_t>> there = take_keys(context, master, *client, left);
@@ -109,17 +109,16 @@ std::string count_lost(Context& context, const fleet::Node& master, const Suffer
 
 }  // namespace
 
-void judge(Context& context, const Suffered& suffered, Report& report) {
+void judge(Context& context, const FaultRecord& record, Report& report) {
     const interrupt::Patience until_second_signal(2);
-    for (const auto& client : suffered.clients) report_times(suffered, *client, report);
+    for (const auto& client : record.clients) report_times(record, *client, report);
     std::ranges::stable_sort(report.happened, {}, &Happened::after_ms);
-    const Result<Observation> now = await_as_before(context, suffered);
+    const Result<Observation> now = await_as_before(context, record);
     context.messages().progress({});
-    report.errors = troubles(suffered, now);
+    report.errors = troubles(record, now);
     const fleet::Node* master = now ? master_of(*now) : nullptr;
     if (master != nullptr) report.master = master->name;
-    const std::string left =
-        master != nullptr ? count_lost(context, *master, suffered, report) : "the master is unknown";
+    const std::string left = master != nullptr ? count_lost(context, *master, record, report) : "the master is unknown";
     if (!left.empty())
         context.messages().note("the drill's keys were not deleted and will expire within an hour: " + left);
 }

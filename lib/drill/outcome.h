@@ -14,7 +14,7 @@
 
 namespace redisctl::drill {
 
-struct Suffered {
+struct FaultRecord {
     const InstanceState& before;
     const std::vector<std::unique_ptr<Client>>& clients;
     TimePoint began, ended;  // start of the fault; end of the observation
@@ -23,7 +23,7 @@ struct Suffered {
 
 // Waits up to a minute for the instance to recover, because Sentinels and operators may still be working. Then counts
 // and deletes the drill's keys. Anything unrecovered or unobservable is added to the report's errors.
-void judge(Context& context, const Suffered& suffered, Report& report);
+void judge(Context& context, const FaultRecord& record, Report& report);
 
 // Evaluates the expectations. Zero lost writes is implied, unless one of them sets a limit on loss.
 void expect(std::vector<Expectation> expected, Report& report);

@@ -25,7 +25,7 @@ class EmptiedMasterPlanner : SwitchSteps {
         plan_.loss_reason =
             "the old master was restarted, so it is unknown which of its last writes never reached a replica";
         // The promotion detaches the replica. Until then a resync can erase its data at any moment, so it comes first.
-        add_promotion(plan_, cast_.target, second_probe());
+        add_promotion(plan_, input_.target, second_probe());
         // Sentinels that still monitor the empty master would attach the replica to it again after 8 s.
         notify_sentinels();
         block_emptied_master();
@@ -35,15 +35,15 @@ class EmptiedMasterPlanner : SwitchSteps {
         route_services();
         move_labels();
         patch_scripts();
-        add_save_step(plan_, {old_.name, cast_.target.name, fmt::format("{}-lost-{}.resp", file_prefix, old_.name)});
+        add_save_step(plan_, {old_.name, input_.target.name, fmt::format("{}-lost-{}.resp", file_prefix, old_.name)});
         demote_emptied_master();
         await_others();
         probe_after();
         await_endpoints(0);
-        add_misrouted_clients(plan_, cast_.misrouted);
+        add_misrouted_clients(plan_, input_.misrouted);
         confirm_redirection();
         annotate();
-        std::vector<SwitchNode> replicas = cast_.others;
+        std::vector<SwitchNode> replicas = input_.others;
         replicas.push_back(old_);
         add_rewrite("persist", "Save the roles in the configuration files, so that a restart keeps them.", replicas);
         return std::move(plan_);
@@ -55,7 +55,7 @@ class EmptiedMasterPlanner : SwitchSteps {
 
     // The probes pass while the emptied master runs, so their suspension need not delay the promotion.
     void patch_scripts() {
-        ScriptPatches patches = cast_.scripts;
+        ScriptPatches patches = input_.scripts;
         patches.unchanged.clear();
         add_probe_suspension(plan_, patches);
         add_script_updates(plan_, patches);
@@ -72,13 +72,13 @@ class EmptiedMasterPlanner : SwitchSteps {
     }
 
     void demote_emptied_master() {
-        const Words follow = replicaof(cast_.target.host, cast_.target.port);
+        const Words follow = replicaof(input_.target.host, input_.target.port);
         if (can_fence())
             demote();
         else
             add_step(plan_, "demote", fmt::format("Make {} a replica of the new master.", old_.name), old_.name,
                      send_to(old_.name, {follow}))
-                .after = {Follows{old_.name, cast_.target.name, false}};
+                .after = {Follows{old_.name, input_.target.name, false}};
         add_step(plan_, "move-clients",
                  "Disconnect clients from the old master, so that they reconnect to the new one.", old_.name,
                  send_to(old_.name, close_clients()))
@@ -86,12 +86,12 @@ class EmptiedMasterPlanner : SwitchSteps {
         Step& linked =
             add_step(plan_, "old-follows", fmt::format("Wait until {} replicates from the new master.", old_.name),
                      old_.name, Wait{});
-        linked.after = {Follows{old_.name, cast_.target.name}};
+        linked.after = {Follows{old_.name, input_.target.name}};
         linked.timeout_ms = 30'000;
         linked.essential = false;  // a full resync takes as long as the data needs
     }
 
-    const SwitchNode& old_ = cast_.old;
+    const SwitchNode& old_ = input_.old;
 };
 
 }  // namespace

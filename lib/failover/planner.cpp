@@ -21,11 +21,11 @@ class Planner : SwitchSteps {
 
     // The default sequence. With Sentinels the engine is called sentinel-ahead.
     Plan failover_command() {
-        const bool watched = cast_.watch.has_value();
+        const bool watched = input_.watch.has_value();
         plan_.engine = watched ? engines::sentinel_ahead : engines::failover_command;
         const bool settles_in_pause = routes_after_promotion() && !services_that_lead().empty();
         const int64_t settle_ms = settles_in_pause ? options_.settle.count() : 0;
-        const int64_t nearby_ms = (watched ? 100 : 0) + settle_ms + 2 * cast_.proxy_interval_ms;
+        const int64_t nearby_ms = (watched ? 100 : 0) + settle_ms + 2 * input_.proxy_interval_ms;
         expect_outage("writes are paused",
                       nearby_ms == 0 ? "a few milliseconds" : fmt::format("up to about {} ms", nearby_ms),
                       watched ? 5 : 3,
@@ -35,13 +35,13 @@ class Planner : SwitchSteps {
             plan_.notes.push_back(
                 fmt::format("if redisctl is killed after the hand-over step, its watchdog process finishes the "
                             "failover; without the watchdog, the Sentinels would promote another node {} s later",
-                            (cast_.watch->down_after_ms + two_info_periods_ms) / 1'000));
+                            (input_.watch->down_after_ms + two_info_periods_ms) / 1'000));
         ready_to_follow();
         probe_before();
         try_hello();
         known_as_replica();
         route_ahead();
-        last_look().already = {HandsOver{cast_.old.name, true}};
+        last_look().already = {HandsOver{input_.old.name, true}};
         hand_over();
         redirect_clients();
         persist_promotion();
@@ -53,14 +53,14 @@ class Planner : SwitchSteps {
         plan_.engine = engines::fenced;
         expect_outage("writes are refused", "a few milliseconds", 15,
                       " (NOREPLICAS, then READONLY), then clients reconnect to the new master");
-        const Condition detached = FollowsAddress{cast_.old.name, redis::parking_host, redis::parking_port};
+        const Condition detached = FollowsAddress{input_.old.name, redis::parking_host, redis::parking_port};
         ready_to_follow();
         probe_before();
         route_ahead();
         last_look().already = {detached};
         fence(fenced_engine_pauses());
         detach_old_master();
-        Step& promotion = add_promotion(plan_, cast_.target, second_probe());
+        Step& promotion = add_promotion(plan_, input_.target, second_probe());
         promotion.before.insert(promotion.before.begin(), detached);
         demote();
         redirect_clients();
@@ -74,20 +74,20 @@ class Planner : SwitchSteps {
         begin_emergency();
         route_services();
         delete_old_pod();
-        add_promotion(plan_, cast_.target, second_probe());
+        add_promotion(plan_, input_.target, second_probe());
         persist_promotion();
         move_labels();
         lower_minimum();
         // A repointed replica becomes eligible, so Sentinels that still monitor the old master would promote it.
         name_to_sentinels();
         repoint_others();
-        add_script_updates(plan_, cast_.scripts);
+        add_script_updates(plan_, input_.scripts);
         await_others();
         await_old();
         probe_after();
         // The proxies learn it while the new master takes writes already: there is no old one to keep clients from.
         await_endpoints(0);
-        add_misrouted_clients(plan_, cast_.misrouted);
+        add_misrouted_clients(plan_, input_.misrouted);
         annotate();
         persist();
         return std::move(plan_);
@@ -96,10 +96,10 @@ class Planner : SwitchSteps {
   private:
     // A hello in the current epoch changes nothing, and fails before any change if a Sentinel has become unreachable.
     void try_hello() {
-        if (!cast_.watch) return;
-        const SentinelWatch& watch = *cast_.watch;
-        NotifySentinels current{watch.words, watch.master, cast_.old.name,     watch.epoch,
-                                true,        2'000,        cast_.old.addresses};
+        if (!input_.watch) return;
+        const SentinelWatch& watch = *input_.watch;
+        NotifySentinels current{watch.words, watch.master, input_.old.name,     watch.epoch,
+                                true,        2'000,        input_.old.addresses};
         for (NotifySentinels::Hello& word : current.words) {
             word.host = word.by_id.empty() ? "" : word.from_host;
             word.port = word.from_port;
@@ -109,12 +109,12 @@ class Planner : SwitchSteps {
                  "Check that each Sentinel accepts messages from redisctl, by sending it a hello message that changes "
                  "nothing.",
                  "", std::move(current))
-            .already = {RoleIs{cast_.target.name, "master"}};
+            .already = {RoleIs{input_.target.name, "master"}};
     }
 
     void name_to_sentinels() {
-        if (!cast_.watch) return;
-        const NotifySentinels all = sentinel_notice(*cast_.watch, cast_.target);
+        if (!input_.watch) return;
+        const NotifySentinels all = sentinel_notice(*input_.watch, input_.target);
         for (const NotifySentinels::Hello& word : all.words) {
             NotifySentinels one = all;
             one.words = {word};
@@ -122,7 +122,7 @@ class Planner : SwitchSteps {
             add_step(plan_, "name-to-" + word.sentinel,
                      fmt::format(
                          "Notify Sentinel {} that {} is the master; the Sentinel keeps its settings and credentials.",
-                         word.sentinel, cast_.target.name),
+                         word.sentinel, input_.target.name),
                      word.sentinel, std::move(one));
         }
     }

@@ -20,8 +20,8 @@ class SentinelPlanner : SwitchSteps {
         : SwitchSteps(input, options), watch_(*input.watch) {}
 
     Plan plan() {
-        const std::string& old = cast_.old.name;
-        const std::string& target = cast_.target.name;
+        const std::string& old = input_.old.name;
+        const std::string& target = input_.target.name;
         plan_.engine = engines::sentinel;
         expect_outage(options_.hold ? "writes are paused" : "writes are refused", "0.2 to 0.4 s", 12,
                       options_.hold ? " until the Sentinel has promoted the replica"
@@ -33,7 +33,7 @@ class SentinelPlanner : SwitchSteps {
         verify();
         // Without a pause only a demotion stops PUBLISH, and on old servers scripts too.
         const bool stays_master =
-            options_.hold || (cast_.old.can_pause && !model::writes_pass_fence(cast_.old.version));
+            options_.hold || (input_.old.can_pause && !model::writes_pass_fence(input_.old.version));
         if (options_.hold) {
             hold();
             plan_.notes.push_back(
@@ -41,7 +41,7 @@ class SentinelPlanner : SwitchSteps {
                             "replicas are connected",
                             options_.timeout.count(), old));
         } else {
-            fence(cast_.old.can_pause);
+            fence(input_.old.can_pause);
         }
         if (stays_master) {
             // Catch-up and promotion get half of the write pause, and catch-up at most a third of that.
@@ -76,7 +76,7 @@ class SentinelPlanner : SwitchSteps {
         begin_emergency();
         prefer();
         known_as_replica();
-        for (const MovedLabel& label : cast_.labels)
+        for (const MovedLabel& label : input_.labels)
             if (!label.services.empty()) move_label(label);
         delete_old_pod();
         promote_by_sentinel();
@@ -86,7 +86,7 @@ class SentinelPlanner : SwitchSteps {
         move_labels();
         lower_minimum();
         repoint_others();
-        add_script_updates(plan_, cast_.scripts);
+        add_script_updates(plan_, input_.scripts);
         give_back_priorities();
         await_others();
         await_old();
@@ -106,7 +106,7 @@ class SentinelPlanner : SwitchSteps {
             add_step(plan_, "leader-script",
                      fmt::format("Wait until Sentinel {} has seen the promotion, and runs its script.", watch_.leader),
                      "", Wait{});
-        step.after = {SentinelsName{watch_.sentinels, watch_.master, cast_.target.name, 1}};
+        step.after = {SentinelsName{watch_.sentinels, watch_.master, input_.target.name, 1}};
         step.timeout_ms = 5'000;
         step.essential = false;
     }
@@ -131,10 +131,10 @@ class SentinelPlanner : SwitchSteps {
     std::vector<TemporaryValue> temporary() const {
         std::vector<TemporaryValue> all;
         if (!watch_.keep_others_out) return all;
-        for (const SwitchNode& other : cast_.others)
+        for (const SwitchNode& other : input_.others)
             if (other.priority != 0) all.push_back({&other, std::to_string(other.priority), "0"});
-        if (cast_.target.priority == 0)
-            all.push_back({&cast_.target, std::to_string(cast_.target.priority), std::to_string(usual_priority)});
+        if (input_.target.priority == 0)
+            all.push_back({&input_.target, std::to_string(input_.target.priority), std::to_string(usual_priority)});
         return all;
     }
 
@@ -157,14 +157,14 @@ class SentinelPlanner : SwitchSteps {
         if (changed.empty()) return;
         Step& step = add_step(plan_, "prefer",
                               fmt::format("Temporarily set replica-priority so that the Sentinel can promote only {}.",
-                                          cast_.target.name),
+                                          input_.target.name),
                               "", keep(changed));
         for (const TemporaryValue& one : changed) {
             step.after.push_back(SettingIs{one.node->name, priority_setting, one.now});
             step.undone.push_back(SettingIs{one.node->name, priority_setting, one.before});
         }
         step.undo = {restore(changed)};
-        step.already = {RoleIs{cast_.target.name, "master"}};
+        step.already = {RoleIs{input_.target.name, "master"}};
         await_priorities("preferred", fmt::format("Wait until Sentinel {} has read the priorities.", watch_.leader),
                          {watch_.leader});
         // Another Sentinel may start a failover during this one. With old priorities it would promote a second node.
@@ -179,16 +179,16 @@ class SentinelPlanner : SwitchSteps {
         for (const std::string& sentinel : sentinels)
             for (const TemporaryValue& one : temporary())
                 step.after.push_back(SentinelSees{sentinel, watch_.master, one.node->name, std::stoll(one.now)});
-        step.already = {RoleIs{cast_.target.name, "master"}};
+        step.already = {RoleIs{input_.target.name, "master"}};
         step.timeout_ms = seen_within_ms;
         return step;
     }
 
     void promote_by_sentinel() {
-        const std::string& target = cast_.target.name;
+        const std::string& target = input_.target.name;
         const bool planned = plan_.mode == Mode::planned, coordinated = plan_.engine == engines::sentinel_coordinated;
         const bool held = planned && options_.hold;
-        SentinelFailover failover{watch_.leader,  watch_.master, planned ? cast_.old.name : "", target, plan_.others,
+        SentinelFailover failover{watch_.leader,  watch_.master, planned ? input_.old.name : "", target, plan_.others,
                                   second_probe(), coordinated};
         if (planned) failover.held_ms = options_.timeout.count();
         if (held) failover.held_ms = options_.timeout.count() / 2, failover.refuse = refuse_writes(true);
@@ -197,17 +197,17 @@ class SentinelPlanner : SwitchSteps {
             plan_, "sentinel-failover",
             coordinated
                 ? fmt::format("Have Sentinel {} pause writes on {} until {} has caught up, and then switch the roles.",
-                              watch_.leader, cast_.old.name, target)
+                              watch_.leader, input_.old.name, target)
                 : fmt::format("Have Sentinel {} promote {}.", watch_.leader, target),
             watch_.leader, std::move(failover));
-        if (planned) step.before = {SameProcess{cast_.old.name, cast_.old.run_id}};
-        if (planned && !coordinated && !held) step.before.push_back(WritesRefused{cast_.old.name});
-        step.before.push_back(SameProcess{target, cast_.target.run_id});
+        if (planned) step.before = {SameProcess{input_.old.name, input_.old.run_id}};
+        if (planned && !coordinated && !held) step.before.push_back(WritesRefused{input_.old.name});
+        step.before.push_back(SameProcess{target, input_.target.run_id});
         step.already = step.after = {RoleIs{target, "master"}};
         if (coordinated) {
-            step.undo = {TakeBack{cast_.old.name, target, cast_.target.listed_host, cast_.target.listed_port},
-                         send_to(cast_.old.name, {{"CLIENT", "UNPAUSE"}})};
-            step.undone = {RoleIs{cast_.old.name, "master"}, HandsOver{cast_.old.name, false}};
+            step.undo = {TakeBack{input_.old.name, target, input_.target.listed_host, input_.target.listed_port},
+                         send_to(input_.old.name, {{"CLIENT", "UNPAUSE"}})};
+            step.undone = {RoleIs{input_.old.name, "master"}, HandsOver{input_.old.name, false}};
         }
         step.commits = true;
     }
@@ -221,7 +221,7 @@ class SentinelPlanner : SwitchSteps {
         for (const TemporaryValue& one : changed)
             step.after.push_back(SettingIs{one.node->name, priority_setting, one.before});
         step.already = step.after;
-        step.before = {sentinels_name(cast_.target.name, false)};
+        step.before = {sentinels_name(input_.target.name, false)};
     }
 
     const SentinelWatch& watch_;

@@ -99,7 +99,7 @@ class SwitchSteps {
 
     std::string second_probe() const;  // the key; empty if none is written to the new master
 
-    const SwitchInput& cast_;
+    const SwitchInput& input_;
     SwitchOptions options_;
     Plan plan_;
 

@@ -22,26 +22,26 @@ bool ever_one(const NodeView& a, const NodeView& b) {
 class Border {
   public:
     Border(const Answers& answers, const std::vector<Ties>& ties, std::set<std::string> sentinels)
-        : answers_(answers), ties_(ties), sentinels_(std::move(sentinels)), strange_(ties.size()) {
+        : answers_(answers), ties_(ties), sentinels_(std::move(sentinels)), evidence_(ties.size()) {
         for (size_t i = 0; i < ties_.size() && sentinels_.empty(); i++)
             if (ties_[i].named && is_master(i)) sentinels_ = ties_[i].watchers;
     }
 
-    std::vector<std::optional<Strange>> draw() {
+    std::vector<std::optional<ForeignEvidence>> draw() {
         for (size_t i = 0; i < ties_.size(); i++)
             if (!ties_[i].other_name.empty())
-                strange_[i] =
-                    Strange{fmt::format("its Sentinels monitor it under the name {}", ties_[i].other_name), true};
+                evidence_[i] = ForeignEvidence{
+                    fmt::format("its Sentinels monitor it under the name {}", ties_[i].other_name), true};
             else if (only_others_monitor(i))
-                strange_[i] = Strange{"it is monitored only by Sentinels outside this instance", true};
+                evidence_[i] = ForeignEvidence{"it is monitored only by Sentinels outside this instance", true};
         const std::vector<size_t> ours = core();
-        if (ours.empty()) return std::vector<std::optional<Strange>>(ties_.size());
+        if (ours.empty()) return std::vector<std::optional<ForeignEvidence>>(ties_.size());
         for (size_t i = 0; i < ties_.size(); i++) {
-            if (strange_[i] || !answers_.nodes[i] || ties_[i].named || ties_[i].watched) continue;
+            if (evidence_[i] || !answers_.nodes[i] || ties_[i].named || ties_[i].watched) continue;
             if (shares_history(i, ours)) continue;
-            strange_[i] = Strange{"it shares no replication history with the nodes of this instance", false};
+            evidence_[i] = ForeignEvidence{"it shares no replication history with the nodes of this instance", false};
         }
-        return std::move(strange_);
+        return std::move(evidence_);
     }
 
   private:
@@ -58,7 +58,7 @@ class Border {
     std::vector<size_t> core() const {
         std::vector<size_t> masters, all;
         for (size_t i = 0; i < ties_.size(); i++) {
-            if (strange_[i] || !answers_.nodes[i] || (!ties_[i].named && !ties_[i].watched)) continue;
+            if (evidence_[i] || !answers_.nodes[i] || (!ties_[i].named && !ties_[i].watched)) continue;
             all.push_back(i);
             if (is_master(i)) masters.push_back(i);
         }
@@ -80,13 +80,13 @@ class Border {
     const Answers& answers_;
     const std::vector<Ties>& ties_;
     std::set<std::string> sentinels_;
-    std::vector<std::optional<Strange>> strange_;
+    std::vector<std::optional<ForeignEvidence>> evidence_;
 };
 
 }  // namespace
 
-std::vector<std::optional<Strange>> find_foreign_nodes(const Answers& answers, const std::vector<Ties>& ties,
-                                                       std::set<std::string> sentinels) {
+std::vector<std::optional<ForeignEvidence>> find_foreign_nodes(const Answers& answers, const std::vector<Ties>& ties,
+                                                               std::set<std::string> sentinels) {
     return Border(answers, ties, std::move(sentinels)).draw();
 }
 

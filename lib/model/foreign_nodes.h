@@ -20,15 +20,15 @@ struct Ties {
     std::set<std::string> watchers;  // the Sentinels that are connected to it
 };
 
-struct Strange {
+struct ForeignEvidence {
     std::string why;       // a clause: "other Sentinels watch it"
     bool certain = false;  // Sentinels confirm it; otherwise the only evidence is a foreign history
 };
 
 // One entry per node; nullopt if it belongs to the instance. `sentinels`: ours; if empty, those of the first master
 // that the user named are used. If the user named none of the nodes, none is foreign.
-std::vector<std::optional<Strange>> find_foreign_nodes(const Answers& answers, const std::vector<Ties>& ties,
-                                                       std::set<std::string> sentinels);
+std::vector<std::optional<ForeignEvidence>> find_foreign_nodes(const Answers& answers, const std::vector<Ties>& ties,
+                                                               std::set<std::string> sentinels);
 
 // True for one history and at most one master, in which case membership needs no further requests.
 bool one_system(const Answers& answers);

@@ -19,7 +19,7 @@ namespace redisctl::observe {
 
 namespace {
 
-using model::Strange;
+using model::ForeignEvidence;
 using model::Ties;
 
 constexpr size_t id_digits = 8;
@@ -44,9 +44,10 @@ class Borders {
                 ties.watchers.clear();
                 if (ties.named) ties.other_name.clear();
             }
-        const std::vector<std::optional<Strange>> strange = model::find_foreign_nodes(views_, ties_, sentinels_);
-        for (size_t i = strange.size(); i-- > 0;)
-            if (strange[i]) set_apart(i, *strange[i]);
+        const std::vector<std::optional<ForeignEvidence>> evidence =
+            model::find_foreign_nodes(views_, ties_, sentinels_);
+        for (size_t i = evidence.size(); i-- > 0;)
+            if (evidence[i]) set_apart(i, *evidence[i]);
         std::ranges::reverse(instance_.strangers);
         find_names();
         for (fleet::Stranger& foreign : instance_.strangers) find_followers(foreign);
@@ -158,10 +159,10 @@ class Borders {
                 ties.watchers.insert(short_id(std::string_view(client.name).substr(sentinel_name.size())));
     }
 
-    void set_apart(size_t i, const Strange& strange) {
+    void set_apart(size_t i, const ForeignEvidence& evidence) {
         const bool is_master = views_.nodes[i] && views_.nodes[i]->role == redis::Role::master;
         instance_.strangers.push_back(
-            {std::move(instance_.nodes[i]), strange.why, strange.certain, ties_[i].named, is_master, {}});
+            {std::move(instance_.nodes[i]), evidence.why, evidence.certain, ties_[i].named, is_master, {}});
         instance_.nodes.erase(instance_.nodes.begin() + static_cast<std::ptrdiff_t>(i));
         views_.nodes.erase(views_.nodes.begin() + static_cast<std::ptrdiff_t>(i));
     }
