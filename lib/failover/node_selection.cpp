@@ -7,6 +7,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -24,11 +25,17 @@ bool is_node_name(const InstanceState& state, const std::string& name) {
 }
 
 Error no_such_node(const InstanceState& state, std::string_view flag, const std::string& name) {
-    const std::vector<std::string> names = state.names();
+    std::vector<std::string> names = state.names();
+    std::string cause = fmt::format("its nodes are {}", fmt::join(names, ", "));
+    std::set<std::string> k8s_nodes;
+    for (const NodeState& node : state.nodes)
+        if (!node.k8s_node.empty()) k8s_nodes.insert(node.k8s_node);
+    if (!k8s_nodes.empty()) cause += fmt::format(", on the Kubernetes nodes {}", fmt::join(k8s_nodes, ", "));
+    names.insert(names.end(), k8s_nodes.begin(), k8s_nodes.end());
     const auto near = nearest(name, names);
     return {ErrorCode::not_found,
             fmt::format("{} {}: {} has no such node", flag, printable(name), state.full_name()),
-            fmt::format("its nodes are {}", fmt::join(names, ", ")),
+            std::move(cause),
             near ? fmt::format("use {} {} instead", flag, *near) : std::string(),
             {}};
 }

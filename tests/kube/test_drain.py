@@ -55,6 +55,11 @@ class Evacuate(Draining):
             self.assertEqual(self.begin(*words).finish().code, 3, words)
         self.check_state(FIRST)
 
+    def test_a_mistyped_kubernetes_node_is_corrected(self):
+        answer = self.begin("switchover", "--from", "machin-0").finish()
+        self.assertEqual(answer.code, 3, answer)
+        self.assertIn("--from machine-0", answer.out + answer.err)
+
     def test_a_name_that_cannot_be_verified_is_refused(self):
         self.cluster.on("GET", "/nodes/", refused(403, "Forbidden"), for_ever=True)
         answer = self.begin("evacuate", "typo").finish()
