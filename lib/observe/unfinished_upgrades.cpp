@@ -30,10 +30,13 @@ void about_rollout(rules::Findings& out, const InstanceState& state, const kube:
     const std::string hint = std::ranges::any_of(state.pods, lacks_image)
                                  ? fmt::format("{}\nor, once the image can be pulled: {}", roll_back, go_on)
                                  : fmt::format("{}, or to roll back: {}", go_on, roll_back);
+    // The template has the recorded image during a restart, and again once a rollback has begun.
+    const std::string change = from == to ? fmt::format("the restart or rollback of StatefulSet {} with {}", set, to)
+                                          : fmt::format("the upgrade of StatefulSet {} from {} to {}", set, from, to);
     out.add(Severity::warning, "UPGRADE_UNFINISHED", "",
-            fmt::format("the upgrade of StatefulSet {} from {} to {} is running or was interrupted: until it finishes, "
-                        "Kubernetes does not roll out new revisions automatically",
-                        set, from, to),
+            fmt::format("{} is running or was interrupted: until it finishes, Kubernetes does not roll out new "
+                        "revisions automatically",
+                        change),
             hint);
 }
 

@@ -67,6 +67,8 @@ class Doctor(Looking):
         self.assertIn(f"the upgrade of StatefulSet {NAME} from redis:7.0 to redis:7.2 is running or was interrupted", found["message"])
         where = f"-n default --instance {NAME}"
         self.assertRegex(found["hint"], rf"^redisctl upgrade run --image redis:7.2 {where} --kubeconfig \S+, or to roll back: redisctl upgrade rollback {where} --kubeconfig \S+$")
+        self.cluster.change("statefulsets", NAME, lambda workload: workload["spec"]["template"]["spec"]["containers"][0].update(image="redis:7.0"))
+        self.assertEqual(self.examined()["UPGRADE_UNFINISHED"]["message"].count("redis:7.0"), 1, "a rollback is no upgrade to the same image")
         # A note of a later version, or one that somebody wrote by hand.
         self.cluster.change("statefulsets", NAME, lambda workload: workload["metadata"].update(annotations={"redisctl.io/upgrade": "{"}))
         found = self.examined()["UPGRADE_UNFINISHED"]
