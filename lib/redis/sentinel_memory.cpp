@@ -68,7 +68,8 @@ Result<SentinelMemory> parse_sentinel_memory(const std::vector<Value>& replies) 
 }
 
 Result<std::vector<Remembered>> parse_sentinel_replicas(const Value& reply) {
-    return parse_list(reply, "SENTINEL REPLICAS");
+    // An ACL rule for one spelling does not cover the other, so the hint must name the one that was sent.
+    return parse_list(reply, "SENTINEL SLAVES");
 }
 
 }  // namespace redisctl::redis

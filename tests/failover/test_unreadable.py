@@ -100,6 +100,15 @@ class ClientList(Unreadable):
         self.assertIn("SENTINEL_NO_QUORUM", [finding["code"] for finding in self.ask("doctor")["findings"]], self.answer)
 
 
+class Modules(Unreadable):
+    def test_doctor_says_that_they_were_not_compared(self):
+        self.prepare(sentinels=0, replicas=1)
+        replica, = self.instance.replicas
+        replica.command("ACL", "SETUSER", USER, "-module")
+        findings = self.ask("doctor")["findings"]
+        self.assertEqual([finding["node"] for finding in findings if finding["code"] == "CONDITION_UNKNOWN"], [replica.address], self.answer)
+
+
 class Settings(Unreadable):
     def test_a_memory_limit_is_known_from_info(self):
         self.prepare(sentinels=0)
@@ -151,6 +160,20 @@ class Sentinels(Unreadable):
         self.set_rules("+@all")
         self.instance.sentinels[0].command("ACL", "SETUSER", "default", "resetpass", ">of-the-sentinel")
         self.assertTrue(is_unknown(), self.answer)
+
+    def test_status_reports_a_list_that_it_cannot_read(self):
+        findings = self.ask("status", *self.deny("sentinels"))["findings"]
+        self.assertEqual((self.answer.code, [finding["code"] for finding in findings]), (0, ["CONDITION_UNKNOWN"]), self.answer)
+
+    def test_the_hint_grants_the_permission_that_a_failover_lacks(self):
+        flags = self.deny("slaves")
+        blocked, = [check for check in self.ask("failover", "--dry-run", *flags)["checks"] if check["verdict"] == "block"]
+        self.assertEqual(blocked["name"], "sentinels", self.answer)
+        self.assertIn("NOPERM", blocked["value"])
+        for sentinel in self.instance.sentinels:
+            sentinel.command("ACL", "SETUSER", "default", blocked["hint"].split()[-1])
+        self.ask("failover", "--dry-run", *flags, "--override", "latency")
+        self.assertEqual(self.answer.code, 0, self.answer)
 
     def test_a_denied_quorum_check_is_unknown(self):
         checks = self.ask("failover", "--dry-run", *self.deny("ckquorum"))["checks"]

@@ -249,7 +249,9 @@ void check_no_sentinels(const InstanceState& state, Checks& out, std::string hin
     for (const SentinelState& sentinel : state.sentinels) {
         if (sentinel.details) continue;
         const Error& error = sentinel.details.error();
-        if (error.code == ErrorCode::unauthenticated || error.code == ErrorCode::forbidden) hint = error.hint;
+        if (error.code != ErrorCode::unauthenticated && error.code != ErrorCode::forbidden) continue;
+        return Verdicts(out, check_names::sentinels, {}, "redisctl can read the Sentinels", error.hint)
+            .block(fmt::format("{}: {}", sentinel.name, shown(error)));
     }
     Verdicts watching(out, check_names::sentinels, {}, "no Sentinel monitors the master", std::move(hint));
     const Watchers watchers = watchers_of(state);

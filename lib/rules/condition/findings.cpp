@@ -78,6 +78,8 @@ class Examination {
         const bool has_users = model::at_least(node.view->version, "6.0") == true;
         if (!node.settings) add_unknown(node.name, "settings", node.settings.error());
         if (!node.users && has_users) add_unknown(node.name, "ACL users", node.users.error());
+        // They matter only in a comparison with another node.
+        if (!node.modules && state_.nodes.size() > 1) add_unknown(node.name, "modules", node.modules.error());
     }
 
     // No other finding reports a node that answered the first round.
