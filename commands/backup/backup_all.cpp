@@ -7,7 +7,7 @@
 #include "commands/backup/save_flags.h"
 #include "commands/command.h"
 #include "commands/flags.h"
-#include "observe/roles.h"
+#include "observe/observe.h"
 
 #include <memory>
 
@@ -33,7 +33,7 @@ class BackupParts {
             TRY(require_kubernetes(context_, "backup k8s", Hint("backup k8s", "-n", "NAMESPACE"),
                                    ErrorCode::not_found));
         TRY_ASSIGN(settings_, save_settings(context_, options_));
-        TRY_ASSIGN(const Observation seen, observe::roles_of_one(context_));
+        TRY_ASSIGN(const Observation seen, observe::observe(context_, {.scope = observe::Scope::one}));
         TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, {}, context_.globals().nodes));
         const InstanceState& state = seen.state();
         TRY_ASSIGN(backup::BackupWriter backup, begin_backup(context_, state, settings_));

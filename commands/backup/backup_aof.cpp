@@ -8,7 +8,7 @@
 #include "commands/backup/save_flags.h"
 #include "commands/command.h"
 #include "commands/flags.h"
-#include "observe/roles.h"
+#include "observe/observe.h"
 
 #include <fmt/core.h>
 
@@ -83,7 +83,7 @@ Result<ExitCode> run(Context& context, const BackupAofOptions& options) {
         TRY_ASSIGN(const RecorderResult recorded, record_writes(context, settings, recorder));
         return print_aof_backups(context, settings, recorded.recordings, recorded.gap);
     }
-    TRY_ASSIGN(const Observation seen, observe::roles_of_one(context));
+    TRY_ASSIGN(const Observation seen, observe::observe(context, {.scope = observe::Scope::one}));
     TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, {}, context.globals().nodes));
     const InstanceState& state = seen.state();
     TRY_ASSIGN(const BackupSource source,

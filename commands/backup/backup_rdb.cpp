@@ -6,7 +6,7 @@
 #include "commands/backup/save_flags.h"
 #include "commands/command.h"
 #include "commands/flags.h"
-#include "observe/roles.h"
+#include "observe/observe.h"
 #include "report/answer.h"
 #include "storage/file.h"
 
@@ -34,7 +34,7 @@ class BackupRdb {
     Result<ExitCode> run() {
         if (options_.to_stdout) return stream();
         TRY_ASSIGN(settings_, save_settings(context_, options_.save));
-        TRY_ASSIGN(const Observation seen, observe::roles(context_));
+        TRY_ASSIGN(const Observation seen, observe::observe(context_, {}));
         TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, {}, context_.globals().nodes));
         return settings_.dry_run ? show_plan(seen, wanted) : back_up_all(seen, wanted);
     }
@@ -52,7 +52,7 @@ class BackupRdb {
             return fail(ErrorCode::usage, "stdout is a terminal", "an RDB is binary",
                         "redirect stdout to a file or a pipe");
         TRY_ASSIGN(settings_, save_settings(context_, flags));
-        TRY_ASSIGN(const Observation seen, observe::roles_of_one(context_));
+        TRY_ASSIGN(const Observation seen, observe::observe(context_, {.scope = observe::Scope::one}));
         TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, {}, context_.globals().nodes));
         TRY_ASSIGN(const BackupSource source, source_of(seen, 0, wanted));
         note_of_source(context_, seen.state(), source);

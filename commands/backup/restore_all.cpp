@@ -9,7 +9,7 @@
 #include "commands/backup/restore_flags.h"
 #include "commands/command.h"
 #include "commands/flags.h"
-#include "observe/roles.h"
+#include "observe/observe.h"
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>
@@ -78,7 +78,7 @@ class RestoreAll {
 
     // Where there is none its objects come first, and those are for the user to apply.
     Result<void> find_instance() {
-        Result<Observation> seen = observe::roles_of_one(context_);
+        Result<Observation> seen = observe::observe(context_, {.scope = observe::Scope::one});
         if (!seen) {
             Error error = seen.error();
             const std::vector<std::string> lines = lines_to_apply(named_.front());

@@ -8,7 +8,7 @@
 #include "config/change.h"
 #include "config/owner.h"
 #include "config/parameters.h"
-#include "observe/roles.h"
+#include "observe/observe.h"
 #include "redis/directives.h"
 #include "redis/sensitive.h"
 #include "report/console.h"
@@ -97,7 +97,7 @@ class RestoreConfig {
         console.flags = options_.flags;
         console.shows_plan = !options_.shown;
         changes::Change change(context_, "restore config", console);
-        TRY_ASSIGN(seen_, observe::roles_of_one(context_));
+        TRY_ASSIGN(seen_, observe::observe(context_, {.scope = observe::Scope::one}));
         TRY(read_backup());
         TRY(compare());
         if (of_sentinels_) notes_.push_back(sentinels_not_restored());

@@ -5,7 +5,7 @@
 #include "config/change.h"
 #include "config/owner.h"
 #include "config/parameters.h"
-#include "observe/roles.h"
+#include "observe/observe.h"
 #include "redis/sensitive.h"
 #include "report/console.h"
 #include "report/node_rows.h"
@@ -34,7 +34,7 @@ class ConfigSet {
         DocumentConsole console(
             context_, [this] { return plan_text(); }, "Apply this setting?");
         changes::Change change(context_, "config set", console);
-        TRY_ASSIGN(seen_, observe::roles_of_one(context_));
+        TRY_ASSIGN(seen_, observe::observe(context_, {.scope = observe::Scope::one}));
         TRY(find_nodes());
         TRY_ASSIGN(notes_, lasting_of(context_, seen_, {{parameter_, value_}}, options_.rewrite));
         if (parameter_ == "requirepass")

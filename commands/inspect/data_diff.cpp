@@ -4,7 +4,7 @@
 #include "commands/flags.h"
 #include "data_diff/diff.h"
 #include "migrate/progress.h"
-#include "observe/roles.h"
+#include "observe/observe.h"
 #include "redis/rdb_version.h"
 #include "report/answer.h"
 #include "report/fields.h"
@@ -48,7 +48,7 @@ Result<std::string> find_master(const InstanceState& state) {
 
 Result<Scope> replica_scope(Context& context) {
     Scope scope;
-    TRY_ASSIGN(scope.observation, observe::roles_of_one(context));
+    TRY_ASSIGN(scope.observation, observe::observe(context, {.scope = observe::Scope::one}));
     const InstanceState& state = scope.observation.state();
     TRY_ASSIGN(const NodeNames wanted, NodeNames::among(scope.observation.found, {}, context.globals().nodes));
     TRY_ASSIGN(scope.source, find_master(state));

@@ -6,7 +6,7 @@
 #include "commands/flags.h"
 #include "commands/inspect/prompt.h"
 #include "commands/inspect/reply_text.h"
-#include "observe/roles.h"
+#include "observe/observe.h"
 #include "redis/command_facts.h"
 #include "redis/reply_error.h"
 #include "redis/sensitive.h"
@@ -238,7 +238,7 @@ Result<ExitCode> run(Context& context, ExecOptions options) {
         options.command.push_back(without_line_end(std::move(value)));
         TRY(check_words(options));
     }
-    TRY_ASSIGN(const Observation seen, observe::roles(context));
+    TRY_ASSIGN(const Observation seen, observe::observe(context, {}));
     TRY_ASSIGN(const std::vector<Target> targets, targets_of(seen, options, context.globals()));
     TRY(refuse_writes(context, targets, options.command));
     TRY(consent_to(seen, targets, options));

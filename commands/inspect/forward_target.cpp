@@ -1,6 +1,6 @@
 #include "commands/inspect/forward_target.h"
 
-#include "observe/roles.h"
+#include "observe/observe.h"
 #include "session/node_names.h"
 
 #include <fmt/core.h>
@@ -27,7 +27,7 @@ Result<ForwardTarget> first_forward_target(Context& context) {
     const std::vector<std::string>& named = context.globals().nodes;
     if (named.size() > 1)
         return fail(ErrorCode::usage, "more than one --node given", "the connection can go to only one node");
-    TRY_ASSIGN(const Observation seen, observe::roles_of_one(context));
+    TRY_ASSIGN(const Observation seen, observe::observe(context, {.scope = observe::Scope::one}));
     TRY(NodeNames::among(seen.found, {}, named));
     ForwardTarget target = forward_target_in(seen, named);
     if (target.node) return target;

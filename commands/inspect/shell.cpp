@@ -1,7 +1,7 @@
 #include "base/reasons.h"
 #include "commands/command.h"
 #include "commands/inspect/shell_session.h"
-#include "observe/roles.h"
+#include "observe/observe.h"
 #include "report/console.h"
 #include "session/node_container.h"
 #include "session/node_names.h"
@@ -95,7 +95,7 @@ class Shell {
             TRY(NodeNames::among(found_, named));
             return take(named.front());
         }
-        TRY_ASSIGN(Observation seen, observe::roles_of_one(context_));
+        TRY_ASSIGN(Observation seen, observe::observe(context_, {.scope = observe::Scope::one}));
         const InstanceState& state = seen.state();
         if (state.masters.agreed.empty()) return fail(observe::unknown_master(state, Hint("shell", "NODE")));
         found_ = std::move(seen.found);

@@ -1,5 +1,5 @@
 #include "commands/command.h"
-#include "observe/roles.h"
+#include "observe/observe.h"
 #include "report/answer.h"
 #include "report/fields.h"
 #include "report/instance_fields.h"
@@ -46,7 +46,7 @@ output::Table witness_table(const InstanceState& state, bool agreed) {
 }
 
 Result<ExitCode> run_master_info(Context& context) {
-    TRY_ASSIGN(const Observation seen, observe::roles(context));
+    TRY_ASSIGN(const Observation seen, observe::observe(context, {}));
     output::Document document = begin_document("MasterInfo", context, seen);
     bool agreed = true;
     for (const InstanceState& state : seen.instances) {

@@ -1,6 +1,6 @@
 #include "base/text.h"
 #include "commands/command.h"
-#include "observe/roles.h"
+#include "observe/observe.h"
 #include "report/answer.h"
 #include "report/fields.h"
 #include "report/node_columns.h"
@@ -95,7 +95,7 @@ output::Table lag_table(const InstanceState& state, const Limits& limits) {
 }
 
 Result<ExitCode> run(Context& context, const Limits& limits) {
-    TRY_ASSIGN(const Observation seen, observe::roles(context));
+    TRY_ASSIGN(const Observation seen, observe::observe(context, {}));
     output::Document document = begin_document("ReplicaLag", context, seen);
     bool good = true;
     for (const InstanceState& state : seen.instances) {

@@ -1,5 +1,6 @@
 #include "observe/observe.h"
 
+#include "base/text.h"
 #include "changes/plan/journal.h"
 #include "observe/details.h"
 #include "observe/inspect.h"
@@ -39,11 +40,17 @@ Result<Observation> read_roles_again(Context& context, const Options& options, c
 
 // Whether the command works without Sentinels that it has discovered, and so must not depend on them.
 bool are_sentinels_optional(const Options& options) {
-    return options.scope == Scope::all || options.depth == Depth::members;
+    return options.scope == Scope::all || options.depth <= Depth::members;
 }
 
-bool has_no_subscriber(const redis::NodeView& view) {
-    return redis::info_count(view, "pubsub_channels") == 0;
+// Whether to spend a round trip on the node's clients.
+bool may_hide_sentinels(const NodeState& node, Depth depth) {
+    if (!node.view || !node.pod.empty()) return false;
+    if (depth > Depth::members) return true;
+    // A working Sentinel is always subscribed.
+    if (redis::info_count(*node.view, "pubsub_channels") == 0) return false;
+    // A master that the Sentinels have replaced has lost its replicas, and looks like a standalone server.
+    return depth == Depth::members || (node.is_master() && node.view->connected_replicas.value_or(0) == 0);
 }
 
 bool may_have_sentinel(const fleet::Outcome& outcome) {
@@ -58,11 +65,24 @@ bool may_have_sentinel(const fleet::Outcome& outcome) {
 
 // At a greater depth, the failover check `sentinels` reports this.
 void report_unread_sentinels(InstanceState& state, const Options& options, std::string_view why) {
-    if (options.depth != Depth::members) return;
+    if (options.depth > Depth::members) return;
     rules::Findings out(state);
     out.add(Severity::info, "CONDITION_UNKNOWN", "",
             fmt::format("Sentinels are connected, but were not checked: {}", why),
             out.command("status", "--sentinel", "HOST:26379"));
+    rules::add_findings(state, out);
+}
+
+// At a greater depth, rules/condition reports this.
+void report_unread_lists(InstanceState& state) {
+    std::vector<std::string> names;
+    for (const SentinelState& sentinel : state.sentinels)
+        if (sentinel.master && !sentinel.master->memory) names.push_back(sentinel.name);
+    if (names.empty()) return;
+    rules::Findings out(state);
+    out.add(Severity::info, "CONDITION_UNKNOWN", "",
+            fmt::format("the replicas and peers of {} could not be read, so they were not checked", some_of(names)),
+            "allow the Sentinels' user to run SENTINEL REPLICAS and SENTINEL SENTINELS");
     rules::add_findings(state, out);
 }
 
@@ -74,12 +94,11 @@ Result<bool> discover_sentinels(Context& context, Observation& seen, const Optio
     std::vector<const fleet::Node*> nodes;
     std::vector<fleet::Call> calls;
     for (const NodeState& node : state.nodes) {
-        if (!node.view || !node.pod.empty()) continue;
-        // This saves `status` a round trip: a working Sentinel is always subscribed.
-        if (options.depth == Depth::members && has_no_subscriber(*node.view)) continue;
+        if (!may_hide_sentinels(node, options.depth)) continue;
         nodes.push_back(&node);
         calls.push_back({&node, {{"CLIENT", "LIST", "TYPE", "normal"}, {"PUBSUB", "NUMSUB", "__sentinel__:hello"}}});
     }
+    if (calls.empty()) return false;
     TRY_ASSIGN(const auto outcomes, context.fleet().exec_unless_interrupted(calls, Deadline::after(round_timeout)));
     if (std::ranges::none_of(outcomes, may_have_sentinel)) return false;
     // The instance keeps the name that backups and --confirm use for the same flags.
@@ -188,10 +207,10 @@ Error no_sentinel_found(const Context& context, const Observation& seen) {
 }  // namespace
 
 Result<Observation> observe(Context& context, const Options& options) {
-    if (options.depth == Depth::roles) return read_roles(context, options);
     constexpr int max_attempts = 3;
     TRY_ASSIGN(Observation seen, read_roles_with_sentinels(context, options));
-    if (options.depth == Depth::members) return seen;
+    if (options.depth == Depth::members) std::ranges::for_each(seen.instances, report_unread_lists);
+    if (options.depth <= Depth::members) return seen;
     for (int attempt = 1;; attempt++) {
         if (options.scope == Scope::with_sentinels && std::ranges::all_of(seen.instances, has_no_sentinel))
             return fail(no_sentinel_found(context, seen));

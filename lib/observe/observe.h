@@ -13,7 +13,7 @@ namespace redisctl::observe {
 
 // Each depth includes the ones before it.
 enum class Depth {
-    roles,         // one round trip
+    roles,         // one round trip; Sentinels that were not named only if a master has no replica
     members,       // Sentinels that were not named, and where proxies lead
     details,       // settings, users, clients and permissions
     measurements,  // logins between the nodes, the growth of offsets, and Kubernetes objects

@@ -3,6 +3,7 @@ import dying
 from changing import Changing, is_master
 from instance import NAME
 from links import DOWN, Relay
+from program import redisctl
 from servers import eventually
 
 SAVES = "save 3600 1"
@@ -28,7 +29,7 @@ class Observation(Changing):
         item, = self.ask("upgrade check", master).document["items"]
         self.assertEqual((item["ready"], item["instance"]), (False, master.address), "backups are filed under this name")
 
-    def test_nothing_is_written_to_a_master_that_the_sentinels_will_demote(self):
+    def test_a_master_that_the_sentinels_will_demote_is_not_taken_for_a_standalone(self):
         instance = self.start_instance(sentinels=1, quorum=1, down_after=60_000)
         stray = instance.replicas[0]
         self.assertEqual(self.ask("backup rdb", instance.master, "--dir", self.state / "backups").code, 0)
@@ -36,11 +37,30 @@ class Observation(Changing):
         instance.sentinels[0].command("SENTINEL", "SET", NAME, "rename-command", "SLAVEOF", "ECHO")
         stray.command("REPLICAOF", "NO", "ONE")
         backup, = (self.state / "backups").rglob("*.rdb")
-        for command, *arguments in ("flush", "--all"), ("restore rdb", backup, "--merge"):
+
+        def ask_stray(command, *arguments):
             eventually("the Sentinel is connected", lambda: stray.info("stats")["pubsub_channels"] == "1")
-            answer = self.ask(command, stray, *arguments, "--dry-run")
+            return self.ask(command, stray, *arguments)
+
+        for command in (("flush", "--all", "--dry-run"), ("restore rdb", backup, "--merge", "--dry-run"),
+                        ("backup rdb", "--dir", self.state / "backups", "--retain", "1")):
+            answer = ask_stray(*command)
             self.assertEqual(answer.code, 6, answer)
             self.assertIn("NO_MASTER", answer.out)
+        written = redisctl("exec", "--host", stray.address, "--", "SET", "key", "value")
+        self.assertEqual(written.code, 6, written)
+        self.assertEqual((list((self.state / "backups").rglob("*.rdb")), stray.command("EXISTS", "key")), ([backup], 0))
+        for command in "master-info", "replica-lag":
+            answer = ask_stray(command)
+            self.assertIn("SPLIT_BRAIN", [finding["code"] for finding in answer.document["findings"]], answer)
+
+    def test_a_standalone_server_with_subscribers_is_not_searched_for_sentinels(self):
+        master, = self.system(replicas=0)
+        self.enterContext(master.client()).command("SUBSCRIBE", "orders")
+        master.command("CONFIG", "RESETSTAT")
+        answer = self.ask("master-info", master)
+        self.assertEqual(answer.code, 0, answer)
+        self.assertNotIn("cmdstat_subscribe", master.info("commandstats"))
 
     def test_a_read_survives_a_closed_connection(self):
         master, = self.system(replicas=0)

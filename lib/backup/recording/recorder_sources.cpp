@@ -1,6 +1,7 @@
 #include "backup/recording/recorder_sources.h"
 
 #include "fleet/fleet.h"
+#include "observe/observe.h"
 #include "session/node_names.h"
 
 #include <utility>
@@ -23,7 +24,7 @@ void remember_recorded_instance(Context& context, const InstanceState& state) {
 
 Result<std::unique_ptr<RecorderLink>> find_recorder_source(Context& context, BackupFrom from,
                                                            std::optional<Millis> idle_timeout) {
-    TRY_ASSIGN(Observation seen, observe::roles_of_one(context));
+    TRY_ASSIGN(Observation seen, observe::observe(context, {.scope = observe::Scope::one}));
     auto link = std::make_unique<RecorderLink>(RecorderLink{std::move(seen)});
     const bool is_named = !context.globals().nodes.empty();
     TRY_ASSIGN(const NodeNames wanted, NodeNames::among(link->seen.found, {}, context.globals().nodes));

@@ -24,7 +24,7 @@ struct RecorderLink {
 };
 
 // Also makes the context's later observations find the same instance, even if the named host fails.
-// Errors: those of roles_of_one() and choose_source().
+// Errors: those of observe() and choose_source().
 Result<std::unique_ptr<RecorderLink>> find_recorder_source(Context& context, BackupFrom from,
                                                            std::optional<Millis> idle_timeout);
 
