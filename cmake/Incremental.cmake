@@ -1,13 +1,10 @@
 # What makes the rebuild after a small change fast. On in the dev preset.
-option(REDISCTL_INCREMENTAL "Precompile library headers, use ccache if it is installed, and link fast" OFF)
+option(REDISCTL_INCREMENTAL "Precompile library headers, and link fast" OFF)
 if(NOT REDISCTL_INCREMENTAL)
   return()
 endif()
 
-find_program(REDISCTL_CCACHE ccache)
-if(REDISCTL_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-  # ccache's manual requires this sloppiness for precompiled headers.
-  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_SLOPPINESS=pch_defines,time_macros ${REDISCTL_CCACHE})
+if(REDISCTL_CCACHE)
   target_compile_options(redisctl_settings INTERFACE $<$<CXX_COMPILER_ID:GNU>:-fpch-preprocess>)
 endif()
 

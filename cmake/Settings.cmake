@@ -24,6 +24,14 @@ endif()
 target_compile_options(redisctl_settings INTERFACE -ffunction-sections -fdata-sections)
 target_link_options(redisctl_settings INTERFACE -Wl,--gc-sections -Wl,--as-needed)
 
+# With a base directory, clones share their objects: tests/packages/test_release builds a second one.
+# ccache's manual requires the sloppiness for precompiled headers.
+find_program(REDISCTL_CCACHE ccache)
+if(REDISCTL_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
+  set(CMAKE_CXX_COMPILER_LAUNCHER
+      env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_SLOPPINESS=pch_defines,time_macros ${REDISCTL_CCACHE})
+endif()
+
 option(REDISCTL_WERROR "Treat warnings as errors (on in the dev preset, off for packagers)" OFF)
 if(REDISCTL_WERROR)
   target_compile_options(redisctl_settings INTERFACE -Werror)
