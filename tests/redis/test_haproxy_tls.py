@@ -6,9 +6,9 @@ import unittest
 from asking import codes
 from haproxy import connect, first_write, require_haproxy, valid, writes_taken
 from servers import Authority, Server
-from test_haproxy import WithHaproxy, say
+from with_haproxy import WithHaproxy, say
 
-ALONE = True  # 40 handshakes a second, each within 100 ms, need more than one job's share of busy processors
+ALONE = True  # HAProxy's health checks are 40 TLS handshakes a second, which need more than one job's share of busy processors
 
 
 def setUpModule():
