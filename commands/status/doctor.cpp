@@ -29,23 +29,37 @@ struct Area {
     }
 };
 
-std::vector<Area> areas_of(const InstanceState& state, bool services_known) {
-    const bool all_answer = !state.nodes.empty() && std::ranges::none_of(state.nodes, &NodeState::error);
-    const bool sentinels_answer = std::ranges::all_of(state.sentinels, [](const SentinelState& sentinel) {
+bool applies_to(const InstanceState& state, rules::FindingScope scope) {
+    using enum rules::FindingScope;
+    switch (scope) {
+        case instance:
+            return true;
+        case sentinels:
+            return !state.sentinels.empty();
+        case services:
+            return !state.services_known || !state.routes.empty();
+        case kubernetes_operator:
+            return state.traits().has_operator();
+        case command:
+            return false;
+    }
+    return false;
+}
+
+bool was_read(const InstanceState& state, rules::FindingScope scope) {
+    if (state.nodes.empty() || std::ranges::any_of(state.nodes, &NodeState::error)) return false;
+    if (scope == rules::FindingScope::services) return state.services_known;
+    if (scope != rules::FindingScope::sentinels) return true;
+    return std::ranges::all_of(state.sentinels, [](const SentinelState& sentinel) {
         return sentinel.view && (!sentinel.master || sentinel.master->memory);
     });
+}
+
+std::vector<Area> areas_of(const InstanceState& state) {
     std::vector<Area> areas;
     for (const rules::FindingCode& code : rules::finding_codes()) {
-        const bool services = code.about == "Services", sentinels = code.about == "Sentinels";
-        if (code.about == "The Spotahome operator" && !state.traits().has_operator()) continue;
-        // A heading that names a command is about what only that one finds.
-        const bool of_command = code.about.find(": `") != std::string_view::npos;
-        if (of_command || (sentinels && state.sentinels.empty()) ||
-            (services && services_known && state.routes.empty()))
-            continue;
-        if (areas.empty() || areas.back().name != code.about)
-            areas.push_back(
-                {code.about, {}, all_answer && (services_known || !services) && (sentinels_answer || !sentinels)});
+        const bool is_listed = !areas.empty() && areas.back().name == code.about;
+        if (!is_listed && applies_to(state, code.scope)) areas.push_back({code.about, {}, was_read(state, code.scope)});
     }
     for (const Finding& finding : state.findings) {
         const rules::FindingCode* code = rules::find_code(finding.code);
@@ -79,8 +93,8 @@ void doctor_fields(Fields& out, const InstanceState& state, const std::vector<Ar
     out.list("areas", area_fields, areas);
 }
 
-void add_item(output::Document& document, const InstanceState& state, bool services_known) {
-    const std::vector<Area> areas = areas_of(state, services_known);
+void add_item(output::Document& document, const InstanceState& state) {
+    const std::vector<Area> areas = areas_of(state);
     document.add_verdict(verdict_line(state));
     document.add_item(fields_of(doctor_fields, state, areas).json);
     document.add_table(tabulate(heading(state), area_fields, areas));
@@ -89,13 +103,11 @@ void add_item(output::Document& document, const InstanceState& state, bool servi
 
 Result<ExitCode> run_doctor(Context& context) {
     context.reads_stalls = true;
-    TRY_ASSIGN(Observation examined, examine(context));
-    Observation& seen = examined;
+    TRY_ASSIGN(Observation seen, examine(context));
     TRY(observe::add_trends(context, seen));
     migrate::explain_migrations(context, seen);
-    const std::vector<InstanceState>& instances = seen.instances;
     output::Document document = begin_document("Doctor", context, seen);
-    for (size_t i = 0; i < instances.size(); i++) add_item(document, seen.instances[i], instances[i].services_known);
+    for (const InstanceState& state : seen.instances) add_item(document, state);
     return print_judged(context, document, seen);
 }
 

@@ -10,7 +10,7 @@ namespace {
 
 std::vector<FindingCode> instance_finding_codes() {
     return {
-        heading_row("Nodes"),
+        heading_row("Nodes", FindingScope::instance),
         {"NODE_UNREACHABLE",
          critical,
          "a Redis server or Sentinel is unreachable, or did not respond in time",
@@ -64,7 +64,7 @@ std::vector<FindingCode> instance_finding_codes() {
          "use `redis-cli --cluster`",
          {"redis-cli --cluster check HOST:PORT"}},
 
-        heading_row("Replication"),
+        heading_row("Replication", FindingScope::instance),
         {"REPLICA_LINK_DOWN",
          critical,
          "a replica has no link to its master: it serves stale data and falls behind",
@@ -155,7 +155,7 @@ std::vector<FindingCode> instance_finding_codes() {
          "wait, or abort it",
          {"redis-cli -h HOST -p PORT FAILOVER ABORT"}},
 
-        heading_row("Who is the master"),
+        heading_row("Who is the master", FindingScope::instance),
         {"NO_MASTER",
          critical,
          "no reachable node is a master",
@@ -239,7 +239,7 @@ std::vector<FindingCode> instance_finding_codes() {
 
 std::vector<FindingCode> service_finding_codes() {
     return {
-        heading_row("Services"),
+        heading_row("Services", FindingScope::services),
         {"SERVICE_ROUTES_TO_REPLICA",
          critical,
          "a master Service routes to a replica, so every write through it fails",
@@ -282,8 +282,11 @@ std::span<const FindingCode> finding_codes() {
              {instance_finding_codes(), sentinel_finding_codes(), operator_finding_codes(), service_finding_codes(),
               condition_finding_codes(), client_finding_codes(), backup_finding_codes(), manifest_finding_codes()})
             all.insert(all.end(), part.begin(), part.end());
-        for (size_t i = 1; i < all.size(); i++)
-            if (all[i].about.empty()) all[i].about = all[i - 1].about;
+        for (size_t i = 1; i < all.size(); i++) {
+            if (!all[i].about.empty()) continue;
+            all[i].about = all[i - 1].about;
+            all[i].scope = all[i - 1].scope;
+        }
         std::erase_if(all, [](const FindingCode& row) { return row.code.empty(); });
         return all;
     }();

@@ -10,6 +10,15 @@
 
 namespace redisctl::rules {
 
+// What a finding is about. `doctor` lists a heading only if the instance has that part.
+enum class FindingScope {
+    instance,
+    sentinels,
+    services,
+    kubernetes_operator,
+    command,  // only the commands in the heading report it
+};
+
 struct FindingCode {
     std::string_view code;
     Severity severity;                         // the usual one
@@ -18,11 +27,12 @@ struct FindingCode {
     std::vector<std::string_view> paste = {};  // commands; words in capitals (NODE, POD) are to be replaced
     std::string_view except = {};              // when the severity is another: "warning for a replica"
     std::string_view about = {};               // the heading that it stands under
+    FindingScope scope = FindingScope::instance;
 };
 
-// In the parts below, a row without a code sets `about` for the rows after it.
-inline FindingCode heading_row(std::string_view about) {
-    return {{}, Severity::info, {}, {}, {}, {}, about};
+// In the parts below, a row without a code sets `about` and `scope` for the rows after it.
+inline FindingCode heading_row(std::string_view about, FindingScope scope) {
+    return {{}, Severity::info, {}, {}, {}, {}, about, scope};
 }
 
 // In the order of the document: those under one heading stand together.

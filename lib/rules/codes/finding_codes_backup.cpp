@@ -6,7 +6,7 @@ using enum Severity;
 
 std::vector<FindingCode> backup_finding_codes() {
     return {
-        heading_row("Backups: `backup rdb`, `backup list` and `snapshot create`"),
+        heading_row("Backups: `backup rdb`, `backup list` and `snapshot create`", FindingScope::command),
         {"BACKUP_NOT_COUNTED", info,
          "the RDB contains a section of unknown type, so not all keys were counted; the checksum still covers the "
          "whole file",
@@ -29,7 +29,7 @@ std::vector<FindingCode> backup_finding_codes() {
          "snapshot is only crash-consistent",
          "set `appendfsync everysec`, or create a backup, which does not depend on the server's disk",
          {"redisctl config set appendfsync everysec", "redisctl backup rdb"}},
-        heading_row("Backups before deletion: `delete-check`"),
+        heading_row("Backups before deletion: `delete-check`", FindingScope::command),
         {"DELETE_WITHOUT_BACKUP",
          critical,
          "an instance that would be deleted has no complete backup from the last 24 hours in the backup directory",
@@ -48,7 +48,7 @@ std::vector<FindingCode> backup_finding_codes() {
          "applications are connected to the servers that would be deleted",
          "identify these clients",
          {"redisctl clients"}},
-        heading_row("Drills: `drill kill` and related commands"),
+        heading_row("Drills: `drill kill` and related commands", FindingScope::command),
         {"DRILL_LOST_WRITES",
          critical,
          "clients lost writes that the old master had acknowledged: the writes had not reached a replica, or the "

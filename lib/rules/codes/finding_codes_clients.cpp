@@ -6,7 +6,7 @@ using enum Severity;
 
 std::vector<FindingCode> client_finding_codes() {
     return {
-        heading_row("HAProxy: `haproxy check` and `haproxy generate`"),
+        heading_row("HAProxy: `haproxy check` and `haproxy generate`", FindingScope::command),
         {"HAPROXY_NO_BACKEND", critical, "no backend in the file points to Redis",
          "check that this is the right file; `redisctl haproxy generate` creates a configuration"},
         {"HAPROXY_NO_ROLE_CHECK", critical,
@@ -92,7 +92,7 @@ std::vector<FindingCode> client_finding_codes() {
          {"redisctl haproxy generate --bind-tls"}},
         {"HAPROXY_UNVERIFIED", warning, "with `--insecure`, HAProxy also skips verification of the Redis certificates",
          "omit `--insecure`, and specify the CA with `--cacert`"},
-        heading_row("Clients: `uri`"),
+        heading_row("Clients: `uri`", FindingScope::command),
         {"CLIENTS_NO_MASTER", warning,
          "the nodes do not agree on the master, and no Sentinel or Service points to a master",
          "use `redisctl master-info`"},

@@ -6,7 +6,7 @@ using enum Severity;
 
 std::vector<FindingCode> condition_finding_codes() {
     return {
-        heading_row("Condition"),
+        heading_row("Condition", FindingScope::instance),
         {"CONDITION_UNKNOWN",
          info,
          "settings, ACL users, Sentinels, a pod or NetworkPolicies could not be read, so they were not checked",
@@ -269,7 +269,7 @@ std::vector<FindingCode> condition_finding_codes() {
          "link cannot come up",
          "add an ingress rule for the pods of this instance",
          {"kubectl describe networkpolicy POLICY"}},
-        heading_row("Migrations: `migrate status`"),
+        heading_row("Migrations: `migrate status`", FindingScope::command),
         {"MIGRATION_DIVERGED",
          critical,
          "the node that replicates from the other instance did not recognize some replicated commands, so those writes "

@@ -6,7 +6,7 @@ using enum Severity;
 
 std::vector<FindingCode> manifest_finding_codes() {
     return {
-        heading_row("Manifest checks: `upgrade manifests`"),
+        heading_row("Manifest checks: `upgrade manifests`", FindingScope::command),
         {"MANIFEST_REFUSED",
          critical,
          "the API server would reject the object; the message quotes its error. Most fields of a StatefulSet are "

@@ -6,7 +6,7 @@ using enum Severity;
 
 std::vector<FindingCode> operator_finding_codes() {
     return {
-        heading_row("The Spotahome operator"),
+        heading_row("The Spotahome operator", FindingScope::kubernetes_operator),
         {"OPERATOR_STANDS_STILL",
          warning,
          "while there is more than one master, the operator does not repair, label or update any pod",

@@ -6,7 +6,7 @@ using enum Severity;
 
 std::vector<FindingCode> sentinel_finding_codes() {
     return {
-        heading_row("Sentinels"),
+        heading_row("Sentinels", FindingScope::sentinels),
         {"SENTINEL_DISAGREEMENT",
          critical,
          "Sentinels report different masters",
