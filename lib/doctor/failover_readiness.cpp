@@ -60,9 +60,7 @@ std::vector<Finding> find_failover_obstacles(const InstanceState& state, const s
 
     rules::Findings out(state);
     for (const Check& check : failover_obstacles(state, {})) {
-        std::vector<std::string_view> related = failover::related_findings(check);
-        if (check.verdict == Verdict::unknown) related.emplace_back("CONDITION_UNKNOWN");
-        if (std::ranges::any_of(related, is_reported)) continue;
+        if (std::ranges::any_of(failover::related_findings(check), is_reported)) continue;
         const bool is_minor = has_trait(check, failover::CheckTrait::transient) || may_depend_on_caller(state, check);
         std::string hint = check.hint;
         if (hint.empty()) hint = out.command("failover", "--dry-run").text();

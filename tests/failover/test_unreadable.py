@@ -109,6 +109,17 @@ class Modules(Unreadable):
         self.assertEqual([finding["node"] for finding in findings if finding["code"] == "CONDITION_UNKNOWN"], [replica.address], self.answer)
 
 
+class Readiness(Unreadable):
+    def test_doctor_names_the_check_that_an_unreadable_fact_would_fail(self):
+        self.prepare(sentinels=0, replicas=1)
+        self.set_rules("-acl")
+        refusing = {check["name"] for check in self.ask("failover", "--dry-run")["checks"] if check["verdict"] in ("block", "unknown")}
+        self.assertTrue(refusing, self.answer)
+        reported = " ".join(finding["message"] for finding in self.ask("doctor")["findings"] if finding["code"] == "FAILOVER_REFUSED")
+        for name in refusing:
+            self.assertIn(f"check {name}:", reported, self.answer)
+
+
 class Settings(Unreadable):
     def test_a_memory_limit_is_known_from_info(self):
         self.prepare(sentinels=0)
