@@ -3,7 +3,7 @@
 #include "commands/command.h"
 #include "commands/flags.h"
 #include "commands/inspect/key_scan.h"
-#include "observe/roles.h"
+#include "observe/observe.h"
 #include "redis/reply_error.h"
 #include "report/node_rows.h"
 
@@ -95,7 +95,7 @@ Result<ExitCode> run(Context& context, const BigkeysOptions& options) {
     scan.pattern = options.pattern.empty() ? std::string() : options.pattern.front();
     scan.page = std::min<int64_t>(1000, options.rate);
     scan.most_per_second = static_cast<double>(options.rate);
-    TRY_ASSIGN(const Observation seen, observe::roles(context));
+    TRY_ASSIGN(const Observation seen, observe::observe(context, {}));
     TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, {}, context.globals().nodes));
     output::Document document("BigKeys", context.kube_context());
     Answered answered;

@@ -5,7 +5,7 @@
 #include "client_config/upstream_from_instance.h"
 #include "commands/command.h"
 #include "kube/login/local_file.h"
-#include "observe/roles.h"
+#include "observe/observe.h"
 #include "report/answer.h"
 #include "report/fields.h"
 
@@ -89,7 +89,7 @@ Result<ExitCode> run(Context& context, const HaproxyCheckOptions& options) {
     Observation seen;
     std::optional<clients::Upstream> upstream;
     if (!options.offline) {
-        TRY_ASSIGN(seen, observe::roles_of_one(context));
+        TRY_ASSIGN(seen, observe::observe(context, {.scope = observe::Scope::one}));
         upstream = upstream_of(context, seen, 0);
         add_server_rules(context, seen.state(), backends, *upstream);
     }

@@ -4,7 +4,7 @@
 #include "client_config/upstream_from_instance.h"
 #include "commands/command.h"
 #include "commands/flags.h"
-#include "observe/roles.h"
+#include "observe/observe.h"
 #include "report/answer.h"
 #include "report/fields.h"
 
@@ -102,7 +102,7 @@ void haproxy_config_fields(Fields& out, const clients::Upstream& upstream, const
 Result<ExitCode> run(Context& context, const HaproxyGenerateOptions& options) {
     TRY_ASSIGN(const clients::HaproxyWish request, request_of(options));
     TRY_ASSIGN(clients::HaproxyDeployment deployment, deployment_of(context, options));
-    TRY_ASSIGN(const Observation seen, observe::roles_of_one(context));
+    TRY_ASSIGN(const Observation seen, observe::observe(context, {.scope = observe::Scope::one}));
     const InstanceState& state = seen.state();
     clients::Upstream upstream = upstream_of(context, seen, 0);
     if (upstream.nodes.empty())

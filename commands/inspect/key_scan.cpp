@@ -3,6 +3,7 @@
 #include "base/json_values.h"
 #include "redis/reply_error.h"
 #include "report/answer.h"
+#include "session/views.h"
 
 #include <fmt/core.h>
 
@@ -15,7 +16,7 @@ Result<std::vector<redis::Value>> ask_in_database(Context& context, const fleet:
     // Always said: a connection that stayed open may stand in another database.
     requests.insert(requests.begin(), {"SELECT", std::to_string(database)});
     const fleet::Call call{&node, std::move(requests)};
-    std::vector<fleet::Outcome> outcomes = context.ask({&call, 1});
+    std::vector<fleet::Outcome> outcomes = ask_with_retry(context, {call});
     TRY(outcomes.front().replies);
     std::vector<redis::Value>& replies = *outcomes.front().replies;
     if (replies.front().is_error()) return fail(redis::reply_error(replies.front(), "SELECT"));

@@ -3,7 +3,7 @@
 #include "commands/command.h"
 #include "commands/flags.h"
 #include "commands/inspect/key_scan.h"
-#include "observe/roles.h"
+#include "observe/observe.h"
 #include "output/json_text.h"
 #include "report/answer.h"
 
@@ -111,7 +111,7 @@ Result<ExitCode> run(Context& context, const KeysOptions& options) {
     scan.database = options.database.value_or(0);
     scan.pattern = options.pattern.empty() ? std::string() : options.pattern.front();
     scan.type = options.type;
-    TRY_ASSIGN(const Observation seen, observe::roles(context));
+    TRY_ASSIGN(const Observation seen, observe::observe(context, {}));
     TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, {}, context.globals().nodes));
     KeyPrinter printer(context, scan.database, seen.instances.size() > 1);
     for (size_t i = 0; i < seen.instances.size(); i++) {

@@ -4,7 +4,7 @@
 #include "commands/command.h"
 #include "commands/status/log_merge.h"
 #include "fleet/subscription.h"
-#include "observe/roles.h"
+#include "observe/observe.h"
 #include "output/write.h"
 #include "redis/command_keys.h"
 #include "redis/monitor_line.h"
@@ -102,7 +102,7 @@ class Monitor {
         if (options_.master && named) return fail(ErrorCode::usage, "--master and node names cannot be used together");
         left_ = options_.limit;
         context_.begin_operation("monitor");
-        TRY_ASSIGN(const Observation seen, observe::roles_of_one(context_));
+        TRY_ASSIGN(const Observation seen, observe::observe(context_, {.scope = observe::Scope::one}));
         TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, options_.nodes, context_.globals().nodes));
         TRY_ASSIGN(const auto targets, monitor_targets(seen, wanted, named, options_.master));
         instance_ = seen.state().full_name();

@@ -7,6 +7,7 @@
 #include "output/live.h"
 #include "output/spark.h"
 #include "report/node_rows.h"
+#include "session/views.h"
 
 #include <fmt/core.h>
 
@@ -211,7 +212,7 @@ class Stats {
     }
 
     void look_again() {
-        const std::vector<fleet::Outcome> outcomes = context_.ask(calls_);
+        const std::vector<fleet::Outcome> outcomes = ask_with_retry(context_, calls_);
         for (size_t i = 0; i < outcomes.size(); i++) {
             Samples& of = samples_[i];
             of.before = std::move(of.after);

@@ -3,7 +3,7 @@
 #include "base/time.h"
 #include "commands/command.h"
 #include "observe/left_changes.h"
-#include "observe/roles.h"
+#include "observe/observe.h"
 #include "report/answer.h"
 #include "report/fields.h"
 #include "session/journal_directory.h"
@@ -139,7 +139,7 @@ class WaitingFor {
         context_.look_until(end);
         std::optional<SeenState> last;
         while (true) {
-            SeenState now{observe::roles(context_), {}};
+            SeenState now{observe::observe(context_, {}), {}};
             if (interrupt::count() > 0) return fail(ErrorCode::interrupted, "interrupted while waiting");
             if (!now.observation && (!context_.wired() || !may_pass(now.observation.error())))
                 return fail(now.observation.error());

@@ -3,6 +3,7 @@
 #include "kube/helper_job.h"
 #include "kube/resource.h"
 #include "observe/kubernetes.h"
+#include "observe/observe.h"
 #include "redis/reply_error.h"
 
 #include <fmt/core.h>
@@ -33,7 +34,7 @@ std::vector<kube::Access> access_needed(const Options& options, const fleet::Nod
 
 Result<Subject> find_subject(Context& context, const std::optional<Options>& options) {
     Subject subject;
-    TRY_ASSIGN(const Observation seen, observe::roles_of_one(context));
+    TRY_ASSIGN(const Observation seen, observe::observe(context, {.scope = observe::Scope::one}));
     subject.state = seen.state();
     const fleet::Node* master = master_of(seen);
     if (master == nullptr) return fail(no_master(subject.state));

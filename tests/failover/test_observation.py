@@ -53,6 +53,10 @@ class Observation(Changing):
         for command in "master-info", "replica-lag":
             answer = ask_stray(command)
             self.assertIn("SPLIT_BRAIN", [finding["code"] for finding in answer.document["findings"]], answer)
+        waited = ask_stray("wait", "--for", "healthy", "--timeout", "6s")
+        self.assertNotEqual(waited.code, 0, waited)
+        self.assertIn("SPLIT_BRAIN", waited.said)
+        self.assertIn(instance.master.address, ask_stray("haproxy generate").document["items"][0]["text"])
 
     def test_a_standalone_server_with_subscribers_is_not_searched_for_sentinels(self):
         master, = self.system(replicas=0)
@@ -66,8 +70,8 @@ class Observation(Changing):
         master, = self.system(replicas=0)
         relay = self.enterContext(Relay(master.address))
         relay.delay(0.5, DOWN)  # the reply is still in transit when the connection is reset
-        for command in "metrics", "dbsize":
-            running = self.start(command, "--host", relay.address, "--timeout", "30s", env=dying.at_send("keyspace")).until_stopped()
+        for command, request in ("metrics", "keyspace"), ("dbsize", "keyspace"), ("keys", "SCAN"), ("bigkeys", "SCAN"):
+            running = self.start(command, "--host", relay.address, "--timeout", "30s", env=dying.at_send(request)).until_stopped()
             relay.reset()
             answer = running.go_on().finish()
             self.assertEqual(answer.code, 0, answer)
