@@ -24,13 +24,13 @@ namespace {
 
 using rules::Surroundings;
 
-constexpr Millis examination_in{15'000};
+constexpr Millis examination_timeout{15'000};
 
-// Pods and policies, all at once.
-Surroundings look_around(Context& context, const InstanceState& state) {
+// Reads the pods and the NetworkPolicies concurrently.
+Surroundings read_surroundings(Context& context, const InstanceState& state) {
     Surroundings around;
     if (context.client() == nullptr || state.ns.empty()) return around;
-    const Deadline deadline = Deadline::after(examination_in);
+    const Deadline deadline = Deadline::after(examination_timeout);
     kube::Client& client = *context.client();
     std::map<std::string, kube::Reading<kube::PodCondition>> readings;
     for (const kube::Pod* pod : state.pods)
@@ -46,7 +46,7 @@ Surroundings look_around(Context& context, const InstanceState& state) {
     return around;
 }
 
-// Those that answered, and we had nothing to log in with.
+// The nodes that responded although redisctl had no credentials for them.
 std::vector<std::string> open_nodes(Context& context, const InstanceState& state) {
     std::vector<std::string> open;
     if (!context.globals().cert.empty()) return open;
@@ -95,7 +95,7 @@ void explain_unfinished_upgrades(Context& context, const InstanceState& state, s
 
 void examine_instance(Context& context, const InstanceState& state, std::vector<Finding>& findings) {
     add_sentinel_findings(findings, state.sentinel_group.findings);
-    Surroundings around = look_around(context, state);
+    Surroundings around = read_surroundings(context, state);
     around.open_nodes = open_nodes(context, state);
     const std::vector<rules::FaultyLink> faulty = rules::faulty_links(state);
     add_new(findings, rules::find_about_condition(state, around));

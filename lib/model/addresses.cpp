@@ -33,12 +33,12 @@ std::string key(std::string_view host, int64_t port) {
     return plain_host(host) + " " + std::to_string(port);
 }
 
-// Without its namespace a name counts in that namespace only.
+// A name without a namespace resolves only inside its own namespace.
 std::string within(const std::string& ns, std::string_view name) {
     return ns + "/" + std::string(name);
 }
 
-// What a pod is called in DNS, from the bare name to the one with namespace.
+// A pod's DNS names, from the shortest to the one that includes the namespace.
 std::vector<std::string> names_of(const fleet::Node& node) {
     if (node.pod.empty()) return {};
     std::vector<std::string> names = {within(node.ns, node.pod)};
@@ -82,7 +82,7 @@ AddressBook::AddressBook(const InstanceState& state) {
     for (size_t i = 0; i < state.nodes.size(); i++) {
         const auto& node = state.nodes[i];
         std::set<int64_t> ports = {node.address.port};
-        // Behind a forwarded port the server knows its own one only; among pods the two are the same.
+        // A server behind a forwarded port reports its listening port. For pods, the two ports are equal.
         if (const auto& view = state.nodes[i].view; view && view->tcp_port && !node.pod.empty())
             ports.insert(*view->tcp_port);
         std::vector<std::string> hosts = names_of(node);

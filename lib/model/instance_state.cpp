@@ -110,7 +110,7 @@ const Error* denied_everywhere(const InstanceState& state) {
 std::optional<Error> no_node_read(const InstanceState& state) {
     const auto was_read = [](const auto& process) { return process.view.has_value(); };
     if (std::ranges::any_of(state.nodes, was_read)) return std::nullopt;
-    // Without a node, it is the Sentinels that should have named one.
+    // If there is no node, the Sentinels have failed to report one.
     if (state.nodes.empty() && (state.sentinels.empty() || std::ranges::any_of(state.sentinels, was_read)))
         return std::nullopt;
     const Error& error = state.nodes.empty() ? state.sentinels.front().view.error() : state.nodes.front().view.error();

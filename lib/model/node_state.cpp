@@ -73,7 +73,7 @@ Ability ability(const NodeState& node, std::string_view command) {
     return it == node.abilities.end() ? Ability::unknown : it->second;
 }
 
-// One transaction: what is refused of it aborts it all (redis src/sentinel.c sentinelSendSlaveOf).
+// Sentinels send these in one transaction, which any refused command aborts (redis src/sentinel.c sentinelSendSlaveOf).
 std::string why_refuses_sentinels(const NodeState& node) {
     std::vector<std::string_view> missing, denied;
     bool in_transaction = true;

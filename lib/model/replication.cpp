@@ -14,7 +14,7 @@ using redis::AttachedReplica;
 using redis::NodeView;
 using redis::Role;
 
-// replica-announce-ip is what the master lists, whatever it connects from.
+// The master lists a replica under its replica-announce-ip, regardless of the connection's source address.
 bool announces(const NodeState& node, const AttachedReplica& line) {
     if (!node.settings || !node.view) return false;
     const AttachedReplica announced = redis::as_announced(*node.settings, *node.view);
@@ -70,7 +70,7 @@ const AttachedReplica* line_of(const InstanceState& state, std::string_view repl
                    (followed.empty() || followed == state.masters.current);
     }
     if (strange.size() == 1 && without == 1) return strange.front();
-    // Behind sidecars the lines cannot be told apart, so the worst one stands for each replica.
+    // Behind sidecars the master's entries are indistinguishable, so each replica gets the worst one.
     const auto via_sidecar = [&](const auto* line) { return is_sidecar_line(state.nodes[*master], *line); };
     if (strange.empty() || strange.size() != without || !std::ranges::all_of(strange, via_sidecar)) return nullptr;
     return std::ranges::max(strange, {},

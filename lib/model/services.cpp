@@ -26,7 +26,7 @@ bool selects_role(const kube::Service& service, std::initializer_list<std::strin
 }
 
 // A fixed label names a role by its last word: component=master, app=redis-replicas. One that all nodes of a
-// replicated instance carry says nothing.
+// replicated instance carry identifies no role.
 bool selects_workload(const kube::Service& service, const InstanceState& state,
                       std::initializer_list<std::string_view> roles) {
     return std::ranges::any_of(service.selector, [&](const auto& pair) {
@@ -77,8 +77,8 @@ struct Behind {
     std::vector<std::string> ready_names, not_ready_names;
 };
 
-// Readiness tells the master from the others: the one ready node is a master, and those left out are replicas that
-// could well serve.
+// Whether the readiness probe selects the master: the only ready node is a master, and the other nodes are replicas
+// that could serve clients.
 bool readiness_chooses_master(const Behind& behind, const InstanceState& state) {
     const auto could_serve = [&](size_t i) {
         return state.nodes[i].is_replica() && state.nodes[i].view->link_up == true;
@@ -161,7 +161,7 @@ class Viewer {
         if (selects_workload(service, state_, {"slave", "slaves", "replica", "replicas", "follower", "secondary"}))
             return "replicas";
         if (selects_master_alone(service) || is_followed_but_empty(service)) return "master";
-        // After the selectors: a sidecar that only unwraps TLS leaves it to them to find the master.
+        // Checked after the selectors, because a sidecar that only terminates TLS relies on them to find the master.
         if (via_proxy) return "proxy";
         if (readiness_chooses_master(behind, state_)) return "master";
         // A Service for Redis that selects no pod is broken, or its proxy is scaled to zero.
@@ -211,7 +211,7 @@ class Viewer {
         return with_own_service.size() > 2;
     }
 
-    // Whatever its labels are called. A silent master is still the node that the others follow.
+    // This does not depend on label names. An unresponsive master is still the node that the others follow.
     bool selects_master_alone(const kube::Service& service) const {
         const std::optional<size_t> sole = sole_node(service);
         if (!sole || state_.nodes.size() < 2) return false;

@@ -97,8 +97,8 @@ std::optional<System> bitnami(const InstanceState& state) {
     return system;
 }
 
-// Replicated, it is a StatefulSet whose servers read what an init container wrote; alone it has no marks, and is a
-// standalone. Source: github.com/valkey-io/valkey-helm valkey/templates/statefulset.yaml.
+// With replicas, the chart creates a StatefulSet whose init container writes the configuration. Without them it looks
+// like any standalone server (github.com/valkey-io/valkey-helm valkey/templates/statefulset.yaml).
 std::optional<System> valkey_chart(const InstanceState& state) {
     constexpr std::string_view written = "/data/conf/valkey.conf";
     const auto* pod = first_pod(state, [&](const auto& candidate) {
@@ -139,8 +139,8 @@ bool starts_as_replica_of_first(const InstanceState& state) {
     return (has("replicaof") || has("slaveof")) && names_pod("-0") && !names_pod("-1");
 }
 
-// Pod 0 becomes the master at every start. The chart's name is added only on its own mark, because it brings the names
-// of Helm values.
+// Pod 0 becomes the master at every start. The chart is named only if its own marker is present, because hints then
+// refer to its Helm values.
 std::optional<System> fixed_master(const InstanceState& state) {
     System system{"fixed-master", {}};
     if (const auto* pod =

@@ -11,7 +11,7 @@ constexpr std::string_view sb_password = "--set-file redis.password=FILE";
 
 }  // namespace
 
-// A new one has a row in docs/systems.md too.
+// A new system also needs a row in docs/systems.md.
 const std::vector<SystemTraits>& known_systems() {
     static const std::vector<SystemTraits> all = {
         {.name = "standalone", .is_unknown_chart = true},
@@ -19,7 +19,7 @@ const std::vector<SystemTraits>& known_systems() {
         {.name = "sentinel", .roles_by = RolesBy::sentinels, .is_unknown_chart = true},
         {.name = "fixed-master", .home = Home::first_pod, .config_stays = false, .follows_names = true},
         {.name = "bitnami-standalone", .password_values = bitnami_password, .password_value = "auth.password"},
-        // Its start scripts give out the roles by the pod's component, whatever the file says.
+        // Its start scripts assign roles by the pod's component, and override the configuration file.
         {.name = "bitnami-replication",
          .home = Home::master_component,
          .config_stays = false,

@@ -10,8 +10,8 @@ namespace {
 
 using redis::Role;
 
-// Empty when the node says nothing of a master.
-std::string word_of(size_t i, const InstanceState& state, const Graph& graph) {
+// Empty if the node reports no master.
+std::string master_reported_by(size_t i, const InstanceState& state, const Graph& graph) {
     const auto& view = state.nodes[i].view;
     if (!view) return {};
     if (view->role == Role::master) return state.nodes[graph.first[i]].name;
@@ -24,8 +24,8 @@ std::string word_of(size_t i, const InstanceState& state, const Graph& graph) {
     return reported_address(last.master_host, last.master_port);
 }
 
-// Of the masters that a Sentinel watches, the one that is ours: the only one, or the first whose address is a node's or
-// whose name is the instance's.
+// This instance's master among those that a Sentinel monitors: the only one, or else the first with a node's address or
+// the instance's name.
 void find_master_of(SentinelState& sentinel, const InstanceState& state, const AddressBook& book) {
     if (!sentinel.view) return;
     for (const auto& master : sentinel.view->masters) {
@@ -42,7 +42,7 @@ void find_master_of(SentinelState& sentinel, const InstanceState& state, const A
 std::vector<Witness> hear_witnesses(InstanceState& state, const AddressBook& book, const Graph& graph) {
     std::vector<Witness> out;
     for (size_t i = 0; i < state.nodes.size(); i++)
-        if (auto says = word_of(i, state, graph); !says.empty())
+        if (auto says = master_reported_by(i, state, graph); !says.empty())
             out.push_back({"role", state.nodes[i].name, std::move(says)});
 
     for (SentinelState& sentinel : state.sentinels) {

@@ -43,7 +43,7 @@ bool covers(const kube::DisruptionBudget& budget, const InstanceState& state) {
                                [&](const kube::Pod* pod) { return budget.selector.selects(pod->meta.labels); });
 }
 
-// What patching the scripts that depend on another pod needs.
+// The permissions needed to patch the scripts that depend on another pod.
 std::vector<kube::Access> script_access(const InstanceState& state) {
     std::set<std::string> config_maps;
     std::vector<kube::Access> needed;
@@ -60,7 +60,7 @@ std::vector<kube::Access> script_access(const InstanceState& state) {
     return needed;
 }
 
-// The error of a wait that ended before the answer was there.
+// The error of a wait that ended before the response arrived.
 template <class Reading>
 auto taken(Reading& reading, const Result<void>& waited) -> decltype(reading.take()) {
     if (!reading.done()) return fail(waited.error());

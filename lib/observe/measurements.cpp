@@ -23,7 +23,7 @@ using model::Connections;
 using model::Latency;
 using model::OffsetSample;
 
-// Logins are new connections to nodes that have just answered: they get all the time that a port-forward may take.
+// Each login opens a new connection, so its timeout includes the time to set up a port-forward.
 constexpr Millis login_limit{6'000};
 // Through a port-forward, a server sees a connection close up to a second late (containerd), so a run that has just
 // ended is still in CLIENT LIST. An active run stays there longer.
@@ -109,7 +109,7 @@ class Survey {
         calls.push_back({&state_.nodes[to], {{"PING"}, {"REPLCONF", "capa", "psync2"}}, std::move(login)});
     }
 
-    // Each with the master: the master at the node, and the node at the master.
+    // Both directions are tested: the master logs in to the node, and the node to the master.
     void add_logins(std::vector<fleet::Call>& calls, std::vector<Take>& take) {
         const auto master = state_.index_of(state_.masters.current);
         if (!master || !state_.nodes[*master].view) return;

@@ -45,13 +45,13 @@ const std::vector<Needed>& needed() {
         {"exec", {"EXEC"}},
         {"wait", {"WAIT", "1", "1"}},
         {"set", {"SET", "redisctl:probe:0", "1", "EX", "600"}},
-        {"slaveof", {"SLAVEOF", "NO", "ONE"}},  // by that name Sentinels call it
+        {"slaveof", {"SLAVEOF", "NO", "ONE"}},  // the name that Sentinels use
     };
     return list;
 }
 
-// What a Sentinel sends to a node in a failover (redis src/sentinel.c sentinelSendSlaveOf), and one of Valkey 9 to the
-// master for a coordinated one (valkey src/sentinel.c sentinelFailoverSendFailover).
+// The commands that a Sentinel sends in a failover (redis src/sentinel.c sentinelSendSlaveOf), and in Valkey 9's
+// coordinated failover (valkey src/sentinel.c sentinelFailoverSendFailover).
 const std::vector<Needed>& needed_by_sentinels() {
     static const std::vector<Needed> list = {
         {"multi", {"MULTI"}},
@@ -91,7 +91,7 @@ Request command_info_request() {
     return request;
 }
 
-// An INFO of all sections answers as each of its sections would.
+// The reply to an INFO of all sections replaces the replies for single sections.
 Result<redis::NodeView> read_view(const Value& all, const Value& role) {
     return redis::parse_node_view({all, all, all, role});
 }
@@ -106,9 +106,9 @@ std::map<std::string, Ability, std::less<>>::const_iterator of_same_command(cons
 
 void read_allowed_commands(const Value& reply, NodeState& node) {
     const auto commands = reply.as_array();
-    if (!commands || (*commands)->size() != needed().size()) return;  // unknown, all of them
-    const bool everybody_may = at_least(redis::text_of(node.info, "redis_version"), "6.0") == false;
-    const Ability known = everybody_may ? Ability::yes : Ability::unknown;
+    if (!commands || (*commands)->size() != needed().size()) return;  // every ability is unknown
+    const bool predates_acl = at_least(redis::text_of(node.info, "redis_version"), "6.0") == false;
+    const Ability known = predates_acl ? Ability::yes : Ability::unknown;
     for (size_t i = 0; i < needed().size(); i++) {
         const Value& command = (**commands)[i];
         const std::string key(needed()[i].key);
@@ -191,7 +191,7 @@ void read_rules(const Value& user, NodeState& node) {
             can = redis::rules_permit(*rules, key, node.categories[key]) ? Ability::yes : Ability::denied;
 }
 
-// All users must be permitted it.
+// Every user needs the permission.
 void take_for_sentinels(NodeState& node, const Needed& one, Ability said) {
     const auto [can, first] = node.sentinel_abilities.try_emplace(std::string(one.key), Ability::yes);
     if (said != Ability::yes && can->second != Ability::missing) can->second = said;

@@ -20,7 +20,7 @@ namespace redisctl::observe {
 
 namespace {
 
-// The live master of another system that this Sentinel watches; empty when it watches ours, or nobody's.
+// The address of another instance's running master that this Sentinel monitors. Empty if it monitors ours, or none.
 std::string foreign_master(const SentinelState& sentinel, const InstanceState& state) {
     std::string foreign;
     const NodeState* ours = state.node(state.masters.expected);
@@ -140,7 +140,7 @@ void judge_sentinel_group(InstanceState& state, const AddressOwners& owners) {
 
     std::vector<Finding>& findings = state.sentinel_group.findings;
     findings = rules::find_about_sentinel_group(state, whose);
-    // Those of `status` about single Sentinels.
+    // Adds the findings of `status` about single Sentinels.
     for (const Finding& finding : state.findings) {
         const auto is_same = [&](const Finding& other) {
             return other.code == finding.code && other.node == finding.node;

@@ -40,8 +40,8 @@ void about_counts(Findings& out, const InstanceState& state, const kube::Failove
     if (!spec.bootstrapping() || spec.bootstrap_sentinels) compare(spec.sentinels, state.sentinels.size(), "Sentinels");
 }
 
-// It heals when every pod is Running and exactly one Redis is the master, and not otherwise.
-void about_standing_still(Findings& out, const InstanceState& state) {
+// The operator repairs the instance only while every pod is Running and there is exactly one master.
+void about_stalled_operator(Findings& out, const InstanceState& state) {
     for (const ProcessState* node : state.processes())
         if (node->not_running)
             return out.add(
@@ -75,7 +75,7 @@ void add_failover_spec(InstanceState& state, const Result<kube::FailoverSpec>& s
                                                  spec->bootstrap_host, spec->bootstrap_port));
         }
     }
-    if (!state.traits().master_outside) about_standing_still(out, state);
+    if (!state.traits().master_outside) about_stalled_operator(out, state);
     add_findings(state, out);
 }
 

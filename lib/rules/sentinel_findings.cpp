@@ -47,7 +47,7 @@ class Judgement {
     }
 
   private:
-    // By value, which Sentinels have it.
+    // Maps each value to the Sentinels that have it.
     using Groups = std::map<std::string, std::vector<std::string>>;
 
     static std::string text_of(const Groups& groups) {
@@ -330,7 +330,7 @@ class Judgement {
                    : out_.command("sentinel check"));
     }
 
-    // In the middle of a failover they differ, and sync is refused; it is over soon.
+    // The Sentinels differ briefly during a failover, and `sentinel sync` is refused then.
     Hint sync() const {
         bool failing_over = false;
         each([&](const auto&, const SentinelMaster& master, const model::GroupMember&) {

@@ -50,10 +50,10 @@ std::optional<ServiceFault> fault_of(const ServiceState& service, const Instance
                 service.not_ready.empty() ? "" : fmt::format(" ({} not Ready)", fmt::join(service.not_ready, ", ")),
                 master ? ", so every write through it fails" : "")};
     }
-    // The name decides nothing, but it makes people write there.
-    const bool only_called_so = (service.type == "other" || service.type == "all") && service.reaches_redis &&
-                                service.name.ends_with("-master");
-    if (!master && !only_called_so) return std::nullopt;
+    // The name does not affect routing, but it suggests that the Service accepts writes.
+    const bool has_misleading_name = (service.type == "other" || service.type == "all") && service.reaches_redis &&
+                                     service.name.ends_with("-master");
+    if (!master && !has_misleading_name) return std::nullopt;
     if (service.routes_to != "replica" && service.routes_to != "all") return std::nullopt;
     std::vector<std::string> replicas;
     for (const NodeState& node : state.nodes)

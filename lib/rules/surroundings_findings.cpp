@@ -124,8 +124,8 @@ std::string service_hint(const Findings& out, const ServiceState& service) {
     return out.kubectl("get endpointslices", "-l", "kubernetes.io/service-name=" + service.name, "-o", "wide");
 }
 
-// Services that find the one master again as soon as its pods are labelled right.
-std::set<std::string> led_by_wrong_labels(const InstanceState& state) {
+// The Services that will route to the single master again once the pods' labels are correct.
+std::set<std::string> misrouted_by_labels(const InstanceState& state) {
     std::set<std::string> names;
     if (std::ranges::count_if(state.nodes, &NodeState::is_master) != 1) return names;
     // A restarted pod that replicas or Sentinels do not follow is about to be demoted; clients must not be led to it.
@@ -145,7 +145,7 @@ void find_about_surroundings(Findings& out, const InstanceState& state) {
     about_sentinels(out, state);
     about_helpers(out, state);
     find_about_sentinel_links(out, state);
-    const std::set<std::string> led_astray = led_by_wrong_labels(state);
+    const std::set<std::string> led_astray = misrouted_by_labels(state);
     for (const auto& service : state.routes) {
         auto fault = fault_of(service, state);
         if (!fault) continue;

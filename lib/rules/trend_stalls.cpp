@@ -65,7 +65,7 @@ struct LoggedStalls {
         return micros >= micros_per_second && longest >= micros_per_second / 10;
     }
 
-    // Stalls that have skipped two of their turns are over.
+    // A periodic stall has ended if it has missed two periods.
     bool continues(int64_t now) const {
         constexpr int64_t least_wait = 10;
         return count > 1 && now - newest <= std::max(least_wait, 2 * (newest - oldest) / (count - 1));

@@ -23,7 +23,7 @@ using redis::Role;
 constexpr int64_t least_backlog_seconds = 60;
 // A fraction of the available memory. Above it, the next burst may not fit.
 constexpr double nearly_full = 0.9;
-// An empty server is up again within that.
+// A server without data restarts within this time.
 constexpr int64_t quick_restart_ms = 1'000;
 // Seconds since a replica's last ACK, which it sends every second. The charts' guide calls 10 s an alarm, 30 s a fault.
 constexpr int64_t lag_alarm = 10, lag_fault = 30;
@@ -163,7 +163,7 @@ class Examination {
         return false;
     }
 
-    // A Sentinel replaces a master that is away for down-after-milliseconds; a supervisor has it back sooner.
+    // Sentinels replace a master only after down-after-milliseconds, and a supervisor restarts it sooner.
     bool slow_to_notice() const {
         return std::ranges::any_of(state_.sentinels, [](const auto& sentinel) {
             return sentinel.master && sentinel.master->down_after_ms.value_or(0) > quick_restart_ms;
@@ -250,7 +250,7 @@ class Examination {
         const std::optional<size_t> master = state_.index_of(state_.masters.current);
         if (is_master(i) || !master || !state_.nodes[*master].view) return;
         const redis::NodeView &own = *state_.nodes[i].view, &theirs = *state_.nodes[*master].view;
-        // On the same history with its link up it is only behind.
+        // A replica with the same history and a working link is only lagging.
         if (own.loading == true || (own.link_up == true && model::same_history(own, theirs))) return;
         if (is_in_full_resync(state_, name(i))) return;  // its data is still being transferred
         const int64_t keys = redis::count_keys(state_.nodes[i].info);

@@ -19,8 +19,8 @@ namespace redisctl::rules {
 
 namespace {
 
-// Neither persistence nor a database is given up to make nodes equal. Otherwise the most common value counts, then the
-// master's.
+// The recommended value never disables persistence or removes a database. Otherwise it is the most common value, and in
+// a tie the master's.
 std::string preferred_value(std::string_view setting, const std::map<std::string, std::vector<std::string>>& values,
                             const std::string& master) {
     const auto rank = [&](const auto& entry) {
@@ -150,7 +150,7 @@ bool would_allow(const redis::AclUser& user, const redis::AclUser* refusing, con
     return user.lacks(denial.object, command != nullptr ? command->categories : std::vector<std::string>()).empty();
 }
 
-// Returns the users for which the master is no model: the fault of a link names them, or the master refuses them.
+// Returns the users that must not be copied from the master: a link's fault names them, or the master refuses them.
 std::set<std::string> about_users_refused_by(Findings& out, const InstanceState& state,
                                              const std::vector<FaultyLink>& faulty, const std::string& master) {
     std::set<std::string> users;

@@ -29,7 +29,7 @@ SpecifiedSettings read(const std::vector<std::string>& lines) {
     return out;
 }
 
-// 512mb and 536870912 are one.
+// 512mb and 536870912 are the same value.
 bool same(const std::string& wanted, const std::string& is) {
     if (lower(wanted) == lower(is)) return true;
     const Result<uint64_t> a = parse_bytes(wanted), b = parse_bytes(is);

@@ -12,10 +12,10 @@ namespace redisctl::rules {
 
 namespace {
 
-// Of Bitnami's chart with an isMaster Service.
+// The sidecar in Bitnami's chart that maintains the isMaster label.
 constexpr std::string_view labeller = "kubectl-shared";
 
-// Its data outlive its process, but not its pod.
+// Reports a node whose data survives a restart of its process, but not the deletion of its pod.
 void about_volume(Findings& out, const InstanceState& state, size_t i, const kube::PodCondition& pod) {
     const std::string* folder = state.nodes[i].find_setting("dir");
     if (folder == nullptr || persists(state.nodes[i]) != true) return;
@@ -78,7 +78,7 @@ void about_start(Findings& out, const kube::Pod& pod) {
     }
 }
 
-// Containers that stand beside Redis and Sentinel.
+// Sidecars: the containers other than Redis and Sentinel.
 void about_sidecars(Findings& out, const kube::Pod& pod) {
     if (pod.phase != "Running") return;
     const std::vector<fleet::Process> processes = fleet::processes(pod);

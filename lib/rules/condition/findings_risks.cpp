@@ -18,7 +18,7 @@ std::optional<int64_t> seconds_until_noticed(const InstanceState& state) {
     return longest > 0 ? std::optional((longest + 999) / 1000) : std::nullopt;
 }
 
-// With one replica the setting would stop all writes as soon as that one is away.
+// With one replica, the setting would stop all writes whenever that replica is down.
 void about_lost_writes(Findings& out, const InstanceState& state) {
     const bool others_promote = !state.sentinels.empty() || state.traits().has_sentinels();
     const std::optional<size_t> master = state.index_of(state.masters.current);
@@ -35,8 +35,8 @@ void about_lost_writes(Findings& out, const InstanceState& state) {
             out.command("config set", "min-replicas-to-write", "1"));
 }
 
-// Where pods are made from a chart or by an operator, a password that is only set on the servers is gone with the pods.
-std::string line_that_sets_a_password(const Findings& out, const InstanceState& state) {
+// With a chart or an operator, a password that is set only on the servers is lost when the pods are replaced.
+std::string password_hint_text(const Findings& out, const InstanceState& state) {
     const std::string_view values = state.traits().password_values;
     if (!state.ns.empty() && !values.empty())
         return fmt::format("{} {}", Hint::helm("upgrade", state.name, "CHART", "-n", state.ns, "--reuse-values"),
@@ -52,7 +52,7 @@ void about_password(Findings& out, const InstanceState& state, const std::vector
     out.add(Severity::info, "NO_PASSWORD", open.size() == 1 ? open.front() : "",
             fmt::format("{} need{} no password: any client that reaches the port can read and delete all keys",
                         some_of(open), open.size() == 1 ? "s" : ""),
-            line_that_sets_a_password(out, state));
+            password_hint_text(out, state));
 }
 
 }  // namespace

@@ -62,7 +62,7 @@ std::string_view why_refused(const redis::AclUser* user) {
     return user == nullptr ? "does not exist" : !user->enabled ? "is disabled" : "has a different password";
 }
 
-// The target's user is at fault, because `reference` has it as the link needs it.
+// The target's user is at fault, because the same user on `reference` has what the link needs.
 LinkFault user_fault(const InspectedLink& at, const std::string& user, const std::string& reference) {
     const std::string& node = at.link.to.name();
     return {Layer::login, node, "user " + user,
