@@ -106,17 +106,19 @@ const std::vector<std::string_view>& overridable_upgrade_checks() {
 }
 
 std::vector<Check> upgrade_checks(const UpgradeQuestion& question) {
-    std::vector<Check> checks = question.gates;
-    for (Check& check : checks) {
+    std::vector<Check> checks;
+    // First, because a refusal shows the first hint, and a master away from home also fails the check of the findings.
+    check_home_pod(question, checks);
+    for (Check check : question.gates) {
         check.overridable = check.name == findings_check;
         if (check.is_ok()) check.hint.clear();
+        checks.push_back(std::move(check));
     }
     if (question.gates.empty())
         checks.push_back({"master", changes::verdict_if(!question.state.masters.agreed.empty()), "",
                           question.state.masters.agreed.empty() ? "unknown" : question.state.masters.agreed,
                           "all nodes, Sentinels and Services must agree on the master",
                           model::way_to_one_master(question.state.system)});
-    check_home_pod(question, checks);
     check_sets_settled(question, checks);
     check_rdb_versions(question, checks);
     failover::check_lock(question.state, checks);
