@@ -41,9 +41,6 @@ class Evacuate(Draining):
         self.assertEqual([line.partition(",")[0] for line in moved["achieved"] if "return-home" in line], ["after the drain"])
         master = moved["to"]
         self.check_state(master)
-        restart = self.begin("restart", "--yes").finish()
-        self.assertEqual(restart.code, 6, restart)
-        self.assertRegex(restart.out, r'"hint": "redisctl return-home[^"]*",?\s+("reason"|\})')
         self.write()
         self.evacuate(f"node/machine-{master[-1]}")
         self.check_state(FIRST)

@@ -37,6 +37,10 @@ class Safeguards(Switching):
     def upgrade(self, image, *arguments):
         return self.begin("upgrade run", "--image", image, "--dir", self.state, *ANYWAY, *arguments)
 
+    def test_a_master_away_from_home_is_sent_home_first(self):
+        self.finished(self.begin("failover", "--override", "latency"), 0, "done")
+        self.assert_says(self.finished(self.begin("restart"), 6, "refused"), "CHECK_FAILED", "home", hint="redisctl return-home")
+
     def test_a_newer_tag_needs_a_backup_first(self):
         self.assert_says(self.finished(self.upgrade("redis:8.0.2"), 6, "refused"), "CHECK_FAILED", "backup", "cannot be rolled back", "backup rdb")
         self.assertEqual(self.start("backup rdb", *self.target, "--dir", self.state).finish().code, 0)
