@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <unistd.h>
 
@@ -15,7 +16,36 @@ namespace redisctl::backup {
 
 namespace {
 
+// "sentinel:ADDRESS NAME". Earlier versions take any common entry for the same instance, so the master's name, which
+// many instances share, has no entry of its own.
 constexpr std::string_view sentinel_entry = "sentinel:";
+
+struct SentinelEntry {
+    std::string address;
+    std::string master_name;  // empty if unknown
+};
+
+std::vector<SentinelEntry> sentinels_in(const Manifest& manifest) {
+    std::vector<SentinelEntry> sentinels;
+    for (const std::string& entry : manifest.identity) {
+        if (!entry.starts_with(sentinel_entry)) continue;
+        const std::string text = entry.substr(sentinel_entry.size());
+        const size_t space = text.find(' ');
+        sentinels.push_back({text.substr(0, space), space == std::string::npos ? "" : text.substr(space + 1)});
+    }
+    return sentinels;
+}
+
+bool have_different_master_names(const Manifest& a, const Manifest& b) {
+    const auto names_in = [](const Manifest& manifest) {
+        std::set<std::string> names;
+        for (const SentinelEntry& sentinel : sentinels_in(manifest)) names.insert(sentinel.master_name);
+        names.erase("");
+        return names;
+    };
+    const std::set<std::string> of_a = names_in(a), of_b = names_in(b);
+    return !of_a.empty() && !of_b.empty() && std::ranges::find_first_of(of_a, of_b) == of_a.end();
+}
 
 // A loopback address is another server on each machine, and machines may share a bucket.
 std::string qualified_address(const std::string& address) {
@@ -48,11 +78,11 @@ changes::SystemId system_in(const Manifest& manifest) {
     for (const std::string& entry : identity_in(manifest)) {
         if (!manifest.ns.empty())
             id.identity.push_back(entry);
-        else if (entry.starts_with(sentinel_entry))
-            id.sentinels.insert(comparable_address(entry.substr(sentinel_entry.size())));
-        else
+        else if (!entry.starts_with(sentinel_entry))
             id.servers.insert(comparable_address(entry));
     }
+    for (const SentinelEntry& sentinel : sentinels_in(manifest))
+        id.sentinels.insert(comparable_address(sentinel.address));
     for (const std::string& sentinel : id.sentinels) id.servers.erase(sentinel);
     return id;
 }
@@ -75,9 +105,12 @@ Manifest manifest_for(const Context& context, const InstanceState& state) {
     manifest.identity = object_uids(state);
     for (const ProcessState* node : state.processes())
         if (node->pod.empty()) manifest.identity.insert(qualified_address(node->address_text()));
-    for (const SentinelState& node : state.sentinels)
-        if (node.pod.empty())
-            manifest.identity.insert(std::string(sentinel_entry) + qualified_address(net::to_string(node.address)));
+    for (const SentinelState& sentinel : state.sentinels) {
+        if (!sentinel.pod.empty()) continue;
+        std::string entry = std::string(sentinel_entry) + qualified_address(net::to_string(sentinel.address));
+        if (sentinel.master) entry += " " + valid_utf8(sentinel.master->name);
+        manifest.identity.insert(std::move(entry));
+    }
     return manifest;
 }
 
@@ -93,7 +126,10 @@ bool is_of_earlier_installation(const Manifest& backup, const Context& context, 
 }
 
 Origin compare_origin(const Manifest& a, const Manifest& b) {
-    const changes::SystemId of_a = system_in(a), of_b = system_in(b);
+    const changes::SystemId of_a = system_in(a);
+    changes::SystemId of_b = system_in(b);
+    // Masters that share their Sentinels may have been given the same --instance.
+    if (have_different_master_names(a, b)) of_b.sentinels.clear();
     if (!changes::same_system(of_a, of_b)) return Origin::other;
     const bool same_process = !a.run_id.empty() && a.run_id == b.run_id;
     if (a.instance == b.instance) {
