@@ -3,6 +3,7 @@
 #include "model/role_labels.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace redisctl::model {
 
@@ -24,17 +25,21 @@ std::string master_reported_by(size_t i, const InstanceState& state, const Graph
     return reported_address(last.master_host, last.master_port);
 }
 
-// This instance's master among those that a Sentinel monitors: the only one, or else the first with a node's address or
-// the instance's name.
+// This instance's master among those that a Sentinel monitors. A node's address counts more than the instance's name,
+// which the user can choose freely.
 void find_master_of(SentinelState& sentinel, const InstanceState& state, const AddressBook& book) {
-    if (!sentinel.view) return;
-    for (const auto& master : sentinel.view->masters) {
-        auto node = book.find(master.host, master.port.value_or(0), sentinel);
-        if (!node && sentinel.view->masters.size() > 1 && master.name != state.name) continue;
-        sentinel.master = master;
-        if (node) sentinel.master_node = state.nodes[*node].name;
-        return;
-    }
+    if (!sentinel.view || sentinel.view->masters.empty()) return;
+    const auto node_of = [&](const redis::SentinelMaster& master) {
+        return book.find(master.host, master.port.value_or(0), sentinel);
+    };
+    const auto evidence = [&](const redis::SentinelMaster& master) {
+        return std::pair(node_of(master).has_value(), master.name == state.name);
+    };
+    const auto& masters = sentinel.view->masters;
+    const redis::SentinelMaster& best = *std::ranges::max_element(masters, {}, evidence);
+    if (masters.size() > 1 && evidence(best) == std::pair(false, false)) return;
+    sentinel.master = best;
+    if (const auto node = node_of(best)) sentinel.master_node = state.nodes[*node].name;
 }
 
 }  // namespace
