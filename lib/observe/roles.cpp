@@ -23,6 +23,8 @@ namespace redisctl::observe {
 
 namespace {
 
+constexpr Millis answer_lifetime{2'000};
+
 using StatefulSetListing = std::unique_ptr<kube::Listing<kube::StatefulSet>>;
 
 // Runs while the nodes are asked. nullptr if no instance has a StatefulSet.
@@ -97,8 +99,10 @@ Result<Observation> roles(Context& context, Extras extras) {
     const StatefulSetListing stateful_sets = start_listing_stateful_sets(context, instances);
     ask_views(context, instances, views);
     if (context.other_system().given()) TRY(context.join_systems(context, instances, views));
+    // A process that times out may not become a member, such as a frozen Sentinel that the user did not name.
+    const Deadline answers_expire = Deadline::after(answer_lifetime);
     if (!context.in_kubernetes()) TRY(ask_reported_nodes(context, instances, views));
-    if (std::ranges::any_of(views, has_timeout)) {
+    if (answers_expire.passed() || std::ranges::any_of(views, has_timeout)) {
         for (size_t i = 0; i < instances.size(); i++)
             result.outdated.push_back(state_of(context, instances[i], views[i]));
         refresh_views(context, instances, views);
