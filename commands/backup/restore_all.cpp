@@ -78,7 +78,7 @@ class RestoreAll {
 
     // Where there is none its objects come first, and those are for the user to apply.
     Result<void> find_instance() {
-        Result<Observation> seen = observe::observe(context_, {.scope = observe::Scope::one});
+        Result<Observation> seen = observe::observe(context_, {observe::Depth::members, observe::Scope::one});
         if (!seen) {
             Error error = seen.error();
             const std::vector<std::string> lines = lines_to_apply(named_.front());

@@ -97,7 +97,7 @@ class RestoreConfig {
         console.flags = options_.flags;
         console.shows_plan = !options_.shown;
         changes::Change change(context_, "restore config", console);
-        TRY_ASSIGN(seen_, observe::observe(context_, {.scope = observe::Scope::one}));
+        TRY_ASSIGN(seen_, observe::observe(context_, {observe::Depth::members, observe::Scope::one}));
         TRY(read_backup());
         TRY(compare());
         if (of_sentinels_) notes_.push_back(sentinels_not_restored());

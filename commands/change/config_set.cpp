@@ -34,7 +34,7 @@ class ConfigSet {
         DocumentConsole console(
             context_, [this] { return plan_text(); }, "Apply this setting?");
         changes::Change change(context_, "config set", console);
-        TRY_ASSIGN(seen_, observe::observe(context_, {.scope = observe::Scope::one}));
+        TRY_ASSIGN(seen_, observe::observe(context_, {observe::Depth::members, observe::Scope::one}));
         TRY(find_nodes());
         TRY_ASSIGN(notes_, lasting_of(context_, seen_, {{parameter_, value_}}, options_.rewrite));
         if (parameter_ == "requirepass")

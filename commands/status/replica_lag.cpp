@@ -95,7 +95,7 @@ output::Table lag_table(const InstanceState& state, const Limits& limits) {
 }
 
 Result<ExitCode> run(Context& context, const Limits& limits) {
-    TRY_ASSIGN(const Observation seen, observe::observe(context, {}));
+    TRY_ASSIGN(const Observation seen, observe::observe(context, {observe::Depth::members}));
     output::Document document = begin_document("ReplicaLag", context, seen);
     bool good = true;
     for (const InstanceState& state : seen.instances) {

@@ -17,6 +17,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 namespace redisctl::observe {
@@ -43,32 +44,38 @@ bool are_sentinels_optional(const Options& options) {
     return options.scope == Scope::all || options.depth <= Depth::members;
 }
 
+// A working Sentinel is always subscribed. True if it is unknown.
+bool has_subscribers(const NodeState& node) {
+    return redis::info_count(*node.view, "pubsub_channels") != 0;
+}
+
 // Whether to spend a round trip on the node's clients.
 bool may_hide_sentinels(const NodeState& node, Depth depth) {
     if (!node.view || !node.pod.empty()) return false;
     if (depth > Depth::members) return true;
-    // A working Sentinel is always subscribed.
-    if (redis::info_count(*node.view, "pubsub_channels") == 0) return false;
+    if (!has_subscribers(node)) return false;
     // A master that the Sentinels have replaced has lost its replicas, and looks like a standalone server.
     return depth == Depth::members || (node.is_master() && node.view->connected_replicas.value_or(0) == 0);
 }
 
-bool may_have_sentinel(const fleet::Outcome& outcome) {
-    if (!outcome.replies) return false;
-    const auto clients = redis::read_client_list(outcome.replies->front());
-    const auto is_sentinel = [](const redis::ConnectedClient& client) { return client.name.starts_with("sentinel-"); };
-    if (clients) return std::ranges::any_of(*clients, is_sentinel);
-    // Each Sentinel also subscribes to the hello channel. If that is unreadable too, the check `sentinels` is unknown.
-    const std::vector<redis::Value>& subscribers = outcome.replies->back().elements;
-    return !subscribers.empty() && subscribers.back().as_integer().value_or(0) > 0;
+// Errors: the node shows neither its clients nor its subscribers.
+Result<bool> has_connected_sentinel(const NodeState& node, const fleet::Outcome& outcome) {
+    if (outcome.replies) {
+        const auto clients = redis::read_client_list(outcome.replies->front());
+        const auto is_sentinel = [](const auto& client) { return client.name.starts_with("sentinel-"); };
+        if (clients) return std::ranges::any_of(*clients, is_sentinel);
+        const std::vector<redis::Value>& hello_channel = outcome.replies->back().elements;
+        if (!hello_channel.empty()) return hello_channel.back().as_integer().value_or(0) > 0;
+    }
+    if (!has_subscribers(node)) return false;
+    const std::string why = outcome.replies ? "it refuses CLIENT LIST and PUBSUB" : outcome.replies.error().message;
+    return fail(ErrorCode::not_found, fmt::format("cannot determine whether Sentinels monitor {}", node.name), why,
+                Hint::again("--sentinel", "HOST:26379"));
 }
 
-// At a greater depth, the failover check `sentinels` reports this.
-void report_unread_sentinels(InstanceState& state, const Options& options, std::string_view why) {
-    if (options.depth > Depth::members) return;
+void report_unread_sentinels(InstanceState& state, const Error& error) {
     rules::Findings out(state);
-    out.add(Severity::info, "CONDITION_UNKNOWN", "",
-            fmt::format("Sentinels are connected, but were not checked: {}", why),
+    out.add(Severity::info, "CONDITION_UNKNOWN", "", fmt::format("{}: {}", error.message, error.cause),
             out.command("status", "--sentinel", "HOST:26379"));
     rules::add_findings(state, out);
 }
@@ -86,44 +93,66 @@ void report_unread_lists(InstanceState& state) {
     rules::add_findings(state, out);
 }
 
+struct SentinelDiscovery {
+    bool found = false;                // the context has new Sentinels
+    std::optional<Error> unread = {};  // why Sentinels that may exist are not part of the state
+};
+
 // On plain hosts without --sentinel, the Sentinels are found by their hello messages. Listening takes 2.5 s, so it is
-// done only if one is connected. True if the context has new Sentinels.
-Result<bool> discover_sentinels(Context& context, Observation& seen, const Options& options) {
-    if (context.in_kubernetes() || !context.globals().sentinels.empty()) return false;
+// done only if one is connected.
+Result<SentinelDiscovery> discover_sentinels(Context& context, const Observation& seen, const Options& options) {
+    if (context.in_kubernetes() || !context.globals().sentinels.empty()) return SentinelDiscovery{};
+    // Only the Sentinels can confirm that --master-name and --host refer to the same instance.
+    const bool has_master_name = !context.globals().master_name.empty();
+    const Depth depth = has_master_name ? std::max(options.depth, Depth::members) : options.depth;
     const InstanceState& state = seen.state();
-    std::vector<const fleet::Node*> nodes;
+    std::vector<const NodeState*> nodes;
     std::vector<fleet::Call> calls;
     for (const NodeState& node : state.nodes) {
-        if (!may_hide_sentinels(node, options.depth)) continue;
+        if (!may_hide_sentinels(node, depth)) continue;
         nodes.push_back(&node);
         calls.push_back({&node, {{"CLIENT", "LIST", "TYPE", "normal"}, {"PUBSUB", "NUMSUB", "__sentinel__:hello"}}});
     }
-    if (calls.empty()) return false;
+    if (calls.empty()) return SentinelDiscovery{};
     TRY_ASSIGN(const auto outcomes, context.fleet().exec_unless_interrupted(calls, Deadline::after(round_timeout)));
-    if (std::ranges::none_of(outcomes, may_have_sentinel)) return false;
+    SentinelDiscovery undecided;
+    bool are_connected = false;
+    for (size_t i = 0; i < nodes.size(); i++) {
+        const Result<bool> is_connected = has_connected_sentinel(*nodes[i], outcomes[i]);
+        if (!is_connected && !undecided.unread) undecided.unread = is_connected.error();
+        are_connected = are_connected || is_connected.value_or(false);
+    }
+    if (!are_connected) return undecided;
+
+    const std::vector<fleet::Node>& known = seen.found.inventory.instances.front().sentinels;
+    TRY_ASSIGN(const bool heard, hear_sentinels(context, {nodes.begin(), nodes.end()}, known));
+    if (!heard)
+        return SentinelDiscovery{.unread =
+                                     Error{ErrorCode::not_found,
+                                           "Sentinels are connected, but their addresses are unknown",
+                                           "no hello message was received; your user may not be allowed to subscribe",
+                                           Hint::again("--sentinel", "HOST:26379"),
+                                           {}}};
     // The instance keeps the name that backups and --confirm use for the same flags.
     if (are_sentinels_optional(options)) context.aim_at_instance("", "", state.name);
-    TRY_ASSIGN(const bool heard, hear_sentinels(context, nodes, seen.found.inventory.instances.front().sentinels));
-    if (heard) return true;
-    const std::string why = "no hello message was received; your user may not be allowed to subscribe";
-    report_unread_sentinels(seen.state(), options, why);
-    if (options.scope != Scope::with_sentinels) return false;
-    return fail(ErrorCode::not_found, "Sentinels are connected, but their addresses are unknown", why,
-                Hint::again("--sentinel", "HOST:26379"));
+    return SentinelDiscovery{.found = true};
 }
 
-Result<Observation> read_roles_with_sentinels(Context& context, const Options& options) {
-    TRY_ASSIGN(Observation seen, read_roles(context, options));
-    TRY_ASSIGN(const bool discovered, discover_sentinels(context, seen, options));
-    if (!discovered) return seen;
+// Reads the instance again with the Sentinels that it discovers. Returns why Sentinels that may exist were not read.
+Result<std::optional<Error>> add_discovered_sentinels(Context& context, const Options& options, Observation& seen) {
+    TRY_ASSIGN(SentinelDiscovery discovery, discover_sentinels(context, seen, options));
+    if (!discovery.found) return std::move(discovery.unread);
     TRY_ASSIGN(seen, read_roles_again(context, options, seen));
+    const std::vector<SentinelState>& sentinels = seen.state().sentinels;
     const auto was_read = [](const SentinelState& sentinel) { return sentinel.view.has_value(); };
-    if (!are_sentinels_optional(options) || std::ranges::any_of(seen.state().sentinels, was_read)) return seen;
+    const bool are_unreadable = !sentinels.empty() && std::ranges::none_of(sentinels, was_read);
+    if (!are_unreadable || !are_sentinels_optional(options)) return std::nullopt;
     // The caller has no password or no route for them, which is no fault of the instance.
+    Error unread = sentinels.front().view.error();
+    unread.cause = std::exchange(unread.message, "Sentinels are connected, but could not be read");
     context.add_sentinels({}, "");
     TRY_ASSIGN(seen, read_roles_again(context, options, seen));
-    report_unread_sentinels(seen.state(), options, "they are unreachable from here, or need a password");
-    return seen;
+    return unread;
 }
 
 Result<void> add_kubernetes(Context& context, const fleet::Found& found, const AccessNeeded& access,
@@ -204,20 +233,28 @@ Error no_sentinel_found(const Context& context, const Observation& seen) {
             {}};
 }
 
-}  // namespace
-
-Result<Observation> observe(Context& context, const Options& options) {
+Result<void> deepen_until_stable(Context& context, const Options& options, Observation& seen) {
     constexpr int max_attempts = 3;
-    TRY_ASSIGN(Observation seen, read_roles_with_sentinels(context, options));
-    if (options.depth == Depth::members) std::ranges::for_each(seen.instances, report_unread_lists);
-    if (options.depth <= Depth::members) return seen;
     for (int attempt = 1;; attempt++) {
         if (options.scope == Scope::with_sentinels && std::ranges::all_of(seen.instances, has_no_sentinel))
             return fail(no_sentinel_found(context, seen));
         TRY(deepen(context, options, seen));
-        if (attempt == max_attempts || std::ranges::none_of(seen.instances, roles_have_changed)) return seen;
+        if (attempt == max_attempts || std::ranges::none_of(seen.instances, roles_have_changed)) return {};
         TRY_ASSIGN(seen, read_roles_again(context, options, seen));
     }
+}
+
+}  // namespace
+
+Result<Observation> observe(Context& context, const Options& options) {
+    TRY_ASSIGN(Observation seen, read_roles(context, options));
+    TRY_ASSIGN(const std::optional<Error> unread, add_discovered_sentinels(context, options, seen));
+    if (unread && options.scope == Scope::with_sentinels) return fail(*unread);
+    if (options.depth == Depth::members) std::ranges::for_each(seen.instances, report_unread_lists);
+    if (options.depth > Depth::members) TRY(deepen_until_stable(context, options, seen));
+    // Before a failover, the check `sentinels` reports it.
+    if (unread && options.depth != Depth::preflight) report_unread_sentinels(seen.state(), *unread);
+    return seen;
 }
 
 Result<void> add_details(Context& context, InstanceState& state) {

@@ -58,6 +58,24 @@ class Observation(Changing):
         self.assertIn("SPLIT_BRAIN", waited.said)
         self.assertIn(instance.master.address, ask_stray("haproxy generate").document["items"][0]["text"])
 
+    def test_sentinels_that_froze_just_now_have_no_vote(self):
+        instance = self.start_instance(down_after=60_000)
+        for sentinel in instance.sentinels[1:]:
+            sentinel.freeze()
+        answer = self.start("sentinel check", *instance.flags(instance.sentinels[0])).finish()
+        self.assertEqual((answer.code, answer.document["items"][0]["canFailOver"]), (1, False), answer)
+
+    def test_a_dead_replica_that_only_the_sentinels_list_is_not_overlooked(self):
+        instance = self.start_instance(sentinels=1, quorum=1, down_after=60_000)
+        dead = instance.replicas[1]
+        dead.stop()
+        eventually("the master has noticed", lambda: instance.master.info()["connected_slaves"] == "1")
+        self.assertIn(dead.address, [finding["node"] for finding in self.ask("replica-lag", instance.master).document["findings"]])
+        named = self.start("config set", "maxmemory", "1gb", "--dry-run", *instance.flags()).finish()
+        discovered = self.ask("config set", instance.master, "maxmemory", "1gb", "--dry-run")
+        self.assertNotEqual(named.code, 0, named)
+        self.assertEqual(discovered.code, named.code, discovered)
+
     def test_a_standalone_server_with_subscribers_is_not_searched_for_sentinels(self):
         master, = self.system(replicas=0)
         self.enterContext(master.client()).command("SUBSCRIBE", "orders")

@@ -2,6 +2,7 @@
 import dying
 from changing import Changing, is_master
 from instance import NAME, known
+from program import redisctl
 from servers import eventually
 
 CACHE = "cache"
@@ -43,6 +44,43 @@ class SharedSentinels(Changing):
         self.assertEqual(answer.code, 3, answer)
         self.assertIn(f"--master-name {NAME}", answer.out + answer.err)
         self.assertTrue(is_master(self.instance.master) and is_master(self.cache[0]))
+
+    def test_no_command_accepts_the_name_of_another_master(self):
+        master = self.instance.master
+        master.command("SET", "kept", 1)
+        for sentinels in [], ["--sentinel", self.instance.sentinels[0].address]:
+            target = ["--host", master.address, *sentinels, "--master-name", CACHE]
+            for words in (["exec", *target, "--confirm", CACHE, "--", "FLUSHALL"], ["config", "set", "maxmemory", "1mb", *target, "--dry-run"],
+                          ["backup", "rdb", *target, "--dir", self.state / "backups"], ["status", *target]):
+                answer = redisctl(*words)
+                self.assertEqual(answer.code, 3, answer)
+                self.assertIn(f"--master-name {NAME}", answer.err)
+                self.assertNotIn("--instance", answer.err)
+        self.assertEqual(master.command("EXISTS", "kept"), 1)
+
+    def test_the_hint_names_the_master_of_the_host(self):
+        for name, master in (NAME, self.instance.master), (CACHE, self.cache[0]):
+            answer = redisctl("status", "--host", master.address, "--sentinel", self.instance.sentinels[0].address)
+            self.assertEqual(answer.code, 3, answer)
+            self.assertIn(f"--master-name {name}", answer.err)
+
+    def test_an_instance_may_have_the_name_of_another_master(self):
+        for name, alias, master in (NAME, CACHE, self.instance.master), (CACHE, NAME, self.cache[0]):
+            answer = self.start("status", *self.flags(name), "--instance", alias).finish()
+            self.assertEqual((answer.code, answer.document["items"][0]["master"]), (0, master.address), answer)
+
+    def test_equal_instance_names_do_not_mix_the_backups(self):
+        directory = self.state / "backups"
+
+        def back_up(name):
+            answer = self.start("backup rdb", *self.flags(name), "--instance", "same", "--dir", directory, "--retain", "1").finish()
+            self.assertEqual(answer.code, 0, answer)
+            return set(directory.rglob("*.rdb"))
+
+        of_cache = back_up(CACHE)
+        for _ in range(2):
+            files = back_up(NAME)
+            self.assertEqual((len(files), files & of_cache), (2, of_cache))
 
     def test_an_unfinished_failover_concerns_only_its_own_master(self):
         before = self.findings(NAME)

@@ -172,6 +172,18 @@ class Sentinels(Unreadable):
         self.instance.sentinels[0].command("ACL", "SETUSER", "default", "resetpass", ">of-the-sentinel")
         self.assertTrue(is_unknown(), self.answer)
 
+    def test_hidden_clients_and_subscribers_do_not_prove_that_there_is_no_sentinel(self):
+        self.prepare(sentinels=1, quorum=1)
+        self.set_rules("-client", "-pubsub")
+        for command in "status", "doctor":
+            unknown = [finding for finding in self.ask(command)["findings"] if finding["code"] == "CONDITION_UNKNOWN"]
+            self.assertTrue(any("--sentinel" in finding["hint"] for finding in unknown), self.answer)
+
+    def test_doctor_reports_sentinels_that_deny_access(self):
+        self.prepare(sentinels=1, quorum=1)
+        self.instance.sentinels[0].command("ACL", "SETUSER", "default", "resetpass", ">of-the-sentinel")
+        self.assertIn("CONDITION_UNKNOWN", [finding["code"] for finding in self.ask("doctor")["findings"]], self.answer)
+
     def test_status_reports_a_list_that_it_cannot_read(self):
         findings = self.ask("status", *self.deny("sentinels"))["findings"]
         self.assertEqual((self.answer.code, [finding["code"] for finding in findings]), (0, ["CONDITION_UNKNOWN"]), self.answer)

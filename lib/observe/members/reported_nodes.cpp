@@ -32,6 +32,24 @@ std::vector<net::HostPort> reported_by(const redis::NodeView& view, const fleet:
     return addresses;
 }
 
+// The names under which the Sentinels monitor the hosts that the user gave. Empty unless every host is such a master.
+std::set<std::string> master_names_of_hosts(const fleet::Instance& instance, const Views& views) {
+    std::set<std::string> names;
+    for (const fleet::Node& host : instance.nodes) {
+        if (!host.named) continue;
+        std::set<std::string> of_host;
+        for (size_t i = 0; i < views.sentinels.size(); i++) {
+            if (!views.sentinels[i]) continue;
+            for (const redis::SentinelMaster& master : views.sentinels[i]->masters)
+                if (known_as(host, as_we_see(master.host, master.port, instance.sentinels[i])))
+                    of_host.insert(master.name);
+        }
+        if (of_host.empty()) return {};
+        names.merge(of_host);
+    }
+    return names;
+}
+
 // The masters that the Sentinels watch under the wanted name; more than one name needs --master-name.
 Result<std::vector<net::HostPort>> named_by_sentinels(const fleet::Instance& instance, const Views& views,
                                                       const std::string& wanted) {
@@ -53,12 +71,17 @@ Result<std::vector<net::HostPort>> named_by_sentinels(const fleet::Instance& ins
         (one_each && !addresses.empty() && std::ranges::count(addresses, addresses.front()) == std::ssize(addresses));
     if (names.empty() || (wanted.empty() && is_one_master)) return addresses;
     const std::string list = fmt::format("{}", fmt::join(names, ", "));
+    const std::set<std::string> of_hosts = master_names_of_hosts(instance, views);
+    const Hint with_name = Hint::again("--master-name", of_hosts.empty() ? *names.begin() : *of_hosts.begin());
     if (wanted.empty())
         return fail(ErrorCode::not_found, "the Sentinels monitor more than one master", "monitored masters: " + list,
-                    Hint::again("--master-name", *names.begin()));
+                    with_name);
     if (!names.contains(wanted))
         return fail(ErrorCode::not_found, fmt::format("no Sentinel monitors a master named {}", wanted),
-                    "monitored masters: " + list, Hint::again("--master-name", *names.begin()));
+                    "monitored masters: " + list, with_name);
+    if (!of_hosts.empty() && !of_hosts.contains(wanted))
+        return fail(ErrorCode::not_found, fmt::format("{} does not belong to {}", instance.nodes.front().name, wanted),
+                    fmt::format("its Sentinels monitor it under the name {}", *of_hosts.begin()), with_name);
     return addresses;
 }
 
