@@ -93,6 +93,14 @@ void report_unread_lists(InstanceState& state) {
     rules::add_findings(state, out);
 }
 
+Error no_hello_received() {
+    return {ErrorCode::not_found,
+            "Sentinels are connected, but their addresses are unknown",
+            "no hello message was received; your user may not be allowed to subscribe",
+            Hint::again("--sentinel", "HOST:26379"),
+            {}};
+}
+
 struct SentinelDiscovery {
     bool found = false;                // the context has new Sentinels
     std::optional<Error> unread = {};  // why Sentinels that may exist are not part of the state
@@ -126,13 +134,7 @@ Result<SentinelDiscovery> discover_sentinels(Context& context, const Observation
 
     const std::vector<fleet::Node>& known = seen.found.inventory.instances.front().sentinels;
     TRY_ASSIGN(const bool heard, hear_sentinels(context, {nodes.begin(), nodes.end()}, known));
-    if (!heard)
-        return SentinelDiscovery{.unread =
-                                     Error{ErrorCode::not_found,
-                                           "Sentinels are connected, but their addresses are unknown",
-                                           "no hello message was received; your user may not be allowed to subscribe",
-                                           Hint::again("--sentinel", "HOST:26379"),
-                                           {}}};
+    if (!heard) return SentinelDiscovery{.unread = no_hello_received()};
     // The instance keeps the name that backups and --confirm use for the same flags.
     if (are_sentinels_optional(options)) context.aim_at_instance("", "", state.name);
     return SentinelDiscovery{.found = true};

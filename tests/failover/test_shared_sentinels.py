@@ -48,8 +48,9 @@ class SharedSentinels(Changing):
     def test_no_command_accepts_the_name_of_another_master(self):
         master = self.instance.master
         master.command("SET", "kept", 1)
-        for sentinels in [], ["--sentinel", self.instance.sentinels[0].address]:
-            target = ["--host", master.address, *sentinels, "--master-name", CACHE]
+        named = ["--sentinel", self.instance.sentinels[0].address]
+        for host, sentinels in (master, []), (master, named), (self.instance.replicas[0], named):
+            target = ["--host", host.address, *sentinels, "--master-name", CACHE]
             for words in (["exec", *target, "--confirm", CACHE, "--", "FLUSHALL"], ["config", "set", "maxmemory", "1mb", *target, "--dry-run"],
                           ["backup", "rdb", *target, "--dir", self.state / "backups"], ["status", *target]):
                 answer = redisctl(*words)
@@ -59,8 +60,8 @@ class SharedSentinels(Changing):
         self.assertEqual(master.command("EXISTS", "kept"), 1)
 
     def test_the_hint_names_the_master_of_the_host(self):
-        for name, master in (NAME, self.instance.master), (CACHE, self.cache[0]):
-            answer = redisctl("status", "--host", master.address, "--sentinel", self.instance.sentinels[0].address)
+        for name, host in (NAME, self.instance.master), (NAME, self.instance.replicas[0]), (CACHE, self.cache[0]):
+            answer = redisctl("status", "--host", host.address, "--sentinel", self.instance.sentinels[0].address)
             self.assertEqual(answer.code, 3, answer)
             self.assertIn(f"--master-name {name}", answer.err)
 

@@ -32,7 +32,13 @@ std::vector<net::HostPort> reported_by(const redis::NodeView& view, const fleet:
     return addresses;
 }
 
-// The names under which the Sentinels monitor the hosts that the user gave. Empty unless every host is such a master.
+// Whether the Sentinel lists the node as this master, or as one of its replicas.
+bool is_monitored_as(const fleet::Node& node, const redis::SentinelMaster& master, const fleet::Node& sentinel) {
+    const auto is_node = [&](const auto& entry) { return known_as(node, as_we_see(entry.host, entry.port, sentinel)); };
+    return is_node(master) || (master.memory && std::ranges::any_of(master.memory->replicas, is_node));
+}
+
+// The names under which the Sentinels monitor the hosts that the user gave. Empty unless they monitor every host.
 std::set<std::string> master_names_of_hosts(const fleet::Instance& instance, const Views& views) {
     std::set<std::string> names;
     for (const fleet::Node& host : instance.nodes) {
@@ -41,8 +47,7 @@ std::set<std::string> master_names_of_hosts(const fleet::Instance& instance, con
         for (size_t i = 0; i < views.sentinels.size(); i++) {
             if (!views.sentinels[i]) continue;
             for (const redis::SentinelMaster& master : views.sentinels[i]->masters)
-                if (known_as(host, as_we_see(master.host, master.port, instance.sentinels[i])))
-                    of_host.insert(master.name);
+                if (is_monitored_as(host, master, instance.sentinels[i])) of_host.insert(master.name);
         }
         if (of_host.empty()) return {};
         names.merge(of_host);
