@@ -39,6 +39,22 @@ std::vector<Step> saving_steps(const InstanceState& state, const std::string& fi
     return std::move(saving.steps);
 }
 
+// An old master that restarted as a replica of another node resyncs within a second once that node serves replicas
+// again, which would erase its data before it is saved. For the same reason the step has no undo.
+std::optional<Step> stop_replication_of_old_master(const InstanceState& state, const Plan& plan) {
+    const NodeState& old = *state.node(plan.from);
+    if (old.master_node.empty() || old.master_node == old.name) return std::nullopt;
+    Plan stopping;
+    Step& step = add_step(stopping, "stop-replication",
+                          fmt::format("Stop replication on {}, so that it keeps its data until it is saved.", old.name),
+                          old.name, send_to(old.name, {replicaof(redis::parking_host, redis::parking_port)}));
+    step.before = {RoleIs{old.name, "replica"}};
+    step.already = {RoleIs{plan.to, "master"}};
+    step.after = {FollowsAddress{old.name, redis::parking_host, redis::parking_port}};
+    step.essential = false;  // clients need a master
+    return std::move(step);
+}
+
 // The old master is a master again while it is saved, and replicas that still follow it would sync from it.
 std::optional<Step> repoint_replicas_first(const Plan& plan) {
     const auto repoint = std::ranges::find(plan.steps, "repoint", &Step::id);
@@ -76,6 +92,9 @@ void save_newer_replicas(const InstanceState& state, const std::string& file_pre
         if (name == plan.from)
             if (std::optional<Step> first = repoint_replicas_first(plan)) steps.insert(steps.begin(), *first);
         plan.steps.insert(std::ranges::find_if(plan.steps, attaches_it), steps.begin(), steps.end());
+        if (name == plan.from)
+            if (std::optional<Step> stop = stop_replication_of_old_master(state, plan))
+                plan.steps.insert(plan.steps.begin(), *stop);
     }
 }
 

@@ -230,10 +230,46 @@ class LostRole(Dead):
         self.back_as_a_replica_of(1)
 
     def test_it_is_back_from_its_aof_and_already_follows_the_target(self):
-        self.back_as_a_replica_of(1, "appendonly yes", promote=1)
+        self.assert_old_master_was_saved(self.back_as_a_replica_of(1, "appendonly yes", promote=1))
 
     def test_it_is_back_from_its_aof_and_follows_another_replica(self):
-        change = self.back_as_a_replica_of(1, "appendonly yes", promote=2)
+        self.assert_old_master_was_saved(self.back_as_a_replica_of(1, "appendonly yes", promote=2))
+
+    def test_a_slow_failover_does_not_let_it_resync_before_it_is_saved(self):
+        nodes = self.restarted_from_its_aof()
+        running = self.start("failover", "--accept-data-loss", "--confirm", nodes[0].address, "--promote", nodes[2].address, nodes=nodes,
+                             env=dying.at_intent(f"detach-{nodes[0].address}")).until_stopped()
+        eventually("the node that it followed serves replicas again", lambda: nodes[1].info()["master_link_status"] == "up")
+        time.sleep(2.5)  # a replica reconnects every second
+        self.assert_old_master_was_saved(self.finished(running.go_on()))
+        self.assert_one_master([nodes[2], *nodes[:2]], nodes[2])
+
+    def test_a_killed_failover_is_resumed(self):
+        nodes = self.killed_before_the_promotion()
+        self.assert_old_master_was_saved(self.change("resume", "--yes", "--confirm", nodes[0].address, nodes=nodes))
+        self.assert_one_master([nodes[2], *nodes[:2]], nodes[2])
+
+    def test_an_aborted_failover_can_be_repeated(self):
+        nodes = self.killed_before_the_promotion()
+        aborted = self.change("abort", "--yes", nodes=nodes, code=None)
+        self.assertEqual(aborted.result["outcome"], "rolled-back", aborted)
+        self.assert_old_master_was_saved(self.emergency(nodes, "--promote", nodes[2].address))
+        self.assert_one_master([nodes[2], *nodes[:2]], nodes[2])
+
+    def killed_before_the_promotion(self) -> list:
+        nodes = self.restarted_from_its_aof()
+        killed = self.emergency(nodes, "--promote", nodes[2].address, code=None, env=dying.at_intent("sentinel-failover", "die", die_whole=1))
+        self.assertEqual(killed.code, dying.KILLED, killed)
+        return nodes
+
+    def restarted_from_its_aof(self) -> list:
+        nodes = self.written("appendonly yes")
+        self.kill(nodes)
+        nodes[0].options.append(f"replicaof 127.0.0.1 {nodes[1].port}")
+        nodes[0].start()
+        return nodes
+
+    def assert_old_master_was_saved(self, change) -> None:
         self.assertIn(change.result["from"], [saved["node"] for saved in change.result["unshared"] if saved["file"]], change)
 
     def back_as_a_replica_of(self, number: int, *options: str, promote: int = None):
