@@ -41,6 +41,14 @@ Result<void> hear_hellos(Context& context, const std::vector<const fleet::Node*>
     return {};
 }
 
+Error wrong_master_name(const fleet::Node& node, const std::string& given, const std::string& actual) {
+    return {ErrorCode::not_found,
+            fmt::format("{} does not belong to {}", node.name, printable(given)),
+            fmt::format("its Sentinels monitor it under the name {}", printable(actual)),
+            Hint::again("--master-name", actual),
+            {}};
+}
+
 Result<bool> hear_sentinels(Context& context, const std::vector<const fleet::Node*>& nodes,
                             const std::vector<fleet::Node>& known) {
     std::vector<net::HostPort> heard;
@@ -63,9 +71,7 @@ Result<bool> hear_sentinels(Context& context, const std::vector<const fleet::Nod
     const auto name = std::ranges::find_if(names, is_given);
     if (name == names.end()) {
         const auto& [index, actual] = *names.begin();
-        return fail(ErrorCode::not_found, fmt::format("{} does not belong to {}", nodes[index]->name, printable(given)),
-                    fmt::format("its Sentinels monitor it under the name {}", printable(actual)),
-                    Hint::again("--master-name", actual));
+        return fail(wrong_master_name(*nodes[index], given, actual));
     }
     const std::string& master_name = name->second;
     context.messages().note(fmt::format(

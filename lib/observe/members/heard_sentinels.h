@@ -22,4 +22,7 @@ Result<void> hear_hellos(Context& context, const std::vector<const fleet::Node*>
 Result<bool> hear_sentinels(Context& context, const std::vector<const fleet::Node*>& nodes,
                             const std::vector<fleet::Node>& known = {});
 
+// The error for a --master-name that is not the one under which the Sentinels monitor this node.
+Error wrong_master_name(const fleet::Node& node, const std::string& given, const std::string& actual);
+
 }  // namespace redisctl::observe

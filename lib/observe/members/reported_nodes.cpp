@@ -2,6 +2,7 @@
 
 #include "model/addresses.h"
 #include "observe/members/foreign_nodes.h"
+#include "observe/members/heard_sentinels.h"
 #include "observe/members/remembered_nodes.h"
 #include "redis/info_fields.h"
 #include "redis/node_view.h"
@@ -85,8 +86,7 @@ Result<std::vector<net::HostPort>> named_by_sentinels(const fleet::Instance& ins
         return fail(ErrorCode::not_found, fmt::format("no Sentinel monitors a master named {}", wanted),
                     "monitored masters: " + list, with_name);
     if (!of_hosts.empty() && !of_hosts.contains(wanted))
-        return fail(ErrorCode::not_found, fmt::format("{} does not belong to {}", instance.nodes.front().name, wanted),
-                    fmt::format("its Sentinels monitor it under the name {}", *of_hosts.begin()), with_name);
+        return fail(wrong_master_name(instance.nodes.front(), wanted, *of_hosts.begin()));
     return addresses;
 }
 
