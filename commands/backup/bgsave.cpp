@@ -5,6 +5,7 @@
 #include "commands/command.h"
 #include "observe/ask_each.h"
 #include "observe/info_fields.h"
+#include "observe/observe.h"
 #include "report/console.h"
 #include "report/node_rows.h"
 
@@ -50,7 +51,7 @@ class BackgroundSave {
 
     Result<ExitCode> run() {
         context_.begin_operation(lower(kind_.command.front()));
-        TRY_ASSIGN(Observation seen, observe::roles(context_));
+        TRY_ASSIGN(Observation seen, observe::observe(context_, {}));
         // Nothing is begun before it is known what can be: a rewrite of an AOF that is off would be of no use.
         TRY_ASSIGN(asked_, observe::ask_each(context_, std::move(seen.found), options_.nodes,
                                              observe::info_requests({"persistence"}), observe::Sentinels::left_out));
