@@ -10,7 +10,7 @@
 #include "net/http_server.h"
 #include "observe/ask_each.h"
 #include "observe/info_fields.h"
-#include "observe/roles.h"
+#include "observe/observe.h"
 #include "report/node_rows.h"
 #include "session/node_names.h"
 
@@ -111,7 +111,7 @@ Result<void> add_instances(Context& context, const MetricsOptions& options, Coll
 
 Result<Collected> collect(Context& context, const MetricsOptions& options) {
     Collected collected;
-    TRY_ASSIGN(Observation seen, observe::roles(context));
+    TRY_ASSIGN(Observation seen, observe::observe(context, {}));
     collected.states = std::move(seen.instances);
     TRY_ASSIGN(collected.asked,
                observe::ask_each(context, std::move(seen.found), options.nodes,

@@ -8,7 +8,7 @@
 #include "commands/status/watch_sources.h"
 #include "commands/status/watch_timeline.h"
 #include "model/state_changes.h"
-#include "observe/roles.h"
+#include "observe/observe.h"
 #include "output/live.h"
 #include "output/render.h"
 #include "output/spark.h"
@@ -75,7 +75,8 @@ class LiveView {
 
     void look_again() {
         began_ = SteadyClock::now();
-        seen_ = observe::roles(context_);
+        // Discovering Sentinels can take seconds, so only the first observation tries it. The context keeps them.
+        seen_ = sources_ ? observe::roles(context_) : observe::observe(context_, {});
         if (seen_) quickest_ = std::min(quickest_, std::chrono::ceil<Millis>(SteadyClock::now() - began_));
     }
 

@@ -13,8 +13,8 @@ namespace redisctl::observe {
 
 // Each depth includes the ones before it.
 enum class Depth {
-    roles,         // one round trip; Sentinels that were not named only if a master has no replica
-    members,       // Sentinels that were not named, and where proxies lead
+    roles,         // one round trip; discovers Sentinels only with --master-name or if a master has no replica
+    members,       // always discovers Sentinels, and reads where proxies lead
     details,       // settings, users, clients and permissions
     measurements,  // logins between the nodes, the growth of offsets, and Kubernetes objects
     preflight,     // latency, and the caller's permissions in Kubernetes

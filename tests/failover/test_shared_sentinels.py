@@ -52,7 +52,8 @@ class SharedSentinels(Changing):
         for host, sentinels in (master, []), (master, named), (self.instance.replicas[0], named):
             target = ["--host", host.address, *sentinels, "--master-name", CACHE]
             for words in (["exec", *target, "--confirm", CACHE, "--", "FLUSHALL"], ["config", "set", "maxmemory", "1mb", *target, "--dry-run"],
-                          ["backup", "rdb", *target, "--dir", self.state / "backups"], ["bgsave", *target], ["status", *target]):
+                          ["backup", "rdb", *target, "--dir", self.state / "backups"], ["bgsave", *target], ["status", *target],
+                          ["metrics", *target], ["watch", *target, "--duration", "1s"]):
                 answer = redisctl(*words)
                 self.assertEqual(answer.code, 3, answer)
                 self.assertIn(f"--master-name {NAME}", answer.err)
