@@ -54,7 +54,7 @@ class Observation(Changing):
             answer = ask_stray(command)
             self.assertIn("SPLIT_BRAIN", [finding["code"] for finding in answer.document["findings"]], answer)
         self.assertIn("SPLIT_BRAIN", ask_stray("metrics").out)
-        self.assertIn(instance.master.address, ask_stray("watch", "--duration", "1s").out)
+        self.assertIn("critical", ask_stray("watch", "--duration", "1s").out)
         waited = ask_stray("wait", "--for", "healthy", "--timeout", "6s")
         self.assertNotEqual(waited.code, 0, waited)
         self.assertIn("SPLIT_BRAIN", waited.said)
