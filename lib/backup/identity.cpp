@@ -36,17 +36,6 @@ std::vector<SentinelEntry> sentinels_in(const Manifest& manifest) {
     return sentinels;
 }
 
-bool have_different_master_names(const Manifest& a, const Manifest& b) {
-    const auto names_in = [](const Manifest& manifest) {
-        std::set<std::string> names;
-        for (const SentinelEntry& sentinel : sentinels_in(manifest)) names.insert(sentinel.master_name);
-        names.erase("");
-        return names;
-    };
-    const std::set<std::string> of_a = names_in(a), of_b = names_in(b);
-    return !of_a.empty() && !of_b.empty() && std::ranges::find_first_of(of_a, of_b) == of_a.end();
-}
-
 // A loopback address is another server on each machine, and machines may share a bucket.
 std::string qualified_address(const std::string& address) {
     if (!address.starts_with("127.") && !address.starts_with("localhost:") && !address.starts_with("[::1]:"))
@@ -81,8 +70,10 @@ changes::SystemId system_in(const Manifest& manifest) {
         else if (!entry.starts_with(sentinel_entry))
             id.servers.insert(comparable_address(entry));
     }
-    for (const SentinelEntry& sentinel : sentinels_in(manifest))
+    for (const SentinelEntry& sentinel : sentinels_in(manifest)) {
         id.sentinels.insert(comparable_address(sentinel.address));
+        if (!sentinel.master_name.empty()) id.master_name = sentinel.master_name;
+    }
     for (const std::string& sentinel : id.sentinels) id.servers.erase(sentinel);
     return id;
 }
@@ -127,9 +118,7 @@ bool is_of_earlier_installation(const Manifest& backup, const Context& context, 
 
 Origin compare_origin(const Manifest& a, const Manifest& b) {
     const changes::SystemId of_a = system_in(a);
-    changes::SystemId of_b = system_in(b);
-    // Masters that share their Sentinels may have been given the same --instance.
-    if (have_different_master_names(a, b)) of_b.sentinels.clear();
+    const changes::SystemId of_b = system_in(b);
     if (!changes::same_system(of_a, of_b)) return Origin::other;
     const bool same_process = !a.run_id.empty() && a.run_id == b.run_id;
     if (a.instance == b.instance) {

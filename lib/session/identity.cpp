@@ -36,8 +36,8 @@ bool matches_named_hosts(const Globals& globals, const changes::Plan& plan) {
     // A change that began with --host is named after that address, and may belong to any master of its Sentinels.
     const auto named_host = net::parse_host_port(plan.instance, 6379);
     const bool is_named_by_host = named_host && system.servers.contains(changes::server_key(*named_host));
-    const bool may_be_that_master =
-        is_named_by_host || globals.master_name.empty() || globals.master_name == plan.instance;
+    const bool is_named = globals.master_name == plan.instance || globals.instance == plan.instance;
+    const bool may_be_that_master = is_named_by_host || is_named || globals.master_name.empty();
     const auto is_member = [&](const net::HostPort& address) {
         const std::string key = changes::server_key(address);
         return system.servers.contains(key) || (may_be_that_master && system.sentinels.contains(key));

@@ -97,6 +97,20 @@ class SharedSentinels(Changing):
         self.assertEqual(self.change("resume", *self.flags(CACHE), "--yes").operation, killed.operation)
         self.assertTrue(is_master(self.cache[1]))
 
+    def test_equal_instance_names_do_not_mix_the_journals(self):
+        first, second = ([*self.flags(name), "--instance", "same", "--yes"] for name in (CACHE, NAME))
+        killed = self.change("failover", *first, code=None, env=dying.at_intent("hand-over", "die", die_whole=1))
+        self.assertEqual(killed.code, dying.KILLED, killed)
+
+        refused = self.start("resume", *second).finish()
+        self.assertEqual(refused.code, 6, refused)
+        self.assertIn("OTHER_SYSTEM", refused.out)
+        self.change("failover", *second)
+        self.assertFalse(is_master(self.instance.master))
+
+        self.assertEqual(self.change("resume", *first).operation, killed.operation)
+        self.assertTrue(is_master(self.cache[1]))
+
     def test_a_failover_that_began_with_hosts_is_resumed_by_the_masters_name(self):
         killed = self.change("failover", "--yes", nodes=self.cache, code=None, env=dying.at_intent("hand-over", "die", die_whole=1))
         self.assertEqual(killed.code, dying.KILLED, killed)

@@ -34,6 +34,11 @@ bool has_only_a_name(const SystemId& id) {
     return id.servers.empty() && id.sentinels.empty();
 }
 
+// An instance is named after its master unless the user chose another name.
+const std::string& master_name_of(const SystemId& id) {
+    return id.master_name.empty() ? id.instance : id.master_name;
+}
+
 // kubeadm and k3s give the context of every cluster the same name, so that name counts only for older journals.
 bool same_cluster(const SystemId& a, const SystemId& b) {
     if (share_a_key(a.run_ids, b.run_ids)) return true;
@@ -69,6 +74,8 @@ SystemId system_of(const InstanceState& state) {
     SystemId id{"", state.ns, state.name, keys_of(state.nodes), keys_of(state.sentinels)};
     for (const NodeState& node : state.nodes)
         if (node.view && !node.view->run_id.empty()) id.run_ids.insert(node.view->run_id);
+    for (const SentinelState& sentinel : state.sentinels)
+        if (sentinel.master) id.master_name = sentinel.master->name;
     return id;
 }
 
@@ -79,7 +86,8 @@ bool same_system(const SystemId& a, const SystemId& b) {
     if (has_only_a_name(a) || has_only_a_name(b)) return same_name;
     // Sentinels that monitor nothing, as after a migration, have no master's name to compare.
     const bool only_sentinels = a.servers.empty() || b.servers.empty();
-    return share_a_key(a.sentinels, b.sentinels) && (same_name || only_sentinels);
+    const bool same_master = same_name && master_name_of(a) == master_name_of(b);
+    return share_a_key(a.sentinels, b.sentinels) && (same_master || only_sentinels);
 }
 
 }  // namespace redisctl::changes

@@ -18,9 +18,10 @@ namespace redisctl::changes {
 struct SystemId {
     std::string context, ns, instance;
     std::set<std::string> servers;         // names, and "host:port" of each address
-    std::set<std::string> sentinels = {};  // they can monitor several masters, so they count only with `instance`
+    std::set<std::string> sentinels = {};  // they can monitor several masters, so they count only with the names
     std::set<std::string> run_ids = {};
     std::vector<std::string> identity = {};  // as Plan::identity
+    std::string master_name = {};            // in the Sentinels; journals do not record it
 };
 
 SystemId system_of(const Plan& plan);

@@ -66,11 +66,18 @@ Hint check_of_all_sentinels(const Plan& plan) {
     return hint;
 }
 
-// The journals that `plan` closes: those that its command has named, and the replaceable ones.
-std::vector<Recorded> superseded_by(const Environment& environment, const Plan& plan, std::vector<Recorded> named) {
+SystemId system_to_change(const Plan& plan, const InstanceState& state) {
+    SystemId system = system_of(plan);
+    system.master_name = system_of(state).master_name;
+    return system;
+}
+
+// The journals that a change of `system` closes: those that its command has named, and the replaceable ones.
+std::vector<Recorded> superseded_in(const Environment& environment, const SystemId& system,
+                                    std::vector<Recorded> named) {
     for (Recorded& open : read_open_journals(environment)) {
         const bool is_named = std::ranges::count(named, open.operation, &Recorded::operation) > 0;
-        if (!is_named && is_replaceable(open) && concerns(open, system_of(plan))) named.push_back(std::move(open));
+        if (!is_named && is_replaceable(open) && concerns(open, system)) named.push_back(std::move(open));
     }
     return named;
 }
@@ -214,7 +221,7 @@ Result<void> Change::confirm(const Plan& plan, const Proposal& proposal) {
         std::set<std::string> ignored;
         for (const Recorded& one : proposal.supersedes) ignored.insert(one.operation);
         if (parent_ != nullptr) ignored.insert(parent_->operation());
-        TRY(none_unfinished(context_.environment(), system_of(plan), ignored));
+        TRY(none_unfinished(context_.environment(), system_to_change(plan, state_), ignored));
     }
     return observer_.agree(plan.instance, proposal.consent);
 }
@@ -223,8 +230,9 @@ Result<void> Change::confirm(const Plan& plan, const Proposal& proposal) {
 Result<void> Change::acquire(const Plan& plan, const Proposal& proposal, bool has_tasks, Held& held) {
     const Environment& environment = context_.environment();
     std::set<std::string> taken_over;
+    const SystemId system = system_to_change(plan, state_);
     const std::vector<Recorded> superseded =
-        resumed_ || has_tasks ? proposal.supersedes : superseded_by(environment, plan, proposal.supersedes);
+        resumed_ || has_tasks ? proposal.supersedes : superseded_in(environment, system, proposal.supersedes);
     for (const Recorded& one : superseded) {
         Result<Journal> journal = Journal::reopen(environment, one.path, one.operation);
         if (!journal && journal.error().reason != ended_meanwhile) return fail(std::move(journal).error());
