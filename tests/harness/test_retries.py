@@ -1,4 +1,5 @@
 """The runner retries a failed set-up or a timeout once and names it. It retries nothing else, and expects only the marked failures."""
+import signal
 import subprocess
 import sys
 import tempfile
@@ -38,6 +39,24 @@ class Retries(unittest.TestCase):
         body = textwrap.indent(statements, " " * 8)
         decorator = "@classmethod\n" if method.endswith("Class") else ""
         return self.run_sample(f"def test_it(self): pass\n{decorator}def {method}(self):\n    if first_time():\n{body}\n")
+
+    def test_a_second_ctrl_c_leaves_no_worker_running(self):
+        code, stopped, output = self.run_sample("""
+            def test_a(self):
+                import signal, time
+                def stop(*_):
+                    first_time()
+                    os.kill(runner, signal.SIGINT)
+                    os._exit(1)
+                runner = os.getppid()
+                signal.signal(signal.SIGTERM, stop)
+                Path(f"{os.getpid()}.started").touch()
+                if len(list(Path().glob("*.started"))) == 2:
+                    os.kill(runner, signal.SIGINT)
+                time.sleep(60)
+            test_b = test_a
+            """)
+        self.assertEqual((code, stopped), (-signal.SIGINT, 2), output)
 
     def test_a_result_is_never_retried(self):
         for method, statements in [

@@ -22,6 +22,7 @@ from scheduler import Job, Outcome
 SKIPPED = 125  # the exit code if no test could run on this machine
 # A shorter job is not worth a line in tiers/durations.txt.
 LONG_JOB_SECONDS = 10
+STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 
 def report(outcome: Outcome, progress: str) -> None:
@@ -90,14 +91,15 @@ def cluster_for(jobs: list[Job]) -> Iterator[Result | None]:
 
 
 def exit_once(received: int, _frame: object) -> None:
-    """Raises SystemExit, so that the queue stops its workers and the cluster. Later signals, as from the exit trap of tests/all, are ignored."""
-    for number in (signal.SIGTERM, signal.SIGHUP):
+    """Raises an exception, so that the queue stops its workers and the cluster. Later signals, as from the exit trap of tests/all, are ignored."""
+    for number in STOP_SIGNALS:
         signal.signal(number, lambda *_: None)
-    sys.exit(128 + received)
+    # A shell script stops at Ctrl-C only if its child dies of the signal, as Python does after a KeyboardInterrupt.
+    raise KeyboardInterrupt if received == signal.SIGINT else SystemExit(128 + received)
 
 
 def run_jobs(jobs: list[Job]) -> list[Result]:
-    for number in (signal.SIGTERM, signal.SIGHUP):
+    for number in STOP_SIGNALS:
         signal.signal(number, exit_once)
     in_cluster = [job for job in jobs if job.name.startswith("cluster/")]
     with cluster_for(in_cluster) as obstacle:
