@@ -147,11 +147,17 @@ def all_combinations() -> list[Combination]:
 
 
 def sample(size: int, seed: int) -> list[Combination]:
-    """Takes the setups in turn and prefers the faults taken least. The first of each setup is at its commit, where most can go wrong."""
-    generator, chosen = random.Random(seed), []
+    """Takes the setups in turn and prefers the faults taken least. The first of each setup is at its commit, where most can go wrong.
+
+    Whether a switch sends some commands depends on a race with the Sentinels. Each combination therefore draws its own rank, which the others do not affect.
+    """
+    chosen: list[Combination] = []
+
+    def rank(combination: Combination) -> tuple[int, float]:
+        return sum(taken.fault == combination.fault for taken in chosen), random.Random(f"{seed}/{combination}").random()
+
     for turn, rehearsal in zip(range(size), itertools.cycle(rehearse_all())):
         points = [point for point in rehearsal.reached if turn >= len(SETUPS) or point.step == rehearsal.commit]
         candidates = [each for each in rehearsal.combinations(points) if each not in chosen]
-        generator.shuffle(candidates)
-        chosen.append(min(candidates, key=lambda each: sum(taken.fault == each.fault for taken in chosen)))
+        chosen.append(min(candidates, key=rank))
     return chosen
