@@ -12,6 +12,8 @@ from world.make_targets import TARGET, Away, make, words_of
 from world.program import redisctl, start
 from world.switching import change_of
 
+import speed
+
 
 def in_pod(pod: str, *command, stdin: bytes = None) -> bytes:
     words = ["kubectl", "--kubeconfig", KUBECONFIG, "exec", "-i", "-n", systems.SWITCHED.namespace, pod, "--", *command]
@@ -95,15 +97,25 @@ class Running(Away):
         self.fill(8)
         self.redis.ask("my-redis-0", "CONFIG", "SET", "rdb-key-save-delay", 250_000)
         self.addCleanup(self.redis.ask, "my-redis-0", "CONFIG", "SET", "rdb-key-save-delay", 0)
-        for waits, begin in (True, lambda: subprocess.Popen(words_of("save"), stdout=subprocess.DEVNULL)), (False, lambda: start("bgsave", "my-redis-0", "--wait", *TARGET)):
-            with self.subTest(waits=waits), begin() as running:
-                longest = 0.0
+
+        def longest_ping(running) -> float:
+            longest = 0.0
+            with running:
                 while running.poll() is None:
                     since = time.monotonic()
                     self.redis.ask("my-redis-0", "PING")
                     longest = max(longest, time.monotonic() - since)
                     time.sleep(0.02)
-                self.assertEqual((running.returncode, longest > 1), (0, waits))
+            self.assertEqual(running.returncode, 0)
+            return longest
+
+        def calls() -> list[str]:
+            return [self.redis.field("my-redis-0", "commandstats", f"cmdstat_{command}") for command in ("save", "bgsave")]
+
+        self.assertGreater(longest_ping(subprocess.Popen(words_of("save"), stdout=subprocess.DEVNULL)), 1)
+        before = calls()
+        speed.at_most(longest_ping(start("bgsave", "my-redis-0", "--wait", *TARGET)), 1, "PING during bgsave")
+        self.assertEqual([old != new for old, new in zip(before, calls(), strict=True)], [False, True], "only BGSAVE lets clients go on")
 
     def test_bgsave_that_fails(self):
         """The old one says that it has started, and nobody hears of the rest."""
