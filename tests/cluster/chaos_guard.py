@@ -63,26 +63,17 @@ class GuardInTrouble(Chart):
 
     def frozen(self) -> None:
         self.addCleanup(self.redis.freeze(self.master))
-        self.let_replicas_notice()
+        self.let_replicas_notice(self.master)
 
     def cut_off(self) -> None:
         self.in_network_of(self.master, "ip", "link", "set", "eth0", "down")
-        self.let_replicas_notice()
+        self.let_replicas_notice(self.master)
 
     def restarted_master(self) -> None:
         self.redis.delete(self.master)
 
     def restarted_replica(self) -> None:
         self.redis.restart(self.dice.choice([pod for pod in PODS if pod != self.master]))
-
-    def let_replicas_notice(self) -> None:
-        """Within 2 seconds instead of 60."""
-        replicas = [pod for pod in PODS if pod != self.master]
-        for pod in replicas:
-            self.redis.ask(pod, "CONFIG", "SET", "repl-timeout", "2")
-        for pod in replicas:
-            eventually(f"{pod} has noticed", lambda pod=pod: self.redis.field(pod, "replication", "master_link_status") == "down", 20)
-            self.redis.ask(pod, "CONFIG", "SET", "repl-timeout", "60")
 
     def kill_guard(self, after: float) -> None:
         """At any moment of what it does. The next one has its journals, or the Lease alone."""

@@ -158,13 +158,6 @@ class GuardThatFailsOver(Chart):
         guard.until_event("watch", "started", seconds=60)
         return guard
 
-    def let_replicas_notice(self) -> None:
-        """A master that hangs: within 2 seconds instead of 60."""
-        for pod in PODS[1:]:
-            self.redis.ask(pod, "CONFIG", "SET", "repl-timeout", "2")
-            eventually(f"{pod} has noticed", lambda: self.redis.field(pod, "replication", "master_link_status") == "down", 20)
-            self.redis.ask(pod, "CONFIG", "SET", "repl-timeout", "60")
-
     def check_replaced(self) -> None:
         """One master, which has every write but at most the one that was on its way, and what returned follows it."""
         eventually("one master, not the old one", lambda: (roles := self.redis.roles())["my-redis-0"] in PODS[1:] and roles == self.redis.settled(roles["my-redis-0"]), 90)

@@ -15,13 +15,6 @@ class Emergency(Chart):
         self.addCleanup(lambda: os.path.exists(f"/proc/{process}") and os.kill(process, signal.SIGCONT))
         return process
 
-    def let_replicas_notice(self) -> None:
-        """Within 2 seconds instead of 60."""
-        for pod in PODS[1:]:
-            self.redis.ask(pod, "CONFIG", "SET", "repl-timeout", "2")
-            eventually(f"{pod} has noticed", lambda: self.redis.field(pod, "replication", "master_link_status") == "down", 20)
-            self.redis.ask(pod, "CONFIG", "SET", "repl-timeout", "60")
-
     def test_a_frozen_master_is_replaced_and_comes_back_as_a_second_one(self):
         """What it acknowledged after its last byte left it is not known, and that is said. It thaws with writes of its own: they are kept for a human."""
         self.addCleanup(lambda: self.redis.restart("my-redis-0"))

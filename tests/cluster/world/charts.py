@@ -92,6 +92,13 @@ class Chart(Switching):
     def begin(self, command: str, *arguments, **how):
         return self.enterContext(self.redis.begin(command, *arguments, XDG_STATE_HOME=self.state, **how))
 
+    def let_replicas_notice(self, master: str = PODS[0]) -> None:
+        """Makes the replicas drop their links to a frozen master within 2 seconds instead of 60."""
+        for pod in (each for each in PODS if each != master):
+            self.redis.ask(pod, "CONFIG", "SET", "repl-timeout", "2")
+            eventually(f"{pod} has noticed", lambda pod=pod: self.redis.field(pod, "replication", "master_link_status") == "down", 20)
+            self.redis.ask(pod, "CONFIG", "SET", "repl-timeout", "60")
+
     def check_state(self, master: str, roles: dict = None) -> None:
         """The servers, both Services and the lock: nothing borrowed is left."""
         self.assertEqual(self.redis.roles(), roles or self.redis.settled(master))
