@@ -1,14 +1,13 @@
 """Bitnami's chart with Sentinel in each pod, with and without the isMaster Service: recognised, its label put right, its master moved by both engines, killed,
 and healed when somebody made a second one."""
 import json
-import socket
 import time
 
 from world import looking, systems
 from world.charts import Switching
 from world.kubectl import eventually, kubectl, pods
 from world.program import redisctl
-from world.switching import Client, Switched
+from world.switching import Switched
 
 NODES = [f"bee-redis-node-{i}" for i in range(3)]
 SERVICE, KEY = "bee-redis-master", "isMaster"
@@ -107,7 +106,7 @@ class IsMaster(Switching):
         """Somebody promoted one by hand, called it so, and it took a write: clients of the Service met both in turn."""
         master = self.master()
         other = next(name for name in NODES if name != master)
-        self.redis.ask(other, "REPLICAOF", "NO", "ONE")
+        self.promote_by_hand(other, [self.redis.ip(name) for name in NODES], systems.PASSWORD)
         self.redis.ask(other, "SET", "mine", "1")
         self.label(master, other)
         looking.told(self, self.redis)
@@ -174,22 +173,11 @@ class Nodes(Switching):
             written = writer.stop(f"{self.redis.ip(target)}:6379")
         self.assertEqual((written.lost, written.acked > 500), (0, True), written)
 
-    def set_in_sentinels(self, *words: str) -> None:
-        for name in self.names:
-            with Client(socket.create_connection((self.redis.ip(name), 26379), 5)) as sentinel:
-                sentinel.command("AUTH", systems.PASSWORD)
-                sentinel.command("SENTINEL", "SET", "mymaster", *words)
-
     def test_two_masters(self):
         """Somebody promoted one by hand, and it took a write."""
         master = self.master()
         other = next(name for name in self.names if name != master)
-        self.redis.ask(other, "REPLICAOF", "NO", "ONE")
-        # The Sentinels would demote it after 8 s, which a busy machine needs for the commands below. They demote by REPLICAOF or SLAVEOF, so make them
-        # send a command that does not exist.
-        for command in ("SLAVEOF", "REPLICAOF"):
-            self.set_in_sentinels("rename-command", command, "NO-SUCH-COMMAND")
-            self.addCleanup(self.set_in_sentinels, "rename-command", command, command)
+        self.promote_by_hand(other, [self.redis.ip(name) for name in self.names], systems.PASSWORD)
         self.redis.ask(other, "SET", "mine", "1")
         looking.told(self, self.redis)
         healed = self.change("heal", "--apply", "--keep", master, "--confirm", "ant")

@@ -82,7 +82,7 @@ class Master(Trouble):
         """Somebody promoted one by hand, and it took a write: demoted before the Sentinels do it, and the write saved."""
         master = self.master()
         other = next(name for name in MEMBERS if name != master)
-        self.redis.ask(other, "REPLICAOF", "NO", "ONE")
+        self.promote_by_hand(other, list(self.sentinels().values()))
         self.redis.ask(other, "SET", "mine", "1")
         looking.told(self, self.redis)
         self.assertIn("SPLIT_BRAIN", self.codes())

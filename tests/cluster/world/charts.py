@@ -1,11 +1,12 @@
 """The charts whose masters are moved: one system of each for all modules that do so, and what they all check."""
 import functools
 import math
+import socket
 
 from . import systems
 from .kubectl import eventually
 from .program import AskingCluster
-from .switching import POD_NAME, Switched, state_folder
+from .switching import POD_NAME, Client, Switched, state_folder
 
 # The chart that gives out roles by ordinal at every start.
 PODS = ["my-redis-0", "my-redis-1", "my-redis-2"]
@@ -41,6 +42,23 @@ class Switching(AskingCluster):
 
     def setUp(self):
         self.state = state_folder("switching")
+
+    def promote_by_hand(self, pod: str, sentinel_ips: list[str], password: str | None = None) -> None:
+        """Makes a second master, which the Sentinels cannot demote until the test ends.
+
+        They would do so 8 s after they first saw the pod as a master, which may have been in an earlier test (redis src/sentinel.c).
+        """
+        def rename(command: str, name: str) -> None:
+            for ip in sentinel_ips:
+                with Client(socket.create_connection((ip, 26379), 5)) as sentinel:
+                    if password:
+                        sentinel.command("AUTH", password)
+                    sentinel.command("SENTINEL", "SET", "mymaster", "rename-command", command, name)
+
+        for command in ("SLAVEOF", "REPLICAOF"):
+            rename(command, "NO-SUCH-COMMAND")
+            self.addCleanup(rename, command, command)
+        self.redis.ask(pod, "REPLICAOF", "NO", "ONE")
 
     def check_result(self, change, code: int, outcome: str, changed: bool) -> None:
         self.assertEqual((change.code, change.result["exitCode"], change.result["outcome"], change.result["changed"]), (code, code, outcome, changed), change)
