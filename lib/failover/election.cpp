@@ -52,6 +52,12 @@ class Sentinels {
         for (size_t n = 0; n < state_.nodes.size(); n++) {
             const std::string& node = state_.nodes[n].name;
             if (node == state_.masters.current || book_.first_of(n) != n) continue;
+            if (!polls(i, n)) result.unpolled.insert(node);
+            std::optional<Remembered> fresh = candidate_after_poll(i, n);
+            if (fresh && (!fresh_best || before(*fresh, *fresh_best))) {
+                fresh_best = std::move(fresh);
+                result.fresh_choice = node;
+            }
             const Remembered* known = line_of(i, n);
             std::string why = known == nullptr ? "it has not discovered this replica" : why_not_promoted(i, n, *known);
             if (!why.empty()) {
@@ -61,10 +67,6 @@ class Sentinels {
             if (best == nullptr || before(*known, *best)) {
                 best = known;
                 result.choice = node;
-            }
-            if (Remembered fresh = asked_anew(*known, n); !fresh_best || before(fresh, *fresh_best)) {
-                fresh_best = std::move(fresh);
-                result.fresh_choice = node;
             }
         }
         if (!result.obstacle.empty()) {
@@ -111,14 +113,33 @@ class Sentinels {
         return why.empty() ? why_refuses_sentinels(state_.nodes[node]) : why;
     }
 
-    // What it will remember when the node tells it what it told us.
-    Remembered asked_anew(Remembered known, size_t node) const {
-        if (const Result<redis::NodeView>& view = state_.nodes[node].view) {
-            known.id = view->run_id;
-            known.offset = view->applied_offset;
-            known.priority = view->priority;
+    bool has_hidden_replicas(size_t sentinel) const {
+        const model::SentinelDetails& details = *state_.sentinels[sentinel].details;
+        return model::has_hidden_replicas(details.master, details.replicas);
+    }
+
+    bool polls(size_t sentinel, size_t node) const {
+        const Remembered* known = line_of(sentinel, node);
+        if (known == nullptr) return has_hidden_replicas(sentinel);
+        return !has_flag(known->flags, "s_down") && !has_flag(known->flags, "disconnected");
+    }
+
+    // The Sentinel's record of the node after its next poll; nullopt if the node cannot be eligible then. What the node
+    // itself reports decides, because one poll clears an old priority of 0, a stale INFO or a lost connection.
+    std::optional<Remembered> candidate_after_poll(size_t sentinel, size_t node) const {
+        const Remembered* known = line_of(sentinel, node);
+        const auto& view = state_.nodes[node].view;
+        if (!view) {
+            if (known == nullptr || !why_not_promoted(sentinel, node, *known).empty()) return std::nullopt;
+            return *known;
         }
-        return known;
+        const bool is_discovered = known != nullptr || has_hidden_replicas(sentinel);
+        if (!is_discovered || view->priority == 0) return std::nullopt;
+        Remembered record;
+        record.id = view->run_id;
+        record.offset = view->applied_offset;
+        record.priority = view->priority;
+        return record;
     }
 
     static bool before(const Remembered& a, const Remembered& b) {

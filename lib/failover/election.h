@@ -7,6 +7,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -17,8 +18,9 @@ struct Election {
     std::string sentinel;
     std::string obstacle;                            // why it promotes nobody, even when it is told to; empty: it can
     std::map<std::string, std::string> passed_over;  // by node: why not this one, in words; those it could are not here
-    std::string choice;        // whom it would promote by what it remembers; empty: nobody
-    std::string fresh_choice;  // whom, if it has asked them all once more by then, as it may have
+    std::string choice;                              // whom it would promote by what it remembers; empty: nobody
+    std::string fresh_choice;        // the same after its next poll, which can also make a passed-over replica eligible
+    std::set<std::string> unpolled;  // nodes whose new replica-priority it would not read
 
     bool could_promote(const std::string& node) const { return obstacle.empty() && !passed_over.contains(node); }
 };

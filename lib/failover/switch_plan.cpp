@@ -110,11 +110,20 @@ bool may_set_priorities(const InstanceState& state) {
     });
 }
 
-bool may_promote_another(const Outlook& sentinels, const std::string& leader, const std::string& target) {
-    const auto election = std::ranges::find(sentinels.elections, leader, &Election::sentinel);
-    if (election == sentinels.elections.end()) return false;
+bool may_promote_another(const Outlook& sentinels, const Election& leader, const std::string& target) {
     const bool may_start_own_failover = sentinels.quorum && sentinels.restless;
-    return election->choice != target || election->fresh_choice != target || may_start_own_failover;
+    return leader.choice != target || leader.fresh_choice != target || may_start_own_failover;
+}
+
+// Whether the leader would soon read a temporary priority from each of the other replicas.
+bool reads_priorities(const InstanceState& state, const Outlook& sentinels, const Election& leader,
+                      const std::vector<SwitchNode>& others) {
+    // Until a hung master is marked as down, Sentinels read new priorities only every 10 s.
+    const NodeState* master = state.node(state.masters.current);
+    const bool is_hung = master != nullptr && !master->view && master->view.error().code == ErrorCode::timeout;
+    if (is_hung && !sentinels.restless) return false;
+    return std::ranges::none_of(
+        others, [&](const SwitchNode& other) { return other.priority != 0 && leader.unpolled.contains(other.name); });
 }
 
 Plan plan_for_failed_master(const InstanceState& state, const SwitchRequest& request, const std::string& target) {
@@ -128,12 +137,12 @@ Plan plan_for_failed_master(const InstanceState& state, const SwitchRequest& req
     const Outlook sentinels = outlook(state);
     SentinelWatch& watch = *input.watch;
     watch.leader = promoter_of(sentinels, target);
-    watch.keep_others_out = may_promote_another(sentinels, watch.leader, target);
-    // Until a hung master is marked as down, Sentinels read new priorities only every 10 s.
-    const NodeState* master = state.node(state.masters.current);
-    const bool is_hung = master != nullptr && !master->view && master->view.error().code == ErrorCode::timeout;
-    const bool polls_slowly = is_hung && !sentinels.restless;
-    if (watch.keep_others_out && (polls_slowly || !may_set_priorities(state))) watch.leader.clear();
+    const auto leader = std::ranges::find(sentinels.elections, watch.leader, &Election::sentinel);
+    watch.keep_others_out = leader != sentinels.elections.end() && may_promote_another(sentinels, *leader, target);
+    if (watch.keep_others_out) {
+        const bool can_steer = may_set_priorities(state) && reads_priorities(state, sentinels, *leader, input.others);
+        if (!can_steer) watch.leader.clear();
+    }
     if (!watch.leader.empty()) {
         input.notes.push_back(sentinels.idle + "; the failover starts now");
         return plan_emergency_by_sentinel(input, request.options);
@@ -159,10 +168,12 @@ void add_alternatives(const InstanceState& state, const SwitchRequest& request, 
         SwitchInput input = requested_input(state, request, other);
         if (!input.watch) continue;
         input.watch->leader = by_sentinel->sentinel;
-        if (plan.mode == Mode::emergency)
+        if (plan.mode == Mode::emergency) {
             alternatives.push_back(plan_emergency_by_sentinel(input, request.options));
-        else
+            save_newer_replicas(state, request.file_prefix, alternatives.back());
+        } else {
             alternatives.push_back(plan_with_engine(plan.engine, input, request.options));
+        }
         alternatives.back().context = request.kube_context;
     }
     add_other_choices(plan, std::move(alternatives), request.options.promote, request.file_prefix);

@@ -8,7 +8,7 @@ import dying
 import speed
 from changing import is_master
 from instance import known
-from servers import eventually
+from servers import Server, eventually
 from watched import NAME, SHORTEST_DOWN_AFTER, Watched
 
 UNKNOWN = "the old master is unreachable, so it is unknown which of its last writes never reached a replica"
@@ -31,6 +31,14 @@ class Dead(Watched):
             self.assert_sentinels_name(master)
             time.sleep(0.5)
         self.assert_one_master(nodes, master)
+
+    def set_priority(self, replica, priority: int) -> None:
+        def lists_it(sentinel) -> bool:
+            return any((one["name"], one["slave-priority"]) == (replica.address, str(priority)) for one in known(sentinel, "REPLICAS"))
+
+        replica.command("CONFIG", "SET", "replica-priority", priority)
+        self.remember(replica)
+        eventually("the Sentinels have read the priority", lambda: all(map(lists_it, self.sentinels)))
 
     def check(self, plan: dict, name: str, node: str = "") -> dict:
         return next(check for check in plan["checks"] if check["name"] == name and (check["node"] or "") == node)
@@ -172,6 +180,63 @@ class TheyDoNotAct(Dead):
         self.assert_unknown_loss(change)
 
 
+class OutdatedRecords(Dead):
+    """--promote holds although the Sentinels' list of replicas does not show their next choice."""
+
+    def test_a_priority_that_was_just_restored(self):
+        nodes = self.written()
+        rival, target = nodes[1:]
+        self.set_priority(rival, 0)
+        self.kill(nodes)
+        self.suspend_polls()
+        rival.command("CONFIG", "SET", "replica-priority", 10)
+        self.remember(rival)
+        running = self.start("failover", "--accept-data-loss", "--confirm", nodes[0].address, "--promote", target.address, nodes=nodes,
+                             env=dying.at_intent("sentinel-failover")).until_stopped()
+        self.resume_polls()
+        self.finished(running.go_on())
+        self.assert_one_master(nodes[1:], target)
+
+    def test_a_replica_that_is_not_announced(self):
+        nodes = self.written()
+        rival, target = nodes[1:]
+        self.set_priority(rival, 10)
+        rival.command("CONFIG", "SET", "replica-announced", "no")
+        self.remember(rival)
+        eventually("the Sentinels hide it", lambda: all(len(known(sentinel, "REPLICAS")) == 1 for sentinel in self.sentinels))
+        self.kill(nodes)
+        self.emergency(nodes, "--promote", target.address)
+        self.assert_one_master(nodes[1:], target)
+
+    def test_a_replica_that_attached_too_late_to_be_discovered(self):
+        nodes = self.written()
+        rival, target = nodes[1:]
+        self.set_priority(rival, 10)
+        self.suspend_polls()
+        nodes.append(self.enterContext(Server(replica_of=nodes[0])).wait_linked())
+        self.remember(nodes[-1])
+        self.kill(nodes)
+        self.resume_polls()
+        self.emergency(nodes, "--promote", target.address)
+        self.assert_one_master(nodes[1:], target)
+
+    def suspend_polls(self) -> None:
+        """The Sentinels send an invalid command in place of INFO, and so keep their records."""
+        for sentinel in self.sentinels:
+            sentinel.command("SENTINEL", "SET", NAME, "rename-command", "INFO", "ECHO")
+
+    def resume_polls(self) -> None:
+        resumed = time.monotonic()
+        for sentinel in self.sentinels:
+            sentinel.command("SENTINEL", "SET", NAME, "rename-command", "INFO", "INFO")
+
+        def has_polled(sentinel) -> bool:
+            elapsed_ms = (time.monotonic() - resumed) * 1000
+            return all(int(replica["info-refresh"]) < elapsed_ms for replica in known(sentinel, "REPLICAS"))
+
+        eventually("the Sentinels have polled the replicas", lambda: all(map(has_polled, self.sentinels)))
+
+
 class TheyCannot(Dead):
     def test_row_38_tilt(self):
         """All are in tilt: for half a minute they do nothing, also when they are told. It is done by hand and they are told whom to watch."""
@@ -255,6 +320,15 @@ class LostRole(Dead):
         self.assertEqual(aborted.result["outcome"], "rolled-back", aborted)
         self.assert_old_master_was_saved(self.emergency(nodes, "--promote", nodes[2].address))
         self.assert_one_master([nodes[2], *nodes[:2]], nodes[2])
+
+    def test_it_is_saved_if_the_sentinel_promotes_another_replica(self):
+        nodes = self.restarted_from_its_aof()
+        self.set_priority(nodes[2], 10)
+        running = self.start("failover", "--accept-data-loss", "--confirm", nodes[0].address, nodes=nodes,
+                             env=dying.at_intent("sentinel-failover")).until_stopped()
+        self.set_priority(nodes[1], 1)
+        self.assert_old_master_was_saved(self.finished(running.go_on()))
+        self.assert_one_master([nodes[1], nodes[0], nodes[2]], nodes[1])
 
     def killed_before_the_promotion(self) -> list:
         nodes = self.restarted_from_its_aof()

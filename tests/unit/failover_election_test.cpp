@@ -74,6 +74,44 @@ TEST_CASE("What a Sentinel remembers is up to ten seconds old: asked anew it may
     CHECK(elections(world.state)[0].fresh_choice == second);
 }
 
+TEST_CASE("A replica that a Sentinel passes over can be its choice after the next poll") {
+    DeadMaster instance;
+    instance.view(second).priority = 10;
+    model::SentinelDetails& sentinel = instance.word(0);
+    bool is_polled = true;
+    SUBCASE("an old priority of 0") {
+        sentinel.replicas[0].priority = 0;
+    }
+    SUBCASE("a stale INFO") {
+        sentinel.replicas[0].info_age_ms = 60'000;
+    }
+    SUBCASE("a lost connection") {
+        sentinel.replicas[0].flags = "slave,disconnected";
+        is_polled = false;
+    }
+    SUBCASE("replica-announced no") {
+        sentinel.replicas.erase(sentinel.replicas.begin());
+        sentinel.master.known_replicas = 2;
+    }
+    const Election election = elections(instance.state)[0];
+    CHECK(election.choice == third);
+    CHECK(election.fresh_choice == second);
+    CHECK(election.unpolled.empty() == is_polled);
+}
+
+TEST_CASE("A poll does not make a replica eligible that has priority 0 or is undiscovered") {
+    DeadMaster instance;
+    SUBCASE("priority 0") {
+        instance.view(second).priority = 0;
+    }
+    SUBCASE("undiscovered") {
+        instance.view(second).priority = 10;
+        instance.word(0).replicas.erase(instance.word(0).replicas.begin());
+        instance.word(0).master.known_replicas = 1;
+    }
+    CHECK(elections(instance.state)[0].fresh_choice == third);
+}
+
 TEST_CASE("Why a Sentinel does not promote a replica") {
     struct Case {
         const char* why;
