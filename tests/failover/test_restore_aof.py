@@ -10,10 +10,10 @@ import time
 from pathlib import Path
 
 from datasets import fill
+from links import UP, Relay
 from program import REDISCTL, environment, redisctl
 from restoring import Restoring, debug
 from servers import Server, eventually
-from throttle import Throttle
 from versions import INSTALLED, program
 
 BASE, INCR = "appendonly.aof.1.base.rdb", "appendonly.aof.1.incr.aof"
@@ -419,14 +419,14 @@ class Stopped(Aof):
         """The RDB that was sent is gone, and another one of the same set has its keys in another order: there is no place to go on from."""
         item = self.saved(keys=4000)
         node, = self.system(*debug(INSTALLED), replicas=0)
-        with Throttle(node, rate=64 << 10) as way:
+        with Relay(node.address).throttle(64 << 10, UP) as way:
             running = self.start("restore aof", item["id"], "--dir", self.folder, "--work-dir", self.work, "--host", way.address, "--confirm", way.address)
             eventually("some of it is there", lambda: self.keys(node) > 500, every=0.005)
             running.send(signal.SIGINT)
             hint = self.finished(running, 9, "incomplete").result["errors"][0]["hint"]
             self.assert_nothing_left()
             self.assertIn(f"restore aof {item['id']} --work-dir {self.work} --merge ", hint)
-            way.rate = None
+            way.throttle(None)
             pasted = subprocess.run([REDISCTL, *shlex.split(hint)[1:]], cwd="/", env=environment(XDG_STATE_HOME=str(self.state)), capture_output=True, text=True, timeout=60)
         self.assertEqual(pasted.returncode, 0, pasted)
         self.assert_holds(node, self.digest)

@@ -2,10 +2,10 @@
 import os
 import signal
 
+from links import UP, Relay
 from program import redisctl
 from restoring import Restoring, debug
 from servers import eventually
-from throttle import Throttle
 from versions import INSTALLED
 
 
@@ -139,14 +139,18 @@ class InTheMiddle(Restoring):
         self.assert_says(change, "KEYS_MISSING", "does not have all", "evicted")
 
     def test_the_line_is_cut_once(self):
-        with Throttle(self.nodes[0], cut_after=4 << 20) as way:
-            change = self.finished(self.begin(at=way.address))
-            self.assertEqual((change.result["proof"]["reconnected"], way.cuts), (1, 1), change)
+        with Relay(self.nodes[0].address).throttle(4 << 20, UP) as way:
+            running = self.begin(at=way.address)
+            self.half_way()
+            way.reset()
+            way.throttle(None)
+            change = self.finished(running)
+            self.assertEqual(change.result["proof"]["reconnected"], 1, change)
         for node in self.nodes:
             self.assert_holds(node.wait_linked() if node.master else node)
 
     def test_ctrl_c(self):
-        with Throttle(self.nodes[0], rate=4 << 20) as way:
+        with Relay(self.nodes[0].address).throttle(4 << 20, UP) as way:
             running = self.begin(at=way.address)
             self.half_way()
             running.send(signal.SIGINT)
@@ -154,7 +158,7 @@ class InTheMiddle(Restoring):
         self.again()
 
     def test_it_is_killed(self):
-        with Throttle(self.nodes[0], rate=4 << 20) as way:
+        with Relay(self.nodes[0].address).throttle(4 << 20, UP) as way:
             running = self.begin(at=way.address)
             self.half_way()
             running.send(signal.SIGKILL)
@@ -163,7 +167,7 @@ class InTheMiddle(Restoring):
         self.again()
 
     def test_another_becomes_the_master(self):
-        with Throttle(self.nodes[0], rate=4 << 20) as way:
+        with Relay(self.nodes[0].address).throttle(4 << 20, UP) as way:
             running = self.begin(at=way.address)
             self.half_way()
             self.nodes[1].command("REPLICAOF", "NO", "ONE")
@@ -185,7 +189,7 @@ class InTheMiddle(Restoring):
         self.assert_holds(replica)
 
     def test_the_master_is_restarted(self):
-        with Throttle(self.nodes[0], rate=4 << 20) as way:
+        with Relay(self.nodes[0].address).throttle(4 << 20, UP) as way:
             running = self.begin(at=way.address)
             self.half_way()
             self.nodes[0].stop()

@@ -5,10 +5,10 @@ import signal
 import subprocess
 import time
 
+from links import UP, Relay
 from program import REDISCTL, environment, redisctl
 from restoring import Restoring, debug
 from servers import eventually
-from throttle import Throttle
 from versions import INSTALLED
 
 KEYS = 4000
@@ -22,7 +22,7 @@ class Stopped(Restoring):
 
     def stopped(self, how=signal.SIGINT, *arguments, keys: int = 1500, meanwhile=None, path=None):
         """A restore that came to so many keys and was ended so. What it said; the keys that were there by then."""
-        with Throttle(self.nodes[0], rate=2 << 20) as way:
+        with Relay(self.nodes[0].address).throttle(2 << 20, UP) as way:
             running = self.start("restore rdb", path or self.path, "--host", way.address, "--confirm", way.address, *arguments)
             eventually("some of it is there", lambda: self.keys(self.nodes[0]) > keys, every=0.005)
             # What is acknowledged by now stands in the journal a second later.
@@ -99,14 +99,14 @@ class GoesOn(Stopped):
         folder.mkdir()
         path = folder / "dump.rdb"
         shutil.copy(self.path, path)
-        with Throttle(self.nodes[0], rate=2 << 20) as way:
+        with Relay(self.nodes[0].address).throttle(2 << 20, UP) as way:
             running = self.start("restore rdb", path, "--host", way.address, "--confirm", way.address)
             eventually("some of it is there", lambda: self.keys(self.nodes[0]) > 500, every=0.005)
             running.send(signal.SIGINT)
             hint = self.finished(running, 9, "incomplete").result["errors"][0]["hint"]
             words = shlex.split(hint)
             self.assertEqual(words[3], str(path))
-            way.rate = None
+            way.throttle(None)
             pasted = subprocess.run([REDISCTL, *words[1:]], cwd="/", env=environment(XDG_STATE_HOME=str(self.state)), capture_output=True, text=True, timeout=60)
         self.assertEqual(pasted.returncode, 0, pasted)
         self.assert_all_there()
@@ -127,7 +127,7 @@ class GoesOn(Stopped):
 
     def test_a_broken_line(self):
         """Nobody is there any more for as long as it tries."""
-        with Throttle(self.nodes[0], rate=2 << 20) as way:
+        with Relay(self.nodes[0].address).throttle(2 << 20, UP) as way:
             running = self.start("restore rdb", self.path, "--host", way.address, "--confirm", way.address)
             eventually("some of it is there", lambda: self.keys(self.nodes[0]) > 500, every=0.005)
             way.__exit__()
@@ -259,7 +259,7 @@ class InNobodysWay(Stopped):
             self.assertIn(f"redisctl restore rdb {self.path} --resume", answer.err)
 
     def test_one_that_is_at_work(self):
-        with Throttle(self.nodes[0], rate=1 << 20) as way:
+        with Relay(self.nodes[0].address).throttle(1 << 20, UP) as way:
             running = self.start("restore rdb", self.path, "--host", way.address, "--confirm", way.address)
             eventually("some of it is there", lambda: self.keys(self.nodes[0]) > 100, every=0.005)
             change = self.resume(code=6, outcome="refused")

@@ -3,11 +3,11 @@ from pathlib import Path
 
 import dying
 from datasets import fill
+from links import Relay
 from program import redisctl
 from resp import ReplyError
 from restoring import Restoring
 from servers import eventually
-from throttle import Throttle
 from versions import INSTALLED, VERSIONS, program
 
 
@@ -106,16 +106,11 @@ for each in (INSTALLED, *VERSIONS):
     setattr(RoundTrip, "test_" + each.replace(".", "_").replace("-", "_"), lambda self, version=each: self.round_trip(version))
 
 
-class Rewriting(Throttle):
+class Rewriting(Relay):
     """Turns the string `future` into a value of type 99 on its way from the server, as a future version would send it."""
 
-    def pump(self, source, sink, counted: bool) -> None:
-        try:
-            while data := source.recv(1 << 20):
-                sink.sendall(data.replace(b"\x00\x06future", b"\x63\x06future"))
-        except OSError:
-            pass
-        self.close(source, sink)
+    def rewrite(self, data: bytes) -> bytes:
+        return data.replace(b"\x00\x06future", b"\x63\x06future")
 
 
 class Contents(Versions):
@@ -192,7 +187,7 @@ class Contents(Versions):
 
     def test_a_backup_that_nothing_can_read_is_no_success(self):
         source = self.server("rdbchecksum no", "repl-diskless-sync no")
-        with Rewriting(source) as proxy:
+        with Rewriting(source.address) as proxy:
             def back_up(kind: str):
                 return redisctl("backup", kind, "--host", proxy.address, "--dir", self.folder, "--retain", 1, "--json")
 

@@ -7,9 +7,9 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
+from links import DOWN, Relay
 from resp import Client, ReplyError
 from servers import Server, eventually
-from throttle import Throttle
 
 PASSWORD = "pa55-of-the-workload"
 # Waits this long are the server's doing, even on a busy machine.
@@ -23,20 +23,13 @@ class Experience:
     replies: int = 0
 
 
-class SlowLink(Throttle):
-    """Limits what the server sends, which is the replication stream."""
-
-    def pump(self, source: socket.socket, sink: socket.socket, counted: bool) -> None:
-        super().pump(source, sink, not counted)
-
-
 class LoadedSystem(contextlib.ExitStack):
     def start(self, options: tuple[str, ...], link_rate: int | None) -> None:
         self.ended, self.experience = threading.Event(), Experience()
         options = ("enable-debug-command yes", f"masterauth {PASSWORD}", *options)
         self.master = self.enter_context(Server(*options, password=PASSWORD))
         self.replica = self.enter_context(Server(*options, password=PASSWORD))
-        self.link = self.enter_context(SlowLink(self.master, rate=link_rate)) if link_rate else None
+        self.link = self.enter_context(Relay(self.master.address).throttle(link_rate, DOWN)) if link_rate else None
         self.replica.command("REPLICAOF", *(self.link or self.master).address.split(":"))
         eventually("the replica is linked", lambda: self.replica.info()["master_link_status"] == "up")
 

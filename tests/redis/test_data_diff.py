@@ -3,15 +3,14 @@ import base64
 import itertools
 import random
 import shlex
-import socket
 import threading
-import time
 import unittest
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 
 from asking import Asking, said
 from keyboard import Keyboard
+from links import DOWN, Relay
 from memory import measured
 from program import REDISCTL, environment
 from resp import Client, ReplyError
@@ -81,41 +80,6 @@ def writing(server: Server, *steps: Callable[[Client, int], object]) -> Iterator
         for thread in threads:
             thread.join()
     assert not failures, failures
-
-
-class SlowLink:
-    """A proxy for one replica. It passes the master's stream on in bursts, `delay` seconds apart, while `flowing` is set."""
-
-    def __init__(self, master: Server, delay: float):
-        self.master, self.delay, self.flowing = master, delay, threading.Event()
-        self.flowing.set()
-
-    def __enter__(self) -> "SlowLink":
-        self.listener = socket.create_server(("127.0.0.1", 0))
-        self.port = self.listener.getsockname()[1]
-        threading.Thread(target=self.serve, daemon=True).start()
-        return self
-
-    def serve(self) -> None:
-        with suppress(OSError):
-            while True:
-                client, _ = self.listener.accept()
-                master = socket.create_connection(("127.0.0.1", self.master.port))
-                threading.Thread(target=self.pump, args=(client, master, False), daemon=True).start()
-                threading.Thread(target=self.pump, args=(master, client, True), daemon=True).start()
-
-    def pump(self, source: socket.socket, sink: socket.socket, slow: bool) -> None:
-        with suppress(OSError), source:
-            while data := source.recv(1 << 24):
-                if slow:
-                    time.sleep(self.delay)
-                    self.flowing.wait()
-                sink.sendall(data)
-
-    def __exit__(self, *_) -> None:
-        self.flowing.set()
-        self.listener.shutdown(socket.SHUT_RDWR)
-        self.listener.close()
 
 
 class Diffing(Asking):
@@ -278,9 +242,10 @@ def toggle(client: Client, i: int) -> None:
 
 
 class LiveWrites(Diffing):
-    def lagging_pair(self, delay: float, version: str = INSTALLED) -> tuple[Server, Server, SlowLink]:
+    def lagging_pair(self, delay: float, version: str = INSTALLED) -> tuple[Server, Server, Relay]:
         master = self.server(version=version)
-        link = self.enterContext(SlowLink(master, delay))
+        link = self.enterContext(Relay(master.address))
+        link.delay(delay, DOWN)
         replica = self.server(WRITABLE, f"replicaof 127.0.0.1 {link.port}", version=version)
         eventually("the replica is linked", lambda: replica.info()["master_link_status"] == "up")
         return master, replica, link
@@ -312,7 +277,7 @@ class LiveWrites(Diffing):
 
     def test_a_replica_that_does_not_catch_up_is_unknown(self):
         master, replica, link = self.lagging_pair(0)
-        link.flowing.clear()
+        link.silence(DOWN)
         master.command("SET", "key", 1)
         item = self.diff(master, "--node", replica.address, "--wait", "300ms", code=7)
         self.assertEqual((item["result"], item["different"], item["error"]["code"]), ("unknown", 0, "REPLICA_BEHIND"))

@@ -9,9 +9,9 @@ from pathlib import Path
 
 from asking import PASSWORD, Asking
 from keyboard import Keyboard
+from links import UP, Relay
 from program import REDISCTL, environment
 from servers import Server, eventually
-from throttle import Throttle
 
 
 class RestoreAll(Asking):
@@ -139,13 +139,13 @@ class Stopped(Asking):
         environ = environment(XDG_STATE_HOME=self.enterContext(tempfile.TemporaryDirectory()))
         folder = self.enterContext(tempfile.TemporaryDirectory())
         server = self.enterContext(Server())
-        with server.client() as client, Throttle(server, rate=None) as way:
+        with server.client() as client, Relay(server.address) as way:
             for i in range(4000):
                 client.command("SET", f"key:{i}", i)
             saved = self.only(self.document("backup all", "Backup", "--host", way.address, "--dir", folder)["items"])["id"]
             client.command("FLUSHALL")
             client.command("CONFIG", "SET", "hz", "50")
-            way.rate = 64 << 10
+            way.throttle(64 << 10, UP)
             words = ["restore", "all", saved, "--dir", folder, "--host", way.address, "--confirm", way.address]
             running = subprocess.Popen([REDISCTL, *words], env=environ, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
             eventually("some of it is there", lambda: client.command("DBSIZE") > 500, every=0.005)
@@ -155,7 +155,7 @@ class Stopped(Asking):
             line, = re.findall(r"hint: +(redisctl restore all .*--resume.*)", said)
             there = client.command("DBSIZE")
             self.assertLess(there, 4000)
-            way.rate = None
+            way.throttle(None)
             on = subprocess.run([REDISCTL, *shlex.split(line)[1:]], cwd="/", env=environ, capture_output=True, text=True, timeout=60)
             self.assertEqual(on.returncode, 0, on)
             self.assertIn("no setting differs from the backup", on.stderr)

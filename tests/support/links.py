@@ -75,10 +75,11 @@ class Relay:
         for way in ways or (UP, DOWN):
             self.delays[way] = seconds
 
-    def throttle(self, bytes_per_second: float, *ways: str) -> None:
+    def throttle(self, bytes_per_second: float | None, *ways: str) -> "Relay":
         """None: as fast as it goes."""
         for way in ways or (UP, DOWN):
             self.rates[way] = bytes_per_second
+        return self
 
     def serve(self) -> None:
         while not self.ended:
@@ -135,7 +136,7 @@ class Relay:
                 data = pipe.source.recv(65536)
                 pipe.ended = not data
                 if data:
-                    pipe.pieces.append((now + self.delays[pipe.way], data))
+                    pipe.pieces.append((now + self.delays[pipe.way], self.rewrite(data)))
             if able.get(pipe.target, 0) & selectors.EVENT_WRITE and self.due(pipe) <= now:
                 due, data = pipe.pieces.pop(0)
                 rate = self.rates[pipe.way]
@@ -154,6 +155,10 @@ class Relay:
             return
         if pipe.ended and not pipe.pieces and not self.held[pipe.way]:
             self.drop([pipe])
+
+    def rewrite(self, data: bytes) -> bytes:
+        """A subclass can change what is passed on."""
+        return data
 
     def hear(self, pipe: Pipe, data: bytes) -> None:
         """For those who want to know what was passed on."""
