@@ -9,13 +9,15 @@ from unittest import mock
 import hints
 from program import REDISCTL
 
+BUILD = Path(os.environ.get("REDISCTL_BUILD") or REDISCTL.parent)
+
 
 class Hints(unittest.TestCase):
     def problems(self, output: str) -> tuple:
         with tempfile.TemporaryDirectory() as folder, mock.patch.dict(os.environ, REDISCTL_TEST_RESULTS=folder):
             hints.record(["status", "--host", "db:1"], 1, output)
             entries = {tuple(json.loads(line)) for line in Path(folder, hints.LOG).read_text().splitlines()}
-        return hints.problems(REDISCTL.parent, entries)
+        return hints.problems(BUILD, entries)
 
     def test_commands_are_found_in_text_and_json(self):
         text = "redisctl waits; then redisctl resume 1a --host db:1, or redisctl restore rdb 'a; b' --host db:1\n         redisctl explain NO_MASTER"

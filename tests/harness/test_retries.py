@@ -111,9 +111,14 @@ class Retries(unittest.TestCase):
         self.assertEqual(code, 1, output)
 
     def test_skips_are_named(self):
-        code, _, output = self.run_sample("def test_a(self): self.skipTest('no IPv6')\ndef test_b(self):\n    with self.subTest(): self.skipTest('no 8.8')")
+        code, _, output = self.run_sample("def test_a(self): self.skipTest('no IPv6')\ndef test_b(self):\n    with self.subTest(): self.skipTest('no 8.8')\n"
+                                          "    with self.subTest(): pass")
         self.assertEqual(code, 0, output)
         self.assertIn("skipped:\n  layer/sample.Sample.test_a: no IPv6\npartly skipped:\n  layer/sample.Sample.test_b: no 8.8\n", output)
+
+    def test_a_test_whose_subtests_are_all_skipped_has_not_passed(self):
+        _, _, output = self.run_sample("def test_it(self):\n    with self.subTest(): self.skipTest('no 8.8')")
+        self.assertRegex(output, r"\nskipped:\n  layer/sample.Sample.test_it: no 8.8\n0 passed, 0 failed\n$")
 
     def test_a_name_without_a_test_fails(self):
         for name in ("sample.Sample.test_renamed", "sample.Sample", "missing"):
@@ -127,7 +132,8 @@ class Retries(unittest.TestCase):
 
     def test_a_known_fault_excuses_nothing_else(self):
         for statements in ("pass", "self.fail('two masters')", "raise KeyError('lost')", "with self.subTest(): self.fail('lost')\n    self.fail('two masters')",
-                           "with self.subTest(): self.fail('two masters')\n    self.fail('lost')"):
+                           "with self.subTest(): self.fail('two masters')\n    self.fail('lost')",
+                           "try: self.fail('lost')\n    finally: raise KeyError()", "try: self.fail('lost')\n    finally: self.fail('two masters')"):
             with self.subTest(statements):
                 code, _, output = self.run_sample(f"@known_fault('the cause', 'lost')\ndef test_it(self):\n    {statements}")
                 self.assertEqual(code, 1, output)

@@ -30,12 +30,12 @@ class KnownFault(NamedTuple):
     sometimes: bool
 
     def explains(self, test: TestCase, error: BaseException) -> bool:
-        assertion = failed_assertion(error)
-        if assertion is None:
+        raised = exceptions_of(error)
+        if not all(isinstance(each, AssertionError) for each in raised):
             return False
         if callable(self.evidence):
             return self.evidence(test)
-        return re.search(self.evidence, str(assertion), re.DOTALL) is not None
+        return all(re.search(self.evidence, str(each), re.DOTALL) for each in raised)
 
 
 def known_fault(reason: str, evidence: Evidence, sometimes: bool = False) -> Callable:

@@ -13,7 +13,7 @@ SUPPORT = Path(__file__).resolve().parent
 TESTS = SUPPORT.parent
 WORKER = [sys.executable, str(SUPPORT / "worker.py")]
 DURATIONS = TESTS / "tiers" / "durations.txt"
-PATH_VARIABLES = ("REDISCTL_DYING", "KUBE_CALLS", "REDISCTL_TEST_CHARTS", "REDISCTL_TEST_CACHE")
+PATH_VARIABLES = ("REDISCTL_BUILD", "REDISCTL_DYING", "KUBE_CALLS", "REDISCTL_TEST_CHARTS", "REDISCTL_TEST_CACHE")
 
 
 @dataclass(frozen=True)

@@ -62,14 +62,19 @@ class Recorder(unittest.TextTestResult):
     planned: list[str]
     current: Result | None = None
     fault: KnownFault | None = None  # of the current test
+    subtest_passed = False
 
     def startTest(self, test: unittest.TestCase) -> None:
         self.current, self.started = Result(test.id(), "passed"), time.monotonic()
         self.fault = known_fault_of(test)
+        self.subtest_passed = False
         super().startTest(test)
 
     def stopTest(self, test: unittest.TestCase) -> None:
         super().stopTest(test)
+        all_subtests_skipped = self.current.status == "passed" and self.current.reason and not self.subtest_passed
+        if all_subtests_skipped:
+            self.current.status = "skipped"
         if self.fault and not self.fault.sometimes and self.current.status == "passed":
             self.current.status, self.current.reason = "failed", f"passed, but is marked with a known fault: {self.fault.reason}"
         self.current.seconds = round(time.monotonic() - self.started, 1)
@@ -90,6 +95,8 @@ class Recorder(unittest.TextTestResult):
     def addSubTest(self, test: unittest.TestCase, subtest: unittest.TestCase, err: ErrorInfo | None) -> None:
         if err:
             self.record_error(test, err[1])
+        else:
+            self.subtest_passed = True
         super().addSubTest(test, subtest, err)
 
     def addExpectedFailure(self, test: unittest.TestCase, _: ErrorInfo) -> None:
