@@ -12,7 +12,7 @@ PRELUDE = """
 import os, subprocess, unittest
 from pathlib import Path
 from failures import ProcessTimeout, SetupError, known_fault, setting_up
-from servers import eventually
+from servers import Server, eventually
 
 def first_time():
     with open("attempts", "a") as file:
@@ -119,6 +119,10 @@ class Retries(unittest.TestCase):
     def test_a_test_whose_subtests_are_all_skipped_has_not_passed(self):
         _, _, output = self.run_sample("def test_it(self):\n    with self.subTest(): self.skipTest('no 8.8')")
         self.assertRegex(output, r"\nskipped:\n  layer/sample.Sample.test_it: no 8.8\n0 passed, 0 failed\n$")
+
+    def test_a_failure_shows_the_logs_of_its_servers(self):
+        _, _, output = self.run_sample("def test_it(self):\n    with Server(): pass\n    self.enterContext(Server())\n    self.fail()")
+        self.assertEqual((output.count("--- log of 127.0.0.1:"), output.count("Ready to accept connections")), (1, 1), output)
 
     def test_a_name_without_a_test_fails(self):
         for name in ("sample.Sample.test_renamed", "sample.Sample", "missing"):

@@ -14,10 +14,12 @@ from pathlib import Path
 from types import TracebackType
 
 import results
+import servers
 from failures import KnownFault, failed_assertion, is_retryable
 from results import Result
 
 ErrorInfo = tuple[type[BaseException], BaseException, TracebackType]
+MAX_SERVER_LOGS = 12
 
 
 def tests_of(suite: unittest.TestSuite) -> list[unittest.TestCase]:
@@ -116,6 +118,7 @@ class Recorder(unittest.TextTestResult):
         super().addSkip(test, reason)
 
     def record_error(self, test: unittest.TestCase, error: BaseException) -> None:
+        self.print_server_logs()
         shown = failed_assertion(error) or error
         reason, retryable = results.shortened(f"{type(shown).__name__}: {shown}"), is_retryable(error)
         if isinstance(error, SystemExit):  # unittest catches the exception that SIGTERM raises, and would go on with the next test
@@ -129,6 +132,12 @@ class Recorder(unittest.TextTestResult):
         elif self.current.status != "failed" or (self.current.retryable and not retryable):
             # Of several failures in one test, the first that forbids a retry decides.
             self.current.status, self.current.reason, self.current.retryable = "failed", reason, retryable
+
+    def print_server_logs(self) -> None:
+        """The clean-up deletes them, and a rare failure may not happen again."""
+        for server in servers.IN_USE[-MAX_SERVER_LOGS:]:
+            with contextlib.suppress(OSError):
+                self.stream.writeln(f"\n--- log of {server.address}\n{server.log()}")
 
     def affected_by(self, fixture: unittest.TestCase) -> list[str]:
         """The tests that a failed or skipped "setUpClass (module.Class)" kept from running. A tear-down is reported under its own name."""
