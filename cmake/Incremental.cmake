@@ -1,5 +1,5 @@
 # What makes the rebuild after a small change fast. On in the dev preset.
-option(REDISCTL_INCREMENTAL "Precompile library headers, and link fast" OFF)
+option(REDISCTL_INCREMENTAL "Precompile large headers, and link fast" OFF)
 if(NOT REDISCTL_INCREMENTAL)
   return()
 endif()
