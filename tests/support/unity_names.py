@@ -3,16 +3,14 @@
 When files are compiled together, a private function of an earlier file can hide or overload the one that a later file means, without a compiler error.
 The release build would then run other code than the source says.
 """
-import json
 import re
-import shlex
 import subprocess
 import sys
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
-BUILD = Path(__file__).resolve().parents[2] / "build" / "lint"
+from sources import all_sources
+
 MATCHER = 'match declRefExpr(isExpansionInFileMatching("[.]cpp$"), to(namedDecl(isInAnonymousNamespace()).bind("definition")))'
 BINDING = re.compile(r'^(\S+):(\d+):\d+: note: "(\w+)" binds here$', re.MULTILINE)
 
@@ -35,10 +33,9 @@ def foreign_references(files: list[str], flags: list[str]) -> list[str]:
 
 def main() -> int:
     units: dict[str, tuple[list[str], list[str]]] = {}
-    for entry in json.loads((BUILD / "compile_commands.json").read_text()):
-        if target := re.search(r" -o CMakeFiles/redisctl_(?!portable|main)(\w+)\.dir/", entry["command"]):
-            words = shlex.split(entry["command"])
-            units.setdefault(target[1], ([], words[1:words.index("-o")]))[0].append(entry["file"])
+    for source in all_sources():
+        if re.match(r"redisctl_(?!portable|main)", source.target):
+            units.setdefault(source.target, ([], list(source.compiler[1:])))[0].append(str(source.path))
     with ThreadPoolExecutor(2) as pool:
         problems = [line for lines in pool.map(lambda unit: foreign_references(*unit), units.values()) for line in lines]
     print(*problems, f"unity build: {len(units)} units, {len(problems)} names bound to another file", sep="\n")
