@@ -19,11 +19,12 @@ from pathlib import Path
 import command_coverage
 import hints
 import versions
-from clients import MASTER_NAME, Writers, ask, connect, port_of
+from clients import Writers, ask, connect, port_of
 from failures import SetupError
 from hosts import COLLEAGUE, HOST_AT, IP, OPERATOR, ROUTER, SENTINELS, SERVERS, LabNetwork, require_tun
-from instance import fields
+from instance import Instance
 from namespaces import require_namespaces
+from nodes import LabNodes
 from pods import HOST_OF_POD, POD, Pods
 from program import REDISCTL, Answer, environment
 from resp import ReplyError
@@ -136,7 +137,7 @@ class Lab:
     def __enter__(self) -> "Lab":
         require_tun()
         require_namespaces()
-        self.program = versions.program(self.setup.version)
+        versions.program(self.setup.version)  # may download it, which is impossible from the router
         wait_for_turn()
         with contextlib.ExitStack() as self.cleanup:
             self.cleanup.enter_context(self.keeping_logs())
@@ -145,8 +146,7 @@ class Lab:
             self.uplink = Uplink(self.network, self.log)
             self.uplink.on_request = self.record
             self.cleanup.callback(self.uplink.close)
-            self.start_servers()
-            self.start_sentinels()
+            self.start_instance()
             if self.setup.port_forward:
                 self.start_api_server()
             if self.wants_writers:
@@ -195,46 +195,15 @@ class Lab:
     # Set-up
 
     def config_file(self, host: str) -> Path:
-        return self.directory / host / "redis.conf"
+        return self.directory / host / "server.conf"
 
-    def start_node(self, host: str, lines: list[str], *flags: str) -> None:
-        config = self.config_file(host)
-        config.parent.mkdir()
-        config.write_text("\n".join([f"port {port_of(host)}", "protected-mode no", f"dir {config.parent}", *lines, ""]))
-        with self.network.entered(host), (self.directory / f"{host}.log").open("w") as log:
-            # setpriv ends the server even if this process is killed.
-            process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *self.program, config, *flags], env=versions.environment(),
-                                       stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        self.cleanup.callback(process.wait)
-        self.cleanup.callback(process.kill)
-
-    def start_servers(self) -> None:
-        master, *replicas = SERVERS
-        common = ['save ""', "repl-diskless-sync no", "hz 4"]  # idle timers are most of a waiting lab's load
-        self.start_node(master, common)
-        wait_in_setup("the master answers", lambda: ask(master, "PING"))
-        for replica in replicas:
-            self.start_node(replica, [*common, f"replicaof {IP[master]} {port_of(master)}"])
-        wait_in_setup("the replicas are linked", lambda: all(info(replica)["master_link_status"] == "up" for replica in replicas))
+    def start_instance(self) -> None:
+        options = ("repl-diskless-sync no", "hz 4")  # idle timers are most of a waiting lab's load
+        self.cleanup.enter_context(Instance(sentinels=len(self.sentinels), down_after=DOWN_AFTER_MS, failover_timeout=FAILOVER_TIMEOUT_MS,
+                                            server_options=options, version=self.setup.version, sentinel_versions=(self.setup.version,),
+                                            periods=(), net=LabNodes(self.network, self.directory)))
         # A replica that has applied nothing is no candidate.
-        ask(master, "SET", "first", 1)
-
-    def start_sentinels(self) -> None:
-        """Their files list all nodes, which saves the discovery. The epoch is 1, as after an earlier switch."""
-        ids = {host: str(number) * 40 for number, host in enumerate(self.sentinels, 1)}
-        for host in self.sentinels:
-            lines = [f"myid {ids[host]}", f"monitor {MASTER_NAME} {IP['master']} {port_of('master')} 2",
-                     f"down-after-milliseconds {MASTER_NAME} {DOWN_AFTER_MS}", f"failover-timeout {MASTER_NAME} {FAILOVER_TIMEOUT_MS}",
-                     f"config-epoch {MASTER_NAME} 1", "current-epoch 1",
-                     *(f"known-replica {MASTER_NAME} {IP[replica]} {port_of(replica)}" for replica in SERVERS[1:]),
-                     *(f"known-sentinel {MASTER_NAME} {IP[peer]} {port_of(peer)} {ids[peer]}" for peer in self.sentinels if peer != host)]
-            self.start_node(host, [f"sentinel {line}" for line in lines], "--sentinel")
-
-        def sees_all(sentinel: str) -> bool:
-            known = [fields(node) for kind in ("REPLICAS", "SENTINELS") for node in ask(sentinel, "SENTINEL", kind, MASTER_NAME)]
-            return all(node["flags"] in ("slave", "sentinel") and node.get("master-link-status", "ok") == "ok" for node in known)
-
-        wait_in_setup("the Sentinels see all nodes", lambda: all(map(sees_all, self.sentinels)))
+        ask("master", "SET", "first", 1)
 
     def start_api_server(self) -> None:
         self.pods = self.cleanup.enter_context(Pods(self.network, self.sentinels))
