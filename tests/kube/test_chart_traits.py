@@ -40,6 +40,10 @@ def reachable_text(start: str, files: dict[str, str]) -> str:
     return text
 
 
+def accepted_replies(script: str) -> list[str]:
+    return sorted(set(re.findall(r"PONG|LOADING|MASTERDOWN", script)))
+
+
 def probe_action(probe: dict, files: dict[str, str]) -> dict:
     if "exec" not in probe:
         return {"tcp": probe["tcpSocket"]["port"]}
@@ -49,7 +53,8 @@ def probe_action(probe: dict, files: dict[str, str]) -> dict:
         "script": re.findall(r"/health/.*", command),
         "pings": bool(re.search(r"\bping\b", text)),
         "pings the configured master": "REDIS_MASTER_HOST" in text,
-        "accepts": sorted(set(re.findall(r"PONG|LOADING|MASTERDOWN", text))),
+        "accepts": accepted_replies(text),
+        "accepts from the master": [accepted_replies(files[name]) for name in sorted(set(re.findall(r"ping_[a-z]+_master\.sh", text)))],
     }
 
 
@@ -115,6 +120,7 @@ def traits_of(manifest: str) -> dict[str, dict]:
             "disabled commands": setting("rename-command", config),
             "appendonly": setting("appendonly", config),
             "save": setting("save", config),
+            "saves to /data": "/data" in (setting("dir", config) or ["/data"]),  # the images' working directory
             "data volume": data_volume(spec),
         }
     return traits
@@ -124,6 +130,7 @@ class Traits(unittest.TestCase):
     maxDiff = None
 
     def compare(self, fixture: str, chart: str, *values: str, fullname: str = "shop-redis", volume: str = "emptyDir") -> None:
+        self.assertTrue(not CHARTS or Path(CHARTS).is_dir(), f"REDISCTL_TEST_CHARTS names no directory: {CHARTS}")
         if not CHARTS or not (Path(CHARTS) / chart).is_dir():
             self.skipTest(f"REDISCTL_TEST_CHARTS has no directory {chart}")
         self.assertTrue(shutil.which("helm"), "REDISCTL_TEST_CHARTS needs helm on the PATH")
