@@ -3,12 +3,20 @@ import math
 import os
 import unittest
 
+from libraries import BUILDERS, node_directory
 from scenario import Scenario
 
 SWITCHES = int(os.environ.get("REDISCTL_TEST_SWITCHES", "20"))
 
 
 class Switches(unittest.TestCase):
+    def libraries(self):
+        """Debian 12 has no Node.js for ioredis. The summary then names the test as partly skipped."""
+        with self.subTest("Node.js"):
+            node_directory()
+            return list(BUILDERS)
+        return [library for library in BUILDERS if library != "ioredis"]
+
     def check_impacts(self, impacts, most_errors):
         for library, impact in impacts.items():
             with self.subTest(library):
@@ -19,7 +27,7 @@ class Switches(unittest.TestCase):
                 self.assertLessEqual(len(impact.errors), most_errors, impact.errors)
 
     def check(self, route):
-        with Scenario(route) as scenario:
+        with Scenario(route, self.libraries()) as scenario:
             for _ in range(SWITCHES):
                 scenario.switch()
             impacts = scenario.finish()
@@ -33,7 +41,7 @@ class Switches(unittest.TestCase):
         self.check("haproxy")
 
     def test_a_migration_behind_haproxy(self):
-        with Scenario("haproxy") as scenario:
+        with Scenario("haproxy", self.libraries()) as scenario:
             scenario.migrate()
             impacts = scenario.finish()
         self.check_impacts(impacts, most_errors=1)
