@@ -95,6 +95,7 @@ def entries_of(file: Path) -> list[str]:
 
 def expand(part: str) -> list[str]:
     """A tier or a layer, as names of commands and as LAYER/MODULE[.Class[.test]]."""
+    part = part.removeprefix("tests/").removesuffix(".py")  # as a shell completes it
     layer, _, name = part.partition("/")
     tier = TESTS / "tiers" / f"{part}.txt"
     module = name.partition(".")[0]
