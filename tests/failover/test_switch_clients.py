@@ -1,5 +1,6 @@
 """What the clients of the old master notice during a planned switch, with each engine."""
 import contextlib
+import functools
 import threading
 import time
 
@@ -65,15 +66,18 @@ class Clients(Watched):
         for version, sentinels, engine in ((INSTALLED, 3, "sentinel"), (INSTALLED, 3, "sentinel-ahead"), (INSTALLED, 0, "fenced"), ("6.0", 3, "sentinel")):
             with self.subTest(version=version, engine=engine):
                 nodes = self.system(version=version, sentinels=sentinels)
-                self.in_background(lambda stop, master=nodes[0]: self.publish(master, stop))
+                published = threading.Event()
+                self.in_background(functools.partial(self.publish, nodes[0], published))
+                eventually("the publisher runs", published.is_set)
                 change = self.switch(nodes, "--engine", engine)
                 self.assertTrue(is_master(nodes[1]), change)
                 self.assertEqual(nodes[1].info("stats")["sync_full"], "0", change)
 
-    def publish(self, master, stop):
+    def publish(self, master, published, stop):
         with contextlib.suppress(OSError), master.client() as client:
             while not stop.is_set():
                 client.command("PUBLISH", "news", "hello")
+                published.set()
                 time.sleep(0.02)
 
 

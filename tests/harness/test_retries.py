@@ -124,6 +124,17 @@ class Retries(unittest.TestCase):
         _, _, output = self.run_sample("def test_it(self):\n    with Server(): pass\n    self.enterContext(Server())\n    self.fail()")
         self.assertEqual((output.count("--- log of 127.0.0.1:"), output.count("Ready to accept connections")), (1, 1), output)
 
+    def test_a_failure_in_a_thread_fails_the_test(self):
+        code, _, output = self.run_sample("""
+            def test_it(self):
+                import threading
+                thread = threading.Thread(target=self.fail, args=["lost writes"])
+                thread.start()
+                thread.join()
+            """)
+        self.assertEqual(code, 1, output)
+        self.assertRegex(output, r"test_it: AssertionError: lost writes\n0 passed, 1 failed\n$")
+
     def test_a_name_without_a_test_fails(self):
         for name in ("sample.Sample.test_renamed", "sample.Sample", "missing"):
             with self.subTest(name):

@@ -8,6 +8,7 @@ import json
 import re
 import signal
 import sys
+import threading
 import time
 import unittest
 from pathlib import Path
@@ -70,10 +71,12 @@ class Recorder(unittest.TextTestResult):
         self.current, self.started = Result(test.id(), "passed"), time.monotonic()
         self.fault = known_fault_of(test)
         self.subtest_passed = False
+        threading.excepthook = lambda raised: self.add_thread_error(test, raised)
         super().startTest(test)
 
     def stopTest(self, test: unittest.TestCase) -> None:
         super().stopTest(test)
+        threading.excepthook = threading.__excepthook__
         all_subtests_skipped = self.current.status == "passed" and self.current.reason and not self.subtest_passed
         if all_subtests_skipped:
             self.current.status = "skipped"
@@ -116,6 +119,13 @@ class Recorder(unittest.TextTestResult):
             if test.id() == self.current.name:  # otherwise only a subtest was skipped
                 self.current.status = "skipped"
         super().addSkip(test, reason)
+
+    def add_thread_error(self, test: unittest.TestCase, raised: threading.ExceptHookArgs) -> None:
+        """unittest ignores other threads. A daemon thread may outlive its servers, and a failover closes connections on purpose."""
+        if raised.thread.daemon or isinstance(raised.exc_value, ConnectionError):
+            threading.__excepthook__(raised)
+        else:
+            self.addError(test, (raised.exc_type, raised.exc_value, raised.exc_traceback))
 
     def record_error(self, test: unittest.TestCase, error: BaseException) -> None:
         self.print_server_logs()
