@@ -135,6 +135,11 @@ class Retries(unittest.TestCase):
         self.assertEqual(code, 1, output)
         self.assertRegex(output, r"test_it: AssertionError: lost writes\n0 passed, 1 failed\n$")
 
+    def test_a_clock_jump_is_named_and_excuses_nothing(self):
+        code, attempts, output = self.failing_once("import time\ntime.time = lambda now=time.time: now() + 44\nself.fail()")
+        self.assertEqual((code, attempts), (1, 1), output)
+        self.assertIn("clock jumped by 44 s", output)
+
     def test_a_name_without_a_test_fails(self):
         for name in ("sample.Sample.test_renamed", "sample.Sample", "missing"):
             with self.subTest(name):

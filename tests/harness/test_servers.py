@@ -1,7 +1,10 @@
 """A test's server is ready for commands once it has started."""
+import signal
+import time
 import unittest
 
-from servers import Server
+from instance import Instance
+from servers import Server, eventually
 
 
 class Start(unittest.TestCase):
@@ -13,3 +16,16 @@ class Start(unittest.TestCase):
         server.stop()
         server.start()
         self.assertEqual(server.command("DBSIZE"), 50)
+
+    def test_an_instance_is_ready_only_after_tilt_mode(self):
+        class Paused(Instance):
+            def wait_settled(self):
+                sentinel, = self.sentinels
+                eventually("its timer runs", lambda: "+slave" in sentinel.log())
+                sentinel.freeze()
+                time.sleep(2.5)
+                sentinel.process.send_signal(signal.SIGCONT)
+                eventually("it enters TILT mode", lambda: "+tilt" in sentinel.log())
+
+        with Paused(sentinels=1, replicas=1, periods=("tilt-period", 2000)) as instance:
+            self.assertEqual(instance.sentinels[0].info("sentinel")["sentinel_tilt"], "0")

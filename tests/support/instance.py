@@ -13,6 +13,7 @@ NAME = "mymaster"
 # Five ping periods must be more than a second: a replica whose INFO is older is not promoted, and while the master is down
 # it is asked once a second (redis src/sentinel.c sentinelSelectSlave, sentinelSendPeriodicCommands).
 SHORT_PERIODS = ("info-period", 500, "publish-period", 300, "ask-period", 500, "ping-period", 300)
+TILT_SECONDS = 30
 
 
 def fields(flat: list) -> dict[str, str]:
@@ -35,6 +36,12 @@ def sees_replicas(sentinel: Sentinel, count: int) -> bool:
 def sees_peers(sentinel: Sentinel, count: int) -> bool:
     peers = known(sentinel, "SENTINELS")
     return len(peers) == count and all(peer["flags"] == "sentinel" and peer["runid"] for peer in peers)
+
+
+def is_in_tilt(sentinel: Sentinel) -> bool:
+    """A machine that pauses for 2 s causes it. Read from the log, because a test's ACL may deny INFO."""
+    log = sentinel.log()
+    return log.rfind("+tilt") > log.rfind("# -tilt")
 
 
 class Instance:
@@ -64,6 +71,7 @@ class Instance:
             self.start_servers()
             self.sentinels = [self.start_sentinel(version=version) for version in self.sentinel_versions]
             self.wait_settled()
+            eventually("no Sentinel is in TILT mode", lambda: not any(map(is_in_tilt, self.sentinels)), 2 * TILT_SECONDS)
             self.stack = self.stack.pop_all()
         return self
 

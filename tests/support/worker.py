@@ -60,12 +60,18 @@ def known_fault_of(test: unittest.TestCase) -> KnownFault | None:
     return getattr(method, "known_fault", None) or getattr(test, "known_fault", None)
 
 
+def clock_offset() -> float:
+    """Changes when the system clock is set, as after the host has paused a virtual machine. Sentinels then enter TILT mode."""
+    return time.time() - time.monotonic()
+
+
 class Recorder(unittest.TextTestResult):
     file: Path
     planned: list[str]
     current: Result | None = None
     fault: KnownFault | None = None  # of the current test
     subtest_passed = False
+    initial_clock_offset = clock_offset()
 
     def startTest(self, test: unittest.TestCase) -> None:
         self.current, self.started = Result(test.id(), "passed"), time.monotonic()
@@ -131,6 +137,8 @@ class Recorder(unittest.TextTestResult):
         self.print_server_logs()
         shown = failed_assertion(error) or error
         reason, retryable = results.shortened(f"{type(shown).__name__}: {shown}"), is_retryable(error)
+        if abs(step := clock_offset() - self.initial_clock_offset) >= 1:
+            reason += f" (the system clock jumped by {step:.0f} s during this job)"
         if isinstance(error, SystemExit):  # unittest catches the exception that SIGTERM raises, and would go on with the next test
             self.stop()
         if self.current is None:
