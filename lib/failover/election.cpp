@@ -52,7 +52,7 @@ class Sentinels {
         for (size_t n = 0; n < state_.nodes.size(); n++) {
             const std::string& node = state_.nodes[n].name;
             if (node == state_.masters.current || book_.first_of(n) != n) continue;
-            if (!polls(i, n)) result.unpolled.insert(node);
+            if (!is_known_to_poll(i, n)) result.unpolled.insert(node);
             std::optional<Remembered> fresh = candidate_after_poll(i, n);
             if (fresh && (!fresh_best || before(*fresh, *fresh_best))) {
                 fresh_best = std::move(fresh);
@@ -118,9 +118,10 @@ class Sentinels {
         return model::has_hidden_replicas(details.master, details.replicas);
     }
 
-    bool polls(size_t sentinel, size_t node) const {
+    // The Sentinel only counts its hidden replicas. An unlisted node may be one of them, or may be undiscovered.
+    bool is_known_to_poll(size_t sentinel, size_t node) const {
         const Remembered* known = line_of(sentinel, node);
-        if (known == nullptr) return has_hidden_replicas(sentinel);
+        if (known == nullptr) return false;
         return !has_flag(known->flags, "s_down") && !has_flag(known->flags, "disconnected");
     }
 

@@ -20,7 +20,7 @@ struct Election {
     std::map<std::string, std::string> passed_over;  // by node: why not this one, in words; those it could are not here
     std::string choice;                              // whom it would promote by what it remembers; empty: nobody
     std::string fresh_choice;        // the same after its next poll, which can also make a passed-over replica eligible
-    std::set<std::string> unpolled;  // nodes whose new replica-priority it would not read
+    std::set<std::string> unpolled;  // nodes that it may not poll, so that it would miss a new priority
 
     bool could_promote(const std::string& node) const { return obstacle.empty() && !passed_over.contains(node); }
 };

@@ -201,9 +201,7 @@ class OutdatedRecords(Dead):
         nodes = self.written()
         rival, target = nodes[1:]
         self.set_priority(rival, 10)
-        rival.command("CONFIG", "SET", "replica-announced", "no")
-        self.remember(rival)
-        eventually("the Sentinels hide it", lambda: all(len(known(sentinel, "REPLICAS")) == 1 for sentinel in self.sentinels))
+        self.hide(rival)
         self.kill(nodes)
         self.emergency(nodes, "--promote", target.address)
         self.assert_one_master(nodes[1:], target)
@@ -212,13 +210,30 @@ class OutdatedRecords(Dead):
         nodes = self.written()
         rival, target = nodes[1:]
         self.set_priority(rival, 10)
+        self.kill_after_a_new_replica_attached(nodes)
+        self.emergency(nodes, "--promote", target.address)
+        self.assert_one_master(nodes[1:], target)
+
+    def test_one_replica_is_not_announced_and_another_is_undiscovered(self):
+        nodes = self.written()
+        rival, target = nodes[1:]
+        self.set_priority(rival, 10)
+        self.hide(rival)
+        self.kill_after_a_new_replica_attached(nodes)
+        self.emergency(nodes, "--promote", target.address)
+        self.assert_one_master(nodes[1:], target)
+
+    def hide(self, replica) -> None:
+        replica.command("CONFIG", "SET", "replica-announced", "no")
+        self.remember(replica)
+        eventually("the Sentinels hide it", lambda: all(len(known(sentinel, "REPLICAS")) == 1 for sentinel in self.sentinels))
+
+    def kill_after_a_new_replica_attached(self, nodes: list) -> None:
         self.suspend_polls()
         nodes.append(self.enterContext(Server(replica_of=nodes[0])).wait_linked())
         self.remember(nodes[-1])
         self.kill(nodes)
         self.resume_polls()
-        self.emergency(nodes, "--promote", target.address)
-        self.assert_one_master(nodes[1:], target)
 
     def suspend_polls(self) -> None:
         """The Sentinels send an invalid command in place of INFO, and so keep their records."""

@@ -92,6 +92,7 @@ TEST_CASE("A replica that a Sentinel passes over can be its choice after the nex
     SUBCASE("replica-announced no") {
         sentinel.replicas.erase(sentinel.replicas.begin());
         sentinel.master.known_replicas = 2;
+        is_polled = false;  // unknown: the hidden replica may be another node
     }
     const Election election = elections(instance.state)[0];
     CHECK(election.choice == third);
