@@ -72,6 +72,8 @@ bool is_superseded(const TargetFlag& flag, const Hint::Words& arguments) {
     const bool hosts = has("--host") || has("--sentinel");
     const bool ns = has("--namespace") || has("-n") || has("--all-namespaces") || has("-A");
     if (has(flag.name) || (flag.name == "--selector" && has("-l"))) return true;
+    // Hosts with an instance name are another instance than the user's, whose master has another name.
+    if (flag.name == "--master-name") return hosts && has("--instance");
     if (flag.where == TargetFlag::Where::kubernetes)
         return hosts || (ns && flag.name.find("namespace") != std::string::npos);
     if (flag.where == TargetFlag::Where::both) return false;

@@ -4,6 +4,7 @@ from changing import Changing, is_master
 from instance import NAME, known
 from program import redisctl
 from servers import eventually
+from walking import Walk
 
 CACHE = "cache"
 
@@ -110,6 +111,20 @@ class SharedSentinels(Changing):
 
         self.assertEqual(self.change("resume", *first).operation, killed.operation)
         self.assertTrue(is_master(self.cache[1]))
+
+    def test_resume_with_the_wrong_target_hints_at_the_right_one(self):
+        wrong_targets = {"resume": [*self.flags(NAME), "--instance", "same"], "abort": self.flags(NAME)}
+        for command, wrong_target in wrong_targets.items():
+            killed = self.change("failover", *self.flags(CACHE), "--instance", "same", "--yes", code=None,
+                                 env=dying.at_intent("hand-over", "die", die_whole=1))
+            refused = self.start(command, killed.operation, *wrong_target).finish()
+            error, = refused.document["errors"]
+            self.assertEqual((refused.code, error["code"]), (6, "OTHER_SYSTEM"), refused)
+
+            Walk([], self.environment()).follow(error["hint"])
+            self.assertEqual(self.start("resume", *self.flags(CACHE), "--instance", "same").finish().code, 3, "nothing is unfinished")
+            self.assertEqual([is_master(node) for node in self.cache], [False, True])
+            self.assertTrue(is_master(self.instance.master))
 
     def test_a_failover_that_began_with_hosts_is_resumed_by_the_masters_name(self):
         killed = self.change("failover", "--yes", nodes=self.cache, code=None, env=dying.at_intent("hand-over", "die", die_whole=1))

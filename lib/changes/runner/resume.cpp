@@ -57,12 +57,42 @@ Error needs_own_command(const Recorded& recorded, Continue how) {
     return error;
 }
 
+std::vector<net::HostPort> addresses_in(const std::vector<std::string>& names, uint16_t default_port) {
+    std::vector<net::HostPort> addresses;
+    for (const std::string& name : names)
+        // In a migration to Kubernetes the others are pods, "shop/redis-0".
+        if (const auto address = net::parse_host_port(name, default_port)) addresses.push_back(*address);
+    return addresses;
+}
+
+std::vector<net::HostPort> hosts_in(const Plan& plan) {
+    std::vector<std::string> names{plan.from, plan.to};
+    names.insert(names.end(), plan.others.begin(), plan.others.end());
+    names.push_back(plan.master);
+    return addresses_in(names, 6379);
+}
+
+// The flags that select the plan's instance. In a hint, they replace the target that the user typed.
+Hint::Words target_flags_of(const Plan& plan) {
+    Hint::Words flags;
+    if (!plan.ns.empty()) {
+        if (!plan.context.empty()) flags = {"--context", plan.context};
+        flags.insert(flags.end(), {"--namespace", plan.ns});
+    } else if (const std::vector<net::HostPort> hosts = hosts_in(plan); !hosts.empty()) {
+        flags = {"--host", net::to_string(hosts.front())};
+    } else {
+        for (const std::string& sentinel : plan.sentinels) flags.insert(flags.end(), {"--sentinel", sentinel});
+    }
+    flags.insert(flags.end(), {"--instance", plan.instance});
+    return flags;
+}
+
 Error of_other_instance(const Recorded& recorded, const InstanceState& target, Continue how) {
     const Hint again(command_for(how), recorded.operation);
     Error error{ErrorCode::refused, fmt::format("operation {} belongs to another instance", recorded.operation),
                 fmt::format("the operation ({} of {}) has no servers in common with {}", recorded.plan.command,
                             recorded.plan.instance, target.full_name()),
-                again, "OTHER_SYSTEM"};
+                again.with(target_flags_of(recorded.plan)), "OTHER_SYSTEM"};
     if (target.ns.empty() || recorded.plan.full_name() != target.full_name()) return error;
     error.cause = fmt::format("it was started for {} in another cluster", target.full_name());
     error.hint = fmt::format("use the kubeconfig of that cluster: {}\nif that cluster is gone: {}",
@@ -141,17 +171,7 @@ Result<Recorded> recorded_on_lease(Context& context, const InstanceState& state,
 void target_instance_of(Context& context, const Plan& plan) {
     if (!plan.new_nodes.empty()) context.add_system(plan.other);
     if (!plan.ns.empty()) return context.aim_at_instance(plan.context, plan.ns, plan.instance);
-    std::vector<net::HostPort> hosts;
-    std::vector<std::string> names{plan.from, plan.to};
-    names.insert(names.end(), plan.others.begin(), plan.others.end());
-    names.push_back(plan.master);
-    for (const std::string& name : names)
-        // In a migration to Kubernetes the others are pods, "shop/redis-0".
-        if (const auto host = net::parse_host_port(name, 6379)) hosts.push_back(*host);
-    std::vector<net::HostPort> sentinels;
-    for (const std::string& name : plan.sentinels)
-        if (const auto host = net::parse_host_port(name, 26379)) sentinels.push_back(*host);
-    context.aim_at_hosts(hosts, sentinels, plan.instance);
+    context.aim_at_hosts(hosts_in(plan), addresses_in(plan.sentinels, 26379), plan.instance);
 }
 
 // Lists the unfinished operations outside the target.
