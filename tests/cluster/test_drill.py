@@ -7,26 +7,22 @@ from pathlib import Path
 
 from onenode.ground import named
 from onenode.places import ROOT, SOURCE, Broken
-from world import systems, volumes
+from world import systems
 from world.charts import Switching, leading_to
 from world.in_cluster import MANIFESTS, mounted
-from world.kubectl import eventually, get, kubectl, pods, ready
+from world.kubectl import eventually, get, kubectl
 from world.program import redisctl, start
 from world.switching import Switched
 
 from asking import by_name
 
-SENTINEL = systems.System("drilled-sentinel", 3, own_only=True, parts=[("bitnami-sentinel.yaml", systems.bitnami_sentinel("ant"))])
+SENTINEL = systems.System("drilled-sentinel", 3, own_only=True, persistent=True, parts=[("bitnami-sentinel.yaml", systems.bitnami_sentinel("ant"))])
 SB = systems.System("drilled", 3, own_only=True, parts=[systems.sb("my-redis", "my-redis", 3, systems.PASSWORD)])
 
 
 def setUpModule():
-    volumes.serve()
-    systems.make_namespace(SENTINEL)
-    kubectl("apply", "-f", "-", text_in=volumes.on_volumes(systems.rendered(SENTINEL, *SENTINEL.parts[0]), None))
+    systems.need(SENTINEL)
     systems.need(SB)
-    eventually("the Sentinels' pods are ready", lambda: sum(map(ready, pods(SENTINEL.namespace).values())) == SENTINEL.pods, 180)
-    systems.wait_until_linked(SENTINEL)
 
 
 def obeys_policies() -> bool:

@@ -10,3 +10,7 @@ class Bitnami(LifeCycle, charts.Switching):
 
     def sentinel_password(self) -> str:
         return self.password
+
+
+class PersistentBitnami(Bitnami):
+    system = systems.with_pvcs(systems.NODES)

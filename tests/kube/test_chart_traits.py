@@ -9,7 +9,7 @@ Needs `helm` on the PATH and these directories in REDISCTL_TEST_CHARTS, but no c
     cloudpirates-redis    CloudPirates-io/helm-charts, charts/redis, with the chart `common` in charts/
 
 A fixture differs from its chart in three ways. Its pods are ready sooner: see `probe_traits`. Sidecars are not compared. Most have an emptyDir
-where the chart has a PVC, because the CSI driver is an add-on that CI does not build; a test that needs the PVC uses `on_volumes` in world/volumes.py.
+where the chart has a PVC, because the CSI driver is an add-on that CI does not build. The life cycles run with both: see `with_pvcs` in world/systems.py.
 """
 import os
 import re

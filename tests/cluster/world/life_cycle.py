@@ -17,7 +17,7 @@ from .switching import Switched
 
 AWAY_SECONDS = int(os.environ.get("AWAY_SECONDS", "120"))
 WRITES_PER_SECOND = 50
-# The fixtures keep nothing on a volume, and have no backup.
+# The fixtures have no backup, and some keep nothing on a volume.
 UPGRADE_OVERRIDES = ["--override", "findings", "--override", "backup"]
 NO_NEW_PODS = {"apiVersion": "v1", "kind": "LimitRange", "metadata": {"name": "no-new-pods"},
                "spec": {"limits": [{"type": "Pod", "min": {"memory": "1Ti"}}]}}

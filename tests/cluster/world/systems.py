@@ -7,7 +7,7 @@ import secrets
 import shutil
 import tempfile
 import unittest
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from failures import setting_up
@@ -15,6 +15,7 @@ from fixtures import render
 from onenode import keys
 from onenode.places import ROOT
 
+from . import volumes
 from .kubectl import OWN, eventually, kubectl, pods, ready
 
 # The suite names the module. On a cluster that others use too the names must not meet theirs either.
@@ -33,6 +34,7 @@ class System:
     pods: int  # that are ready when the system is
     parts: list = field(default_factory=list)  # (manifest, its words)
     own_only: bool = False
+    persistent: bool = False  # each pod has a PVC in place of the fixture's emptyDir
 
     @property
     def namespace(self) -> str:
@@ -60,6 +62,10 @@ def alone(release: str, manifest: str, replicas: int = 1) -> tuple:
 
 def bitnami_sentinel(release: str) -> dict:
     return {"RELEASE": release, "FULLNAME": f"{release}-redis", "PASSWORD": PASSWORD, **image("redis:7.0")}
+
+
+def with_pvcs(system: System) -> System:
+    return replace(system, name=f"{system.name}-pvc", persistent=True)
 
 
 PASSWORD = "pa55-of-my-redis"
@@ -157,7 +163,11 @@ def begin(system: System) -> None:
     if system in (SB, SWITCHED, SHELL):
         kubectl("apply", "-n", system.namespace, "-f", str(ROOT / "docs" / "rbac.yaml"))
     documents = [certificates_secret()] if system is TLS else []
-    documents += [rendered(system, *part) for part in system.parts]
+    manifests = [rendered(system, *part) for part in system.parts]
+    if system.persistent:
+        volumes.serve()
+        manifests = [volumes.on_volumes(manifest, user=None) for manifest in manifests]
+    documents += manifests
     if documents:
         kubectl("apply", "-f", "-", text_in="\n---\n".join(documents))
 
