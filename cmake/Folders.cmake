@@ -10,10 +10,13 @@ option(REDISCTL_UNIT_PER_FOLDER "In a unity build, compile each folder separatel
 set(REDISCTL_LARGE_HEADERS <fmt/format.h> <nlohmann/json.hpp> <tl/expected.hpp> <algorithm> <chrono> <filesystem> <functional> <map> <memory>
                            <optional> <set> <string> <vector>)
 
-# redisctl_unit(NAME OPTIMIZE LEVEL FOLDERS…): the folders that a unity build compiles as one translation unit.
+set(REDISCTL_MODEL_HEADERS <model/instance_state.h> <changes/plan/plan.h> <session/context.h>)
+
+# redisctl_unit(NAME OPTIMIZE LEVEL [USES_MODEL] FOLDERS…): the folders that a unity build compiles as one translation unit.
 # Most of the compiler's time goes to instances of std::vector, tl::expected and nlohmann::json that every folder needs. A large unit compiles them once.
+# USES_MODEL: most of its files include the data model, which is a third of their compile time, so the dev preset precompiles it.
 function(redisctl_unit name)
-  cmake_parse_arguments(arg "" "OPTIMIZE" "FOLDERS" ${ARGN})
+  cmake_parse_arguments(arg "USES_MODEL" "OPTIMIZE" "FOLDERS" ${ARGN})
   add_library(redisctl_${name} OBJECT)
   foreach(folder ${arg_FOLDERS})
     file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/${folder}/*.cpp ${CMAKE_SOURCE_DIR}/lib/${folder}/*.cpp)
@@ -31,9 +34,8 @@ function(redisctl_unit name)
   target_compile_options(redisctl_${name} PRIVATE $<$<CONFIG:Release>:${arg_OPTIMIZE}>)
   if(REDISCTL_INCREMENTAL)
     target_precompile_headers(redisctl_${name} PRIVATE ${REDISCTL_LARGE_HEADERS})
-    # Most files of the units above these two include the data model, which is a third of their compile time.
-    if(NOT name MATCHES "^(core|streams)$")
-      target_precompile_headers(redisctl_${name} PRIVATE <model/instance_state.h> <changes/plan/plan.h> <session/context.h>)
+    if(arg_USES_MODEL)
+      target_precompile_headers(redisctl_${name} PRIVATE ${REDISCTL_MODEL_HEADERS})
     endif()
   endif()
   target_sources(redisctl_code PRIVATE $<TARGET_OBJECTS:redisctl_${name}>)
