@@ -39,7 +39,7 @@ def sees_peers(sentinel: Sentinel, count: int) -> bool:
 
 
 def is_in_tilt(sentinel: Sentinel) -> bool:
-    """A machine that pauses for 2 s causes it. Read from the log, because a test's ACL may deny INFO."""
+    """A Sentinel enters TILT mode if the machine pauses for 2 s. The log is read, because a test's ACL may deny INFO."""
     log = sentinel.log()
     return log.rfind("+tilt") > log.rfind("# -tilt")
 

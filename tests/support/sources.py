@@ -2,7 +2,6 @@
 import functools
 import hashlib
 import json
-import os
 import shlex
 import subprocess
 import sys
@@ -10,11 +9,12 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
+from scheduler import CORES
+
 sys.path.append(str(Path(__file__).resolve().parent.parent / "cluster"))
 from onenode.places import CACHE, ROOT  # noqa: E402
 
 BUILD = ROOT / "build" / "lint"
-CORES = len(os.sched_getaffinity(0))
 
 
 @dataclass(frozen=True)

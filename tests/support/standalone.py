@@ -5,7 +5,8 @@ import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from sources import BUILD, CORES, Passed, Source, all_sources, errors_of, inputs_of
+from scheduler import CORES
+from sources import BUILD, Passed, Source, all_sources, errors_of, inputs_of
 
 # Parsing these takes most of a file's time. They are precompiled, and a file is given only those that it includes anyway.
 LARGE_HEADERS = ("chrono", "fmt/format.h", "nlohmann/json.hpp", "tl/expected.hpp", "model/instance_state.h", "changes/plan/plan.h", "session/context.h")

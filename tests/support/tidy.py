@@ -13,7 +13,8 @@ import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from sources import CORES, ROOT, Passed, Source, all_sources, errors_of
+from scheduler import CORES
+from sources import ROOT, Passed, Source, all_sources, errors_of
 
 # From version 21 on it skips the headers of libraries.
 TIDY = "clang-tidy-22"

@@ -152,7 +152,7 @@ class Recorder(unittest.TextTestResult):
             self.current.status, self.current.reason, self.current.retryable = "failed", reason, retryable
 
     def print_server_logs(self) -> None:
-        """The clean-up deletes them, and a rare failure may not happen again."""
+        """Prints the logs before the test's clean-up deletes them, because a rare failure may not happen again."""
         for server in servers.IN_USE[-MAX_SERVER_LOGS:]:
             with contextlib.suppress(OSError):
                 self.stream.writeln(f"\n--- log of {server.address}\n{server.log()}")
