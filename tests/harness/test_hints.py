@@ -7,9 +7,7 @@ from pathlib import Path
 from unittest import mock
 
 import hints
-from program import REDISCTL
-
-BUILD = Path(os.environ.get("REDISCTL_BUILD") or REDISCTL.parent)
+from program import BUILD
 
 
 class Hints(unittest.TestCase):

@@ -8,8 +8,9 @@ from pathlib import Path
 from typing import NamedTuple
 
 from api_server import Fake
+from program import BUILD
 
-PROGRAM = Path(os.environ.get("KUBE_CALLS") or Path(__file__).resolve().parents[2] / "build/release/tests/kube/kube_calls").absolute()
+PROGRAM = Path(os.environ.get("KUBE_CALLS") or BUILD / "tests/kube/kube_calls").absolute()
 
 
 class Said(NamedTuple):

@@ -11,9 +11,10 @@ import os
 import signal
 from pathlib import Path
 
+from program import BUILD
 from servers import eventually
 
-LIBRARY = Path(os.environ.get("REDISCTL_DYING") or Path(__file__).resolve().parents[2] / "build" / "release" / "tests" / "failover" / "dying.so").absolute()
+LIBRARY = Path(os.environ.get("REDISCTL_DYING") or BUILD / "tests" / "failover" / "dying.so").absolute()
 # What a run of redisctl that was killed returns to Python.
 KILLED = -signal.SIGKILL
 # No plan has as many steps; a run that never comes to its end is a defect, not a longer loop.

@@ -12,7 +12,8 @@ import command_coverage
 import hints
 from failures import ProcessTimeout
 
-REDISCTL = Path(os.environ.get("REDISCTL") or Path(__file__).resolve().parents[2] / "build" / "release" / "redisctl").absolute()
+BUILD = Path(os.environ.get("REDISCTL_BUILD") or Path(__file__).resolve().parents[2] / "build" / "release").absolute()
+REDISCTL = Path(os.environ.get("REDISCTL") or BUILD / "redisctl").absolute()
 HARD_TIMEOUT = 30
 STATE = tempfile.TemporaryDirectory(prefix="redisctl-test-state-")  # of this run's locks and journals
 

@@ -14,7 +14,7 @@ export PYTHONDONTWRITEBYTECODE=1
 
 preset=${preset:-release}
 export REDISCTL_BUILD=$PWD/build/$preset
-export REDISCTL=$REDISCTL_BUILD/redisctl REDISCTL_DYING=$REDISCTL_BUILD/tests/failover/dying.so KUBE_CALLS=$REDISCTL_BUILD/tests/kube/kube_calls
+export REDISCTL=$REDISCTL_BUILD/redisctl
 
 # The release preset is that of tests/demo, so that the program is not compiled again.
 build() { # target
