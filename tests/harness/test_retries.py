@@ -135,6 +135,13 @@ class Retries(unittest.TestCase):
         self.assertEqual(code, 1, output)
         self.assertRegex(output, r"test_it: AssertionError: lost writes\n0 passed, 1 failed\n$")
 
+    def test_a_body_that_never_runs_has_not_passed(self):
+        for method in ("async def test_it(self): self.fail()", "def test_it(self): yield self.fail()"):
+            with self.subTest(method):
+                code, _, output = self.run_sample(method)
+                self.assertEqual(code, 1, output)
+                self.assertRegex(output, r"\n0 passed, 1 failed\n$")
+
     def test_a_clock_jump_is_named_and_excuses_nothing(self):
         code, attempts, output = self.failing_once("import time\ntime.time = lambda now=time.time: now() + 44\nself.fail()")
         self.assertEqual((code, attempts), (1, 1), output)

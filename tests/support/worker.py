@@ -4,6 +4,7 @@ usage: worker.py FILE NAME…
        worker.py --list NAME…     print the tests as JSON, grouped by the fixtures that they share
 """
 import contextlib
+import inspect
 import json
 import re
 import signal
@@ -60,6 +61,11 @@ def known_fault_of(test: unittest.TestCase) -> KnownFault | None:
     return getattr(method, "known_fault", None) or getattr(test, "known_fault", None)
 
 
+def has_deferred_body(test: unittest.TestCase) -> bool:
+    method = getattr(test, test._testMethodName, None)
+    return inspect.isgeneratorfunction(method) or inspect.iscoroutinefunction(method)
+
+
 def clock_offset() -> float:
     """Changes when the system clock is set, as after the host has paused a virtual machine. Sentinels then enter TILT mode."""
     return time.time() - time.monotonic()
@@ -78,6 +84,8 @@ class Recorder(unittest.TextTestResult):
         self.fault = known_fault_of(test)
         self.subtest_passed = False
         threading.excepthook = lambda raised: self.add_thread_error(test, raised)
+        if has_deferred_body(test):
+            self.current.status, self.current.reason = "failed", "unittest does not run the body of a generator or a coroutine"
         super().startTest(test)
 
     def stopTest(self, test: unittest.TestCase) -> None:
