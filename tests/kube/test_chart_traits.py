@@ -74,7 +74,7 @@ def probe_traits(container: dict, files: dict[str, str]) -> dict:
             "livenessProbe": {"delay": delay, "period": period, "failures": failures},
             "readinessProbe": {"period": period, "failures": failures},
         }
-        traits[kind] = probe_action(probe, files) | timing[kind] | {"timeout": probe.get("timeoutSeconds", 1)}
+        traits[kind] = probe_action(probe, files) | timing[kind] | {"timeout": probe.get("timeoutSeconds", 1), "successes": probe.get("successThreshold", 1)}
     return traits
 
 

@@ -158,7 +158,7 @@ spec:
         ports: [{name: sentinel, containerPort: 26379}]
         startupProbe: {exec: {command: [sh, /health/sentinel_liveness.sh]}, periodSeconds: 1, timeoutSeconds: 15, failureThreshold: 35}
         livenessProbe: {exec: {command: [sh, /health/sentinel_liveness.sh]}, initialDelaySeconds: 30, periodSeconds: 15, timeoutSeconds: 15, failureThreshold: 5}
-        readinessProbe: {exec: {command: [sh, /health/sentinel_liveness.sh]}, periodSeconds: 15, timeoutSeconds: 15, failureThreshold: 5}
+        readinessProbe: {exec: {command: [sh, /health/sentinel_liveness.sh]}, periodSeconds: 15, timeoutSeconds: 15, failureThreshold: 5, successThreshold: 3}
         volumeMounts: [{name: data, mountPath: /data}, {name: health, mountPath: /health}]
       volumes: [{name: config, configMap: {name: shop-ha}}, {name: health, configMap: {name: shop-ha-health-configmap}}]
   volumeClaimTemplates:
