@@ -47,10 +47,6 @@ class Answers(AskingCluster):
     def test_replica_lag_within_its_limits(self):
         self.ask("replica-lag", *LOOK, "--max-bytes", "1MiB", "--max-seconds", "30s")
 
-    def test_a_limit_without_its_unit_is_wrong_usage(self):
-        answer = self.ask("replica-lag", *LOOK, "--max-bytes", "many", code=2)
-        self.assertIn("--max-bytes", answer.err)
-
     def test_info_of_one_section(self):
         answer = self.ask("info", "memory", *LOOK)
         self.assertIn("used_memory", answer.out)

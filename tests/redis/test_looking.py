@@ -89,6 +89,10 @@ class Looking(Asking):
             self.assertLessEqual(replica["lagSeconds"], 10)  # --max-seconds
             speed.at_most(replica["lagSeconds"], 2, "lag of an idle replica")
 
+    def test_a_limit_without_its_unit_is_wrong_usage(self):
+        answer = self.ask("replica-lag", *self.host, "--max-bytes", "many", code=2)
+        self.assertIn("--max-bytes", answer.err)
+
     def test_role(self):
         nodes = by_name(self.only(self.document("role", "Role", *self.host)["items"])["nodes"])
         self.assertEqual({name: node["role"] for name, node in nodes.items()},
