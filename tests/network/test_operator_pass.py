@@ -60,7 +60,19 @@ class Moments:
             failovers = [step for step, sent in lab.requests if sent.words[:2] == ["SENTINEL", "FAILOVER"]]
             self.assertIn(failovers, ([], [from_commit[0]["id"]]), "SENTINEL FAILOVER was sent after the commit")
             assert_no_violations(lab, violations)
-            self.assertEqual(run.result["outcome"], "done", run.result["errors"])
+            races_the_choice = bool(failovers) and point.step == from_commit[0]["id"]
+            if races_the_choice and only_master() == "other":
+                self.assert_other_choice_is_reported(lab, run.result)
+            else:
+                self.assertEqual(run.result["outcome"], "done", run.result["errors"])
+
+    def assert_other_choice_is_reported(self, lab, result):
+        """The Sentinel can read the priority that the pass has reset before redisctl sets it again (docs/engines.md)."""
+        sent = [" ".join(request.words) for _, request in lab.requests]
+        self.assertIn("CONFIG SET replica-priority 0", sent[sent.index(f"SENTINEL FAILOVER {MASTER_NAME}"):])
+        error, = result["errors"]
+        self.assertEqual((result["outcome"], result["lostBytes"], error["code"]), ("incomplete", 0, "OTHER_MASTER"), result)
+        self.assertIn(f"switchover --promote {IP['target']}:", error["hint"])
 
     def test_before_the_commit(self):
         self.survives(lambda steps: first_request_of(steps[0]))
