@@ -1,6 +1,6 @@
 """The life cycle of a RedisFailover."""
 import test_operator
-from world import charts
+from world.kubectl import eventually
 from world.life_cycle import LifeCycle
 
 
@@ -8,11 +8,17 @@ def setUpModule():
     test_operator.start_operator()
 
 
-class Spotahome(LifeCycle, charts.Switching):
+class Spotahome(LifeCycle, test_operator.Observing):
     system, instance, nodes = test_operator.OPERATED, test_operator.NAME, test_operator.MEMBERS
     password = test_operator.PASSWORD
     service = f"rfs-{test_operator.NAME}"
     has_sentinels = True
+
+    def settle(self) -> str:
+        """After a pod was replaced, the operator's next pass resets all Sentinels. They then list no replica for up to 10 s, and cannot replace a master."""
+        master = super().settle()
+        eventually("the Sentinels list only the current pods", self.calm, 120, 1)
+        return master
 
     def roll_out(self) -> None:
         """The operator replaces the pods itself."""

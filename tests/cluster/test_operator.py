@@ -58,32 +58,8 @@ class Seen(NamedTuple):
     named: set  # whom they call the master
 
 
-class OperatedCase(Switching):
-    """Each test begins with a calm system. The tests are in three modules, because most of them wait for the operator's next pass."""
-
-    def setUp(self):
-        super().setUp()
-        self.redis = Switched(OPERATED, NAME, PASSWORD)
-        self.redis.names = MEMBERS
-        eventually("all its pods are ready", lambda: sum(map(ready, pods(OPERATED.namespace).values())) == OPERATED.pods, 120, 1)
-        try:
-            eventually("all is calm", self.calm, 60, 1)
-        except AssertionError:
-            self.put_right()
-        looking.steady(self.redis)
-        self.master = next(name for name, role in self.redis.roles().items() if role == "master")
-
-    def put_right(self) -> None:
-        """What a test that failed left behind shall not fail those behind it. The operator does the rest when there is one master."""
-        self.redis.give_back()
-        master = next((name for name, role in self.redis.roles().items() if role == "master"), MEMBERS[0])
-        self.redis.ask(master, "REPLICAOF", "NO", "ONE")
-        for name in MEMBERS:
-            if name != master:
-                self.redis.ask(name, "REPLICAOF", self.redis.ip(master), 6379)
-        eventually("all is calm", self.calm, 120, 1)
-
-    # The truth, from one list of the pods: kubectl costs more than all that is asked behind it.
+class Observing(Switching):
+    """Reads the state of `self.redis` from its servers. Each observation lists the pods once, because kubectl costs more than the other requests."""
 
     def seen(self) -> "Seen":
         found = {name: pod for name, pod in pods(self.redis.namespace).items() if not pod["metadata"].get("deletionTimestamp")}
@@ -127,6 +103,32 @@ class OperatedCase(Switching):
                 return False
             time.sleep(1)
         return True
+
+
+class OperatedCase(Observing):
+    """Each test begins with a calm system. The tests are in three modules, because most of them wait for the operator's next pass."""
+
+    def setUp(self):
+        super().setUp()
+        self.redis = Switched(OPERATED, NAME, PASSWORD)
+        self.redis.names = MEMBERS
+        eventually("all its pods are ready", lambda: sum(map(ready, pods(OPERATED.namespace).values())) == OPERATED.pods, 120, 1)
+        try:
+            eventually("all is calm", self.calm, 60, 1)
+        except AssertionError:
+            self.put_right()
+        looking.steady(self.redis)
+        self.master = next(name for name, role in self.redis.roles().items() if role == "master")
+
+    def put_right(self) -> None:
+        """What a test that failed left behind shall not fail those behind it. The operator does the rest when there is one master."""
+        self.redis.give_back()
+        master = next((name for name, role in self.redis.roles().items() if role == "master"), MEMBERS[0])
+        self.redis.ask(master, "REPLICAOF", "NO", "ONE")
+        for name in MEMBERS:
+            if name != master:
+                self.redis.ask(name, "REPLICAOF", self.redis.ip(master), 6379)
+        eventually("all is calm", self.calm, 120, 1)
 
     def logged_since(self, offset: int) -> str:
         """The operator's log without the lines about other modules' systems. A line that names no namespace may be about ours."""
