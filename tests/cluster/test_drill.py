@@ -5,7 +5,7 @@ import signal
 import subprocess
 from pathlib import Path
 
-from onenode.ground import named
+from onenode.ground import lock, named
 from onenode.places import ROOT, SOURCE, Broken
 from world import systems
 from world.charts import Switching, leading_to
@@ -181,10 +181,11 @@ class Drill(Drilling):
     def test_a_master_cut_off_by_a_drill_that_is_killed(self):
         self.take(SENTINEL, "ant")
         self.drill("allow")
-        if not obeys_policies():
-            refused = self.drill("isolate", "--baseline", "1s", code=6)
-            self.assertIn("error: the cluster's network ignores NetworkPolicies\n", refused.err)
-            self.assert_nothing_left()
+        with lock(wait=True):  # or another module could enable NetworkPolicies during the drill
+            if not obeys_policies():
+                refused = self.drill("isolate", "--baseline", "1s", code=6)
+                self.assertIn("error: the cluster's network ignores NetworkPolicies\n", refused.err)
+                self.assert_nothing_left()
         subprocess.run([SOURCE / "cluster", "policies"], check=True)
         # Else the next test has to wait until it has run out.
         self.addCleanup(kubectl, "delete", "lease", "redisctl-ant", "-n", self.redis.namespace, "--ignore-not-found")

@@ -4,12 +4,14 @@ A process is ours when it lives in our network namespace or under our cgroup. Bo
 killed half way leaves nothing that the next one does not find, and no list of process ids can be stale.
 """
 import contextlib
+import fcntl
 import os
 import shutil
 import signal
 import subprocess
 import time
 from pathlib import Path
+from typing import TextIO
 
 from .places import HOME, LOG, NETNS, NETNS_FILE, NODE_IP, PKI, RUN, KUBECONFIG, VOLUMES, Broken, CannotRun
 
@@ -35,6 +37,17 @@ def check() -> None:
             probe.rmdir()
         except OSError as error:
             raise CannotRun(f"no cgroup can be made under {hierarchy} ({error.strerror})") from None
+
+
+def lock(wait: bool) -> TextIO:
+    """Until the returned file is closed, no other process starts or stops the cluster or an add-on."""
+    HOME.mkdir(parents=True, exist_ok=True)
+    file = (HOME / "lock").open("w")
+    try:
+        fcntl.flock(file, fcntl.LOCK_EX | (0 if wait else fcntl.LOCK_NB))
+    except BlockingIOError:
+        raise Broken(f"another `cluster` is at work in {HOME}") from None
+    return file
 
 
 def hierarchies() -> list:
