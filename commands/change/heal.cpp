@@ -26,7 +26,10 @@ Result<ExitCode> run(Context& context, const HealFlags& flags) {
     output::Output& output = context.output();
     Console console(context);
     TRY_ASSIGN(const heal::Healed healed, heal::heal(context, request, console));
-    if (healed.change) return console.ended(healed.change);
+    if (healed.change) {
+        TRY_ASSIGN(const ExitCode code, console.ended(healed.change));
+        return healed.has_faults ? ExitCode::bad_answer : code;
+    }
     const output::Format format = output.settings().format;
     if (!output::is_document(format) && format != output::Format::name)
         TRY(output.write(fmt::format("nothing was changed\n  hint: {}\n", healed.next_command)));
@@ -39,7 +42,7 @@ void bind_heal(Spec& spec) {
     auto flags = std::make_shared<HealFlags>();
     spec.options = {
         {"--apply", "", "Apply the repair (default: show the plan and change nothing)", &flags->apply},
-        {"--keep", "NODE", "Node to keep as master if the masters have diverged", &flags->request.keep},
+        {"--keep", "NODE", "Node whose data is kept; it becomes the master", &flags->request.keep},
         {"--discard,--give-up", "NODE", "Continue if this node's divergent writes cannot be saved (repeatable)",
          &flags->request.options.give_up},
         {"--max-saved", "SIZE", "Save divergent writes as an RDB if they exceed this size (default: 64MiB)",

@@ -8,6 +8,7 @@
 #include "model/replication.h"
 #include "redis/keyspace.h"
 #include "rules/comparison.h"
+#include "rules/emergency_findings.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -298,11 +299,13 @@ std::string way_to_a_candidate(const InstanceState& state, const SwitchOptions& 
     });
     const auto is_loading = [](const NodeState& node) { return node.view && node.view->loading == true; };
     const auto is_replica = [](const NodeState& node) { return node.is_replica(); };
-    const std::string likeliest = history_of(state).likeliest;
-    if (!likeliest.empty() && options.promote.empty()) return Hint::again("--promote", likeliest);
+    const auto promote = [](const std::string& node) { return Hint::again("--promote", node); };
+    const std::vector<std::string> choices = history_of(state).choices;
+    if (!choices.empty() && options.promote.empty()) return rules::choice_hint(state, choices, promote);
     if (only_priority) return Hint::again("--override", check_names::target_priority);
     if (std::ranges::any_of(state.nodes, is_loading))
         return "wait until the data is loaded, and run the command again: " + Hint("info", "persistence");
+    if (state.masters.lost_role && !has_no_data(state)) return Hint("heal", "--keep", state.masters.current);
     if (!has_no_data(state) || std::ranges::none_of(state.nodes, is_replica)) return {};
     return fmt::format("start {} again if its disk has the data; to continue without any data: {}",
                        state.masters.current, Hint::again("--override", check_names::data));
@@ -327,7 +330,7 @@ Result<std::string> pick(const InstanceState& state, const SwitchOptions& option
     std::vector<std::string> reasons;
     reasons.reserve(scores.size());
     for (const Score& score : scores) reasons.push_back(fmt::format("{}: {}", score.node, score.why));
-    if (const model::SurvivingHistory history = history_of(state); !history.likeliest.empty())
+    if (const model::SurvivingHistory history = history_of(state); !history.choices.empty())
         reasons.insert(reasons.begin(), history.why_not + ", so choose one with --promote");
     return fail(ErrorCode::refused, fmt::format("no node of {} can become the master", state.full_name()),
                 join_or(reasons, "it has no replica", "; "), way_to_a_candidate(state, options, scores, mode));
@@ -357,16 +360,12 @@ model::SurvivingHistory history_of(const InstanceState& state) {
     if (mode_of(state) == Mode::planned)
         return {master->replid, master->replid.empty() ? "the master did not report its replication history" : ""};
     const bool is_emptied = is_master_emptied(state);
-    std::vector<model::NamedReplica> replicas;
-    for (const NodeState& node : state.nodes) {
-        const Result<NodeView>& view = node.view;
-        const std::string& name = node.name;
-        if (!view || view->role != Role::replica || state.stranger_over(name)) continue;
-        // A master that lost its role in a restart has the data of its last RDB, possibly from an older history.
-        if (name == state.masters.current || (is_emptied && view->replid == master->replid)) continue;
-        replicas.push_back({name, &*view});
-    }
-    return model::surviving_history(replicas);
+    model::RankedNodes replicas = model::data_holders(state);
+    std::erase_if(replicas, [&](const NodeState* node) {
+        const bool has_copied_empty_master = is_emptied && node->view->replid == master->replid;
+        return !node->is_replica() || node->name == state.masters.current || has_copied_empty_master;
+    });
+    return model::surviving_history(state, replicas);
 }
 
 bool has_no_data(const InstanceState& state) {

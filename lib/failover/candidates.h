@@ -4,6 +4,7 @@
 #include "base/result.h"
 #include "changes/plan/plan.h"
 #include "failover/switch_options.h"
+#include "model/data_ranking.h"
 #include "model/instance_state.h"
 #include "model/surviving_data.h"
 

@@ -39,20 +39,18 @@ std::vector<Step> saving_steps(const InstanceState& state, const std::string& fi
     return std::move(saving.steps);
 }
 
-// An old master that restarted as a replica of another node resyncs within a second once that node serves replicas
-// again, which would erase its data before it is saved. For the same reason the step has no undo.
-std::optional<Step> stop_replication_of_old_master(const InstanceState& state, const Plan& plan) {
-    const NodeState& old = *state.node(plan.from);
-    if (old.master_node.empty() || old.master_node == old.name) return std::nullopt;
-    Plan stopping;
-    Step& step = add_step(stopping, "stop-replication",
-                          fmt::format("Stop replication on {}, so that it keeps its data until it is saved.", old.name),
-                          old.name, send_to(old.name, {replicaof(redis::parking_host, redis::parking_port)}));
-    step.before = {RoleIs{old.name, "replica"}};
+// The old master's replicas are repointed before it is saved. Until then the Sentinels need them as they are.
+void stop_endangered_replicas(const InstanceState& state, const std::vector<std::string>& saved, Plan& plan) {
+    std::vector<std::string> stopped = replicas_to_stop(state, plan.to, saved);
+    std::erase_if(stopped, [&](const std::string& name) {
+        return std::ranges::count(saved, name) == 0 && state.node(name)->master_node == plan.from;
+    });
+    if (stopped.empty()) return;
+    Step step = stop_replication_step(state, stopped);
+    for (const std::string& name : stopped) step.before.emplace_back(RoleIs{name, "replica"});
     step.already = {RoleIs{plan.to, "master"}};
-    step.after = {FollowsAddress{old.name, redis::parking_host, redis::parking_port}};
     step.essential = false;  // clients need a master
-    return std::move(step);
+    plan.steps.insert(plan.steps.begin(), std::move(step));
 }
 
 // The old master is a master again while it is saved, and replicas that still follow it would sync from it.
@@ -78,6 +76,7 @@ void save_newer_replicas(const InstanceState& state, const std::string& file_pre
     if (target == nullptr) return;
     std::vector<std::string> replicas = plan.others;
     if (state.masters.lost_role) replicas.push_back(plan.from);
+    std::vector<std::string> saved;
     for (const std::string& name : replicas) {
         const redis::NodeView& view = *state.view_of(name);
         const std::optional<int64_t> ahead = redis::compare(view, *target).only_first;
@@ -92,10 +91,9 @@ void save_newer_replicas(const InstanceState& state, const std::string& file_pre
         if (name == plan.from)
             if (std::optional<Step> first = repoint_replicas_first(plan)) steps.insert(steps.begin(), *first);
         plan.steps.insert(std::ranges::find_if(plan.steps, attaches_it), steps.begin(), steps.end());
-        if (name == plan.from)
-            if (std::optional<Step> stop = stop_replication_of_old_master(state, plan))
-                plan.steps.insert(plan.steps.begin(), *stop);
+        saved.push_back(name);
     }
+    stop_endangered_replicas(state, saved, plan);
 }
 
 }  // namespace redisctl::failover

@@ -3,11 +3,26 @@
 #include "changes/plan/steps.h"
 #include "redis/history.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace redisctl::failover {
+
+namespace {
+
+bool is_stopped_for_save(const InstanceState& state, const NodeState& node, const std::vector<std::string>& saved) {
+    if (!node.is_replica() || node.master_node == node.name || redis::is_parked(*node.view)) return false;
+    if (std::ranges::count(saved, node.name) == 0)
+        return node.view->link_up != true && std::ranges::count(saved, node.master_node) > 0;
+    // An unknown address may be that of a Service, which the plan is about to route to the new master.
+    const bool may_follow_service = node.master_node.empty() && !node.pod.empty();
+    return may_follow_service || state.view_of(node.master_node) != nullptr;
+}
+
+}  // namespace
 
 void add_saving_of_replica(Plan& plan, const SwitchNode& replica, const redis::NodeView& view,
                            const redis::NodeView& versus, SaveDivergentWrites save) {
@@ -27,6 +42,30 @@ void add_saving_of_replica(Plan& plan, const SwitchNode& replica, const redis::N
     detach.undone = {FollowsAddress{node, view.master_host, view.master_port.value_or(0)},
                      SettingIs{node, "min-replicas-to-write", replica.min_replicas}};
     add_save_step(plan, save);
+}
+
+std::vector<std::string> replicas_to_stop(const InstanceState& state, const std::string& target,
+                                          const std::vector<std::string>& saved) {
+    std::vector<std::string> names;
+    for (const NodeState& node : state.nodes)
+        if (node.name != target && is_stopped_for_save(state, node, saved)) names.push_back(node.name);
+    return names;
+}
+
+Step stop_replication_step(const InstanceState& state, const std::vector<std::string>& replicas) {
+    Step step;
+    Send send;
+    for (const std::string& name : replicas) {
+        send.to.push_back({name, {replicaof(redis::parking_host, redis::parking_port)}});
+        step.before.emplace_back(SameProcess{name, state.view_of(name)->run_id});
+        step.after.emplace_back(FollowsAddress{name, redis::parking_host, redis::parking_port});
+    }
+    step.id = "stop-replication";
+    step.why = fmt::format("Stop replication on {}, so that no resync replaces data that is still needed.",
+                           fmt::join(replicas, ", "));
+    if (replicas.size() == 1) step.node = replicas.front();
+    step.action = std::move(send);
+    return step;
 }
 
 }  // namespace redisctl::failover

@@ -4,7 +4,11 @@
 
 #include "changes/plan/plan.h"
 #include "failover/planner.h"
+#include "model/instance_state.h"
 #include "redis/node_view.h"
+
+#include <string>
+#include <vector>
 
 namespace redisctl::failover {
 
@@ -12,5 +16,13 @@ namespace redisctl::failover {
 // gets its settings back with follow_and_unfence().
 void add_saving_of_replica(Plan& plan, const SwitchNode& replica, const redis::NodeView& view,
                            const redis::NodeView& versus, SaveDivergentWrites save);
+
+// A disconnected replica resyncs within a second once its master serves replicas again. That endangers those of `saved`
+// that follow another running node, and the disconnected replicas of those of `saved`. The target is promoted instead.
+std::vector<std::string> replicas_to_stop(const InstanceState& state, const std::string& target,
+                                          const std::vector<std::string>& saved);
+
+// The step "stop-replication", without an undo. It belongs before any other change of a role.
+Step stop_replication_step(const InstanceState& state, const std::vector<std::string>& replicas);
 
 }  // namespace redisctl::failover

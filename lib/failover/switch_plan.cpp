@@ -10,6 +10,8 @@
 #include "failover/planner.h"
 #include "failover/switch_input.h"
 #include "model/addresses.h"
+#include "redis/history.h"
+#include "redis/keyspace.h"
 
 #include <fmt/core.h>
 
@@ -36,6 +38,11 @@ std::string kept_upstream(const InstanceState& state, const std::string& replica
     const size_t index = *state.index_of(replica);
     const std::string& upstream = state.nodes[index].master_node;
     if (upstream == state.masters.current || state.view_of(upstream) == nullptr) return {};
+    // A disconnected replica would copy its upstream, so in an emergency its own writes are saved first.
+    const redis::NodeView& view = *state.nodes[index].view;
+    const bool may_have_own_writes =
+        view.link_up != true && redis::compare(view, *state.view_of(target)).only_first != 0;
+    if (may_have_own_writes && mode_of(state) == Mode::emergency) return {};
     // Sentinels discover the target's own replicas only after the promotion, so their steps must not wait for those.
     if (upstream == target && state.sentinels.empty()) return {};
     if (is_listed_by_sentinels(state, index)) return {};
@@ -126,12 +133,19 @@ bool reads_priorities(const InstanceState& state, const Outlook& sentinels, cons
         others, [&](const SwitchNode& other) { return other.priority != 0 && leader.unpolled.contains(other.name); });
 }
 
+// Such a replica is saved as a whole after the promotion. A Sentinel that leads the failover would attach it at once.
+bool has_replica_with_other_history(const InstanceState& state, const SwitchInput& input) {
+    return std::ranges::any_of(input.others, [&](const SwitchNode& other) {
+        const redis::NodeView& view = *state.view_of(other.name);
+        return redis::key_count(view) > 0 && !redis::compare(view, *state.view_of(input.target.name)).only_first;
+    });
+}
+
 Plan plan_for_failed_master(const InstanceState& state, const SwitchRequest& request, const std::string& target) {
     SwitchInput input = requested_input(state, request, target);
-    if (is_master_emptied(state)) {
-        input.baseline.replid = state.view_of(target)->replid;
-        return plan_for_emptied_master(input, request.options, request.file_prefix);
-    }
+    // A master that is empty or loading has started a new history.
+    input.baseline.replid = state.view_of(target)->replid;
+    if (is_master_emptied(state)) return plan_for_emptied_master(input, request.options, request.file_prefix);
     if (!input.watch) return plan_emergency(input, request.options);
 
     const Outlook sentinels = outlook(state);
@@ -143,6 +157,7 @@ Plan plan_for_failed_master(const InstanceState& state, const SwitchRequest& req
         const bool can_steer = may_set_priorities(state) && reads_priorities(state, sentinels, *leader, input.others);
         if (!can_steer) watch.leader.clear();
     }
+    if (has_replica_with_other_history(state, input)) watch.leader.clear();
     if (!watch.leader.empty()) {
         input.notes.push_back(sentinels.idle + "; the failover starts now");
         return plan_emergency_by_sentinel(input, request.options);

@@ -40,9 +40,9 @@ failover::SwitchOptions unattended_options() {
 
 // Replicas that have restarted from an AOF cannot be ranked, and no user is there to choose. Empty in any other case.
 std::string best_restarted_replica(const InstanceState& state) {
-    const std::string likeliest = failover::history_of(state).likeliest;
-    const redis::NodeView* view = state.view_of(likeliest);
-    return view != nullptr && !model::has_replication_history(*view) ? likeliest : std::string();
+    const std::vector<std::string> choices = failover::history_of(state).choices;
+    if (choices.size() != 1 || model::has_replication_history(*state.view_of(choices.front()))) return {};
+    return choices.front();
 }
 
 // The guard prints only the steps; the plan is in the journal.

@@ -1,6 +1,7 @@
 #include "guard/guard.h"
 
 #include "base/text.h"
+#include "model/data_ranking.h"
 #include "model/home.h"
 #include "model/replication.h"
 #include "redis/history.h"
@@ -64,6 +65,29 @@ bool any_writes(const std::vector<std::string>& names, const redis::Value& descr
         if (!harmless || names[i] == "config|resetstat") return true;
     }
     return false;
+}
+
+// The master to protect when none is known yet; empty if that is unclear. Between masters that the ranking leaves
+// open, the last failover counts more than a selector, which a deployment may have reset.
+std::string master_by_data(const InstanceState& state, const std::string& routed_to) {
+    if (const NodeState* only = state.only_master())
+        return model::better_than_master(state) == nullptr ? only->name : std::string();
+    const model::DataRanking ranking = model::rank_data(state, model::data_holders(state));
+    const std::vector<std::string>& candidates = ranking.best.empty() ? ranking.choices : ranking.best;
+    const std::string designated = model::designated_master(state);
+    std::string chosen = designated.empty() ? routed_to : designated;
+    // Without a person, better data on another node only prevents a choice: it does not overrule a failover.
+    if (candidates.size() == 1 && designated.empty() && !routed_to.empty()) chosen = candidates.front();
+    const bool is_candidate = std::ranges::count(candidates, chosen) > 0 && state.node(chosen)->is_master();
+    return is_candidate ? chosen : std::string();
+}
+
+std::string why_no_master_by_data(const InstanceState& state) {
+    const std::vector<std::string>& masters = state.masters.claimed;
+    if (masters.empty()) return "no node is a master";
+    if (masters.size() == 1) return fmt::format("a replica has better data than {}", masters.front());
+    return fmt::format("{} are masters, and the Services do not route to exactly one with the best data",
+                       fmt::join(masters, ", "));
 }
 
 }  // namespace
@@ -161,16 +185,12 @@ void Guard::find_master(const std::string& routed_to) {
             return;
         }
         master_ = masters.front();
-    } else if (masters.size() == 1) {
-        master_ = masters.front();
-    } else if (std::ranges::find(masters, routed_to) != masters.end()) {
-        master_ = routed_to;
     } else {
-        why_no_master_ = masters.empty()
-                             ? "no node is a master"
-                             : fmt::format("{} are masters, and the Services do not route to exactly one of them",
-                                           fmt::join(masters, ", "));
-        return;
+        master_ = master_by_data(state_, routed_to);
+        if (master_.empty()) {
+            why_no_master_ = why_no_master_by_data(state_);
+            return;
+        }
     }
     master_run_id_ = find(master_)->view->run_id;
 }

@@ -53,7 +53,7 @@ class Guard {
     explicit Guard(std::string outlook = "the guard never promotes a node") : outlook_(std::move(outlook)) {}
 
     // Takes in one poll. `routed_to`: the node that all write Services route to, or empty if unknown. It matters only
-    // if several nodes are masters and no master is known yet.
+    // if no master is known yet, and the data of several masters does not decide.
     void observe(const InstanceState& state, const std::string& routed_to);
 
     // Records that `node` replaced `old`, whose process is gone. That gives up the data that the next process of `old`

@@ -1,12 +1,11 @@
 #include "heal/choose_master.h"
 
 #include "changes/executor/divergent_writes.h"
-#include "failover/planner.h"
-#include "model/role_labels.h"
+#include "heal/promotion_checks.h"
+#include "model/data_ranking.h"
 #include "model/surviving_data.h"
 #include "redis/history.h"
 #include "redis/keyspace.h"
-#include "redis/node_view.h"
 #include "rules/emergency_findings.h"
 
 #include <fmt/format.h>
@@ -14,162 +13,174 @@
 
 #include <algorithm>
 #include <map>
-#include <set>
-#include <tuple>
 
 namespace redisctl::heal {
 
 namespace {
 
-using redis::NodeView;
-using redis::Role;
+using model::Confidence;
 
-constexpr std::string_view pod_name_pair = "statefulset.kubernetes.io/pod-name=";
-constexpr int64_t default_repl_timeout = 60;  // seconds until a replica notices that its master is gone
-
-std::string describe_loss(const DivergentWrites& one, const std::string& survivor) {
+std::string describe_loss(const DivergentWrites& one) {
     std::string amount = amount_of(one);
     if (one.writes)
         amount += fmt::format(" ({} bytes)", one.bytes.value_or(0));
     else if (!one.bytes)
-        return fmt::format("{} may have writes that {} does not have: {}", one.node, survivor, one.reason);
-    return fmt::format("{} has {} that {} does not have", one.node, amount, survivor);
+        return fmt::format("{} may have writes that {} does not have: {}", one.node, one.versus, one.reason);
+    return fmt::format("{} has {} that {} does not have", one.node, amount, one.versus);
 }
 
-// Loading an RDB or an AOF counts no command. False if the statistics are unknown.
-bool has_run_no_write(const NodeState& node) {
-    const std::vector<std::string> commands = redis::commands_run(node.info);
-    return !commands.empty() && std::ranges::all_of(commands, [&](const std::string& name) {
-        const model::CommandEntry* command = node.command(name);
-        return command != nullptr && !command->writes && name != "config|resetstat";
-    });
+model::RankingEvidence ranking_evidence(const HealInput& input) {
+    model::RankingEvidence evidence{.longest_link_age = input.longest_link_age};
+    for (const DivergentWrites& one : input.divergent_writes)
+        evidence.has_extra_writes[{one.node, one.versus}] = may_hold_writes(one) || !one.whole;
+    return evidence;
 }
 
 class MasterChooser {
   public:
-    MasterChooser(const InstanceState& state, const HealInput& input) : state_(state), input_(input) {}
+    MasterChooser(const InstanceState& state, const HealInput& input)
+        : state_(state), input_(input), evidence_(ranking_evidence(input)), holders_(model::data_holders(state)) {}
 
-    ChosenMaster choose(const std::vector<std::string>& masters) {
-        if (masters.empty())
-            among_replicas();
-        else
-            among_masters(masters);
+    ChosenMaster choose() {
+        if (follows_external_master(state_)) return {};
+        result_.no_master = !state_.has_master();
+        const model::DataRanking ranking = model::rank_data(state_, holders_, evidence_);
+        if (!input_.keep.empty()) {
+            keep_requested_node();
+            return std::move(result_);
+        }
+        if (result_.no_master) result_.obstacle = check_silent_nodes(state_, input_, hint_for(ranking));
+        if (!result_.obstacle) follow(ranking);
         return std::move(result_);
     }
 
   private:
-    void among_masters(const std::vector<std::string>& masters) {
-        if (std::ranges::count(masters, input_.keep) > 0) return settle(input_.keep, "as requested");
-        if (!input_.keep.empty()) return block("keep", input_.keep + " is not a master", "a master", Hint("status"));
-        if (masters.size() == 1) return settle(masters.front(), "it is the only master");
-        std::vector<std::string> safe, losses;
-        for (const std::string& master : masters) {
-            const std::vector<DivergentWrites> lost = lost_without(master);
-            if (std::ranges::none_of(lost, may_hold_writes)) safe.push_back(master);
-            for (const DivergentWrites& one : lost)
-                if (may_hold_writes(one)) losses.push_back(describe_loss(one, master));
-        }
-        const std::string trusted = most_trusted(masters).first;
-        if (safe.empty() && others_have_only_restarted(trusted))
-            return settle(trusted,
-                          "the Services route to it, and the others have accepted no write since their restart");
-        if (safe.empty())
-            return block("keep", fmt::format("{}", fmt::join(losses, "; ")),
-                         "a master that has all the writes of the other masters", Hint::again("--keep", trusted),
-                         input_.divergent_writes);
-        const auto [best, evidence] = most_trusted(safe);
-        settle(best, safe.size() == 1 ? "it has all the writes of the other masters" : evidence);
+    void keep_requested_node() {
+        const NodeState& node = *state_.node(input_.keep);
+        if (!node.view) return block("keep", node.name + " does not respond", "a node that responds", Hint("status"));
+        if (!node.is_master()) result_.obstacle = check_promotion(state_, node);
+        if (!result_.obstacle) settle(node.name, "as requested");
     }
 
-    // A chart restarts its initial master from the pod's volume, with a new history. That leaves nothing to choose,
-    // although its files may hold unreplicated writes: those still need consent, and are saved.
-    bool others_have_only_restarted(const std::string& master) const {
-        const NodeView& kept = *state_.view_of(master);
-        std::set<std::string> routed_to;
-        for (const model::Witness& witness : state_.witnesses)
-            if (witness.source == "service") routed_to.insert(witness.says);
-        if (routed_to != std::set{master} || redis::key_count(kept) == 0) return false;
-        return std::ranges::all_of(state_.nodes, [&](const NodeState& other) {
-            if (!other.is_master() || other.name == master) return true;
-            if (redis::key_count(*other.view) > redis::key_count(kept)) return false;
-            return other.view->uptime_seconds < kept.uptime_seconds && has_run_no_write(other);
+    void follow(const model::DataRanking& ranking) {
+        if (holders_.empty()) return block("survivor", "no replica has data to serve", "one", Hint("status"));
+        if (const NodeState* loading = unranked_loading_node())
+            return block("loading", loading->name + " is loading data that may be the newest", "not loading",
+                         "wait until it has loaded its data: " + Hint("info", "persistence"));
+        if (!may_act_on(ranking)) return ask_for_choice(ranking);
+
+        std::vector<std::string> masters = ranking.best;
+        std::erase_if(masters, [&](const std::string& name) { return !state_.node(name)->is_master(); });
+        if (masters.size() > 1) return settle_on_most_reported(masters);
+        if (state_.masters.claimed.size() == 1) return settle(masters.front(), "it is the only master");
+        settle(ranking.best.front(), ranking.why);
+    }
+
+    // A node that loads its own files reports only a part of its keys.
+    const NodeState* unranked_loading_node() const {
+        if (state_.masters.claimed.size() == 1) return nullptr;
+        const auto loading = std::ranges::find_if(holders_, [](const NodeState* node) {
+            return node->view->loading == true && node->view->sync_in_progress != true;
         });
+        return loading == holders_.end() ? nullptr : *loading;
     }
 
-    void among_replicas() {
-        if (!ready_to_choose()) return;
-        result_.no_master = true;
-        const std::vector<std::string> ready = candidates();
-        if (std::ranges::count(ready, input_.keep) > 0) return settle(input_.keep, "as requested");
-        if (!input_.keep.empty())
-            return block("keep", input_.keep + " has no data to serve", "a replica that responds", Hint("status"));
-        if (ready.empty()) return block("survivor", "no replica has data to serve", "one", Hint("status"));
-        // Between equal offsets the lower replica-priority wins, and 0 comes last.
-        const auto rank = [&](const std::string& name) {
-            const NodeView& view = *state_.view_of(name);
-            const int64_t priority = view.priority.value_or(100);
-            // After a restart from an AOF, only the keys show what a replica has.
-            const bool has_history = model::has_replication_history(view);
-            const int64_t amount = has_history ? redis::offset_of(view).value_or(-1) : redis::key_count(view);
-            return std::tuple(has_history, amount, priority != 0, -priority);
-        };
-        const std::string& best = *std::ranges::max_element(ready, {}, rank);
-        const std::vector<DivergentWrites> lost = lost_without(best);
-        const auto other = std::ranges::find_if(lost, may_hold_writes);
-        if (other == lost.end()) return settle(best, "no other node has more data");
-        if (lacks_only_last_writes(best, lost))
-            return settle(best, "it replicated from the master until that restarted");
-        block("keep", describe_loss(*other, best), "a replica that has all the writes of the other nodes",
-              Hint::again("--keep", best), lost);
+    bool may_act_on(const model::DataRanking& ranking) const {
+        if (ranking.confidence < Confidence::presumed) return false;
+        const NodeState& best = *state_.node(ranking.best.front());
+        // Clients use the masters, so only the user may replace them by a replica.
+        if (state_.has_master()) return best.is_master();
+        if (ranking.confidence == Confidence::proven) return true;
+        // The guard accepts the same loss as in an emergency failover.
+        const std::optional<int64_t>& down = best.view->link_down_seconds;
+        return input_.longest_link_age && down && std::chrono::seconds(*down) <= *input_.longest_link_age;
     }
 
-    // The same loss as in an emergency failover. The restarted nodes' data is saved.
-    bool lacks_only_last_writes(const std::string& replica, const std::vector<DivergentWrites>& lost) const {
-        const NodeView& view = *state_.view_of(replica);
-        const std::chrono::seconds down(view.link_down_seconds.value_or(-1));
-        if (!input_.longest_link_age || down.count() < 0 || down > *input_.longest_link_age) return false;
-        const auto has_diverged = [&](const DivergentWrites& one) {
-            return may_hold_writes(one) && model::has_replication_history(*state_.view_of(one.node));
-        };
-        return model::has_replication_history(view) && redis::key_count(view) > 0 &&
-               std::ranges::none_of(lost, has_diverged);
+    static std::vector<std::string> offered_by(const model::DataRanking& ranking) {
+        return ranking.best.empty() ? ranking.choices : std::vector{ranking.best.front()};
     }
 
-    void block(std::string name, std::string value, std::string limit, std::string hint,
-               std::vector<DivergentWrites> lost = {}) {
+    std::string hint_for(const model::DataRanking& ranking) const {
+        return rules::choice_hint(state_, offered_by(ranking),
+                                  [](const std::string& node) { return Hint::again("--keep", node); });
+    }
+
+    void ask_for_choice(const model::DataRanking& ranking) {
+        std::vector<std::string> facts;
+        if (!ranking.best.empty())
+            facts.push_back(fmt::format("{} has the best data: {}", ranking.best.front(), ranking.why));
+        for (const std::string& node : offered_by(ranking))
+            for (const DivergentWrites& one : lost_without(*state_.node(node))) {
+                if (may_hold_writes(one)) facts.push_back(describe_loss(one));
+                result_.lost.push_back(one);
+            }
+        if (!input_.divergent_writes.empty()) result_.lost = input_.divergent_writes;
+        block("keep", fmt::to_string(fmt::join(facts, "; ")), "a master that has all the writes of the other nodes",
+              hint_for(ranking));
+    }
+
+    void block(std::string name, std::string value, std::string limit, std::string hint) {
         result_.obstacle =
             Check{std::move(name), Verdict::block, "", std::move(value), std::move(limit), std::move(hint)};
-        result_.lost = std::move(lost);
     }
 
-    // The writes of other nodes that `node` lacks: as read from their backlogs, or else estimated from the offsets.
-    std::vector<DivergentWrites> lost_without(const std::string& node) const {
-        std::vector<DivergentWrites> lost;
-        const NodeView& kept = *state_.view_of(node);
-        for (const NodeState& other : state_.nodes) {
-            const std::string& name = other.name;
-            if (!other.view || name == node || other.view->run_id == kept.run_id) continue;
-            // A node without keys has no writes that could be lost, only deletions.
-            if (redis::keys_by_database(other.info).empty()) continue;
-            if (other.view->role != Role::master && kept.role != Role::replica) continue;
-            const auto read = std::ranges::find_if(input_.divergent_writes, [&](const DivergentWrites& one) {
-                return one.node == name && one.versus == node;
-            });
-            lost.push_back(read != input_.divergent_writes.end()
-                               ? *read
-                               : divergent_writes_by_offsets(name, node, redis::compare(*other.view, kept)));
+    // The node at the end of the working links; the node itself if it has none, or if they form a cycle.
+    const NodeState& source_of(const NodeState& node) const {
+        const NodeState* source = &node;
+        for (size_t depth = 0; depth < state_.nodes.size(); depth++) {
+            const NodeState* upstream = state_.node(source->master_node);
+            if (source->view->link_up != true || upstream == nullptr || !upstream->view) return *source;
+            source = upstream;
         }
+        return node;
+    }
+
+    // A replica that is about to resync from its master needs no repair, unless it may have the better data.
+    bool is_ordinary_resync(const NodeState& replica, const NodeState& kept) const {
+        if (!kept.is_master() || replica.master_node != kept.name) return false;
+        const model::DataRanking ranking = model::rank_data(state_, {&kept, &replica}, evidence_);
+        if (!ranking.is_best(kept.name)) return false;
+        const bool is_ahead = redis::compare(*replica.view, *kept.view).only_first > 0;
+        return ranking.confidence == Confidence::proven || !is_ahead || replica.view->sync_in_progress == true;
+    }
+
+    // The writes of other nodes that `kept` lacks: as read from their backlogs, or else estimated from the offsets.
+    std::vector<DivergentWrites> lost_without(const NodeState& kept) const {
+        std::vector<DivergentWrites> lost;
+        // A master hands its last writes over to its linked replica.
+        const NodeState& source = source_of(kept);
+        const NodeState& reference = source.is_master() ? source : kept;
+        for (const NodeState* other : holders_) {
+            if (other == &reference || other->view->run_id == kept.view->run_id) continue;
+            // A node without keys has no writes that could be lost, only deletions.
+            if (redis::keys_by_database(other->info).empty()) continue;
+            // A linked replica has no writes of its own.
+            if (&source_of(*other) != other || is_ordinary_resync(*other, kept)) continue;
+            lost.push_back(writes_only_on(*other, reference));
+            lost.back().versus = kept.name;
+        }
+        std::erase_if(lost, [](const DivergentWrites& one) { return one.bytes == 0; });
         return lost;
     }
 
-    // The node with the strongest witnesses, and the evidence. Services and Sentinels count most: they direct the
-    // clients.
-    std::pair<std::string, std::string> most_trusted(const std::vector<std::string>& nodes) const {
+    DivergentWrites writes_only_on(const NodeState& node, const NodeState& versus) const {
+        for (const DivergentWrites& read : input_.divergent_writes)
+            if (read.node == node.name && read.versus == versus.name) return read;
+        return divergent_writes_by_offsets(node.name, versus.name, redis::compare(*node.view, *versus.view));
+    }
+
+    // Between masters with the same data, Services and Sentinels count most: they direct the clients.
+    void settle_on_most_reported(const std::vector<std::string>& masters) {
         static const std::map<std::string, int64_t> weights{
             {"service", 1'000}, {"sentinel", 1'000}, {"label", 100}, {"role", 1}};
-        std::string best = nodes.front(), evidence;
+        constexpr int64_t journal_weight = 500;
+        const std::string designated = model::designated_master(state_);
+        if (std::ranges::count(masters, designated) > 0) return settle(designated, "the last failover promoted it");
+
+        std::string best;
+        std::vector<std::string> best_sources;
         int64_t most = -1;
-        for (const std::string& node : nodes) {
+        for (const std::string& node : masters) {
             int64_t points = 0;
             std::vector<std::string> sources;
             for (const model::Witness& witness : state_.witnesses) {
@@ -178,16 +189,16 @@ class MasterChooser {
                 sources.push_back(witness.source == "role" ? witness.by : witness.source + " " + witness.by);
             }
             if (promoted_by_last_change(node)) {
-                points += 500;
+                points += journal_weight;
                 sources.push_back("the journal of " + input_.journals.front().operation);
             }
             if (points <= most) continue;
             most = points;
             best = node;
-            evidence = sources.empty() ? "no Sentinel, Service or replica points to another node"
-                                       : fmt::format("reported as the master by {}", fmt::join(sources, ", "));
+            best_sources = std::move(sources);
         }
-        return {best, evidence};
+        if (best_sources.empty()) return settle(best, "no Sentinel, Service or replica points to another node");
+        settle(best, fmt::format("reported as the master by {}", fmt::join(best_sources, ", ")));
     }
 
     // True if the last change promoted this node and it has not restarted since: a restart takes the role from the
@@ -200,107 +211,30 @@ class MasterChooser {
                (run_id == last.baseline.run_ids.end() || run_id->second == state_.view_of(node)->run_id);
     }
 
-    std::vector<std::string> candidates() const {
-        std::vector<std::string> ready;
-        for (const NodeState& node : state_.nodes) {
-            const Result<NodeView>& view = node.view;
-            // A replica of another system's master holds that system's data.
-            const std::string& name = node.name;
-            if (view && view->role == Role::replica && view->sync_in_progress != true && view->loading != true &&
-                redis::offset_of(*view).value_or(-1) >= 0 && !state_.stranger_over(name))
-                ready.push_back(name);
-        }
-        return ready;
-    }
-
-    // No replica may be promoted while a node that did not answer could be the master.
-    bool ready_to_choose() {
-        const char* required = "all nodes respond, or are confirmed down";
-        const std::string failed =
-            state_.masters.current.empty() ? model::find_silent_master(state_) : state_.masters.current;
-        const Hint emergency_failover = failed.empty() ? Hint("failover", "--accept-data-loss")
-                                                       : Hint("failover", rules::replace_master_arguments(failed));
-        for (const NodeState& node : state_.nodes) {
-            const std::string& name = node.name;
-            const Result<NodeView>& view = node.view;
-            if (!view) {
-                result_.no_master = true;
-                // A node that replies with an error, such as BUSY, is running, so a failover would be refused.
-                const Error& error = view.error();
-                const bool replied = error.code == ErrorCode::server;
-                block("silent",
-                      replied ? fmt::format("{} cannot be queried ({}), and could be the master", name, error.message)
-                              : fmt::format("{} does not respond, and could be the master", name),
-                      required, replied ? error.hint : emergency_failover.text());
-                return false;
-            }
-            if (view->role != Role::replica || !node.master_node.empty()) continue;
-            if (redis::is_parked(*view) || state_.stranger_over(name)) continue;
-            // A working link to a master outside the instance is assumed to be intended.
-            if (view->link_up == true) return false;
-            result_.no_master = true;
-            if (const std::string pod = restarted_master(*view); !pod.empty()) {
-                gone_ = DivergentWrites{"the previous process of " + pod, ""};
-                gone_->reason = fmt::format("{}:{} is gone, and its unreplicated writes are lost", view->master_host,
-                                            view->master_port.value_or(0));
-                continue;
-            }
-            block("silent",
-                  fmt::format("{} replicates from {}:{}, which does not respond", name, view->master_host,
-                              view->master_port.value_or(0)),
-                  required, emergency_failover);
-            return false;
-        }
-        return true;
-    }
-
-    // The node whose previous pod had the address that `orphan` still follows; empty if that is not certain. A pod
-    // keeps its address for life, and its name is unique. So the old master is gone if the pod that clients are routed
-    // to has started since the link broke.
-    std::string restarted_master(const NodeView& orphan) const {
-        const std::string name = designated_master();
-        const NodeView* view = state_.view_of(name);
-        if (view == nullptr || view->role == Role::master || !view->uptime_seconds || !orphan.link_down_seconds)
-            return {};
-        return *view->uptime_seconds <= *orphan.link_down_seconds + default_repl_timeout ? name : std::string();
-    }
-
-    // The node that the Service selectors and role labels name as master, or else the last journal; empty if they
-    // disagree.
-    std::string designated_master() const {
-        std::set<std::string> names;
-        for (const ServiceState& state : state_.routes)
-            if (state.type == "master")
-                for (const std::string& pair : state.selector)
-                    if (pair.starts_with(pod_name_pair)) names.insert(pair.substr(pod_name_pair.size()));
-        for (const NodeState& node : state_.nodes)
-            if (model::says_master(node.role_label) == true) names.insert(node.name);
-        if (names.empty() && !input_.journals.empty()) names.insert(input_.journals.front().plan.to);
-        return names.size() == 1 ? *names.begin() : std::string();
-    }
-
-    void settle(std::string node, std::string why) {
-        result_.lost = lost_without(node);
-        std::erase_if(result_.lost, [](const DivergentWrites& one) { return one.bytes == 0; });
-        if (gone_) {
-            gone_->versus = node;
-            result_.lost.push_back(*gone_);
-        }
-        result_.node = std::move(node);
+    void settle(const std::string& name, std::string why) {
+        const NodeState& node = *state_.node(name);
+        result_.node = name;
         result_.why = std::move(why);
+        result_.lost = lost_without(node);
+        if (node.is_master()) return;
+        if (const NodeState& source = source_of(node); source.is_master()) result_.handed_over_by = source.name;
+        for (DivergentWrites& unreachable : unreachable_writes(state_, input_)) {
+            unreachable.versus = name;
+            result_.lost.push_back(std::move(unreachable));
+        }
     }
 
     const InstanceState& state_;
     const HealInput& input_;
-    std::optional<DivergentWrites> gone_;  // the unreplicated writes of a master's previous process
+    const model::RankingEvidence evidence_;
+    const model::RankedNodes holders_;
     ChosenMaster result_;
 };
 
 }  // namespace
 
-ChosenMaster choose_master(const InstanceState& state, const HealInput& input,
-                           const std::vector<std::string>& masters) {
-    return MasterChooser(state, input).choose(masters);
+ChosenMaster choose_master(const InstanceState& state, const HealInput& input) {
+    return MasterChooser(state, input).choose();
 }
 
 }  // namespace redisctl::heal

@@ -1,5 +1,4 @@
-// Chooses the master for a heal: first a node with which no write is lost, then the one that the most important
-// witnesses name. Pure.
+// Chooses the master for a heal: the node that the user keeps, or the one with the best data. Pure.
 #pragma once
 
 #include "changes/plan/check.h"
@@ -18,9 +17,10 @@ struct ChosenMaster {
     std::string why;
     bool no_master = false;             // the instance should have a master, and has none
     std::vector<DivergentWrites> lost;  // the writes of other nodes that `node` lacks
+    std::string handed_over_by;         // the master to which `node` has a working link, if any
     std::optional<Check> obstacle;
 };
 
-ChosenMaster choose_master(const InstanceState& state, const HealInput& input, const std::vector<std::string>& masters);
+ChosenMaster choose_master(const InstanceState& state, const HealInput& input);
 
 }  // namespace redisctl::heal

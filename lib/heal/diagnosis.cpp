@@ -3,13 +3,14 @@
 #include "base/text.h"
 #include "changes/executor/divergent_writes.h"
 #include "failover/checks/pre_checks_parts.h"
+#include "failover/decision.h"
 #include "failover/election.h"
 #include "failover/planner.h"
 #include "heal/choose_master.h"
+#include "model/data_ranking.h"
 #include "model/graph.h"
 #include "model/surviving_data.h"
 #include "model/system.h"
-#include "redis/history.h"
 #include "redis/keyspace.h"
 #include "redis/node_view.h"
 #include "rules/emergency_findings.h"
@@ -54,17 +55,19 @@ class Diagnoser {
         if (state_.traits().master_outside && masters.empty()) return {};
         if (masters.size() > 1) add_problem("{} are masters at the same time", fmt::join(masters, ", "));
         report_cycles();
-        ChosenMaster chosen = choose_master(state_, input_, masters);
+        ChosenMaster chosen = choose_master(state_, input_);
         result_.survivor = chosen.node;
         result_.why = chosen.why;
+        result_.handed_over_by = chosen.handed_over_by;
         result_.lost_writes = chosen.lost;
         result_.compared = input_.divergent_writes;
         check_emptied_master();
         if (chosen.obstacle) result_.checks.push_back(*chosen.obstacle);
+        if (masters.size() == 1 && chosen.node != masters.front()) report_contested_master(masters.front());
         if (chosen.no_master) add_problem("no node is a master");
-        result_.promote = !chosen.node.empty() && std::ranges::count(masters, chosen.node) == 0;
+        result_.promote = !chosen.node.empty() && !state_.node(chosen.node)->is_master();
         for (const std::string& master : masters)
-            if (master != chosen.node && !chosen.node.empty()) result_.losers.push_back(master);
+            if (!chosen.node.empty() && !is_survivor(master)) result_.losers.push_back(master);
         check_loading_master();
         check_replicas();
         check_leftovers();
@@ -88,6 +91,18 @@ class Diagnoser {
     }
 
     const std::string& name_of(size_t i) const { return state_.nodes[i].name; }
+
+    // One process can have two names.
+    bool is_survivor(const std::string& node) const {
+        return graph_.first[*state_.index_of(node)] == graph_.first[*state_.index_of(result_.survivor)];
+    }
+
+    void report_contested_master(const std::string& master) {
+        if (input_.keep.empty())
+            add_problem("{} is the only master, but a replica may have better data", master);
+        else
+            add_problem("{} is the master, not {}", master, input_.keep);
+    }
 
     // Blocks the heal while something else assigns the roles, or another operation is unfinished.
     void check_other_controllers() {
@@ -141,17 +156,20 @@ class Diagnoser {
         const NodeView* survivor = state_.view_of(result_.survivor);
         if (survivor == nullptr || survivor->loading != true) return;
         add_problem("{} is loading its data", result_.survivor);
+        if (result_.promote)
+            return block("loading", result_.survivor, "loading", "not loading",
+                         "wait until it has loaded its data: " + Hint("info", "persistence"));
         block("master-loading", result_.survivor, "loading", "not loading",
               "wait until it has loaded its data; or promote a replica: " +
                   Hint("failover", rules::replace_master_arguments(result_.survivor)));
     }
 
-    // Only --keep makes the replicas give up their data for an empty master.
+    // The replicas can lose their data at any moment, and the emergency failover is the fastest way to keep it.
     void check_emptied_master() {
         const model::EmptiedMaster emptied = model::find_emptied_master(state_);
-        if (emptied.master == nullptr || emptied.master->name == input_.keep) return;
+        if (emptied.master == nullptr || !input_.keep.empty()) return;
         const std::string& master = emptied.master->name;
-        add_problem("{} came back empty, and {} still has the data", master, emptied.holders.front().name);
+        add_problem("{} came back empty, and {} still has the data", master, emptied.holders.front()->name);
         block("master-emptied", master, counted(redis::key_count(*emptied.master->view), "key"),
               "the data of its replicas", Hint("failover", rules::replace_master_arguments(master)));
     }
@@ -175,23 +193,20 @@ class Diagnoser {
                         record.operation());
     }
 
-    Hint replace_monitored_master() const {
-        std::string master = state_.masters.current;
-        for (const SentinelState& sentinel : state_.sentinels)
-            if (master.empty()) master = sentinel.master_node;
-        if (master.empty()) return Hint("failover", "--accept-data-loss");
-        return Hint("failover", rules::replace_master_arguments(master));
+    // An emergency failover needs a master to replace, and cannot keep that node.
+    Hint hint_without_master() const {
+        if (const NodeState* best = model::best_restarted_master(state_)) return Hint::again("--keep", best->name);
+        InstanceState state = state_;
+        find_failed_master(state, {});
+        const std::string& failed = state.masters.current;
+        if (!failed.empty()) return Hint("failover", rules::replace_master_arguments(failed));
+        return result_.survivor.empty() ? Hint("status") : Hint::again("--keep", result_.survivor);
     }
 
-    // With Sentinels, heal may only do what they would do themselves, but sooner, and after saving the divergent
+    // Without --keep, heal does only what the Sentinels would do themselves, but sooner, and after saving the divergent
     // writes.
     void check_sentinels(const std::vector<std::string>& masters) {
-        if (masters.size() == 1 && was_promoted_by_record(masters.front()) && watched_by_sentinels(state_) &&
-            !settled_on(state_, masters.front())) {
-            result_.notify_sentinels = true;
-            add_problem("the Sentinels do not report {} as the master, although an interrupted failover promoted it",
-                        masters.front());
-        }
+        if (masters.size() == 1 && masters.front() == result_.survivor) check_outdated_sentinels();
         if (result_.problems.empty()) return;
         const std::string all = fmt::format("{}", fmt::join(sentinels_, ", "));
         if (!watched_by_sentinels(state_))
@@ -199,21 +214,10 @@ class Diagnoser {
                 "watchers", "", all, "a reachable Sentinel",
                 "specify a Sentinel: --sentinel HOST:PORT; or wait for the Sentinels to repair the instance: " +
                     Hint("status"));
-        // If every node answers as a replica, the Sentinels are slow to notice, so heal may promote the one with all
-        // data.
-        const bool may_fail_over =
-            state_.traits().has_operator() || std::ranges::any_of(state_.sentinels, [](const SentinelState& one) {
-                return !one.details || redis::has_flag(one.details->master.flags, "s_down");
-            });
-        // With every link down the master was lost, and replacing it is an emergency failover.
-        const bool master_was_lost =
-            !follows_recorded_target() && std::ranges::none_of(state_.nodes, [](const NodeState& node) {
-                return node.view && node.view->link_up == true;
-            });
-        if (masters.empty() && (result_.survivor.empty() || may_fail_over || master_was_lost))
+        const bool is_requested = !input_.keep.empty();
+        if (masters.empty() && !is_requested && needs_election())
             return block("watchers", "", all, "a master must exist (the Sentinels are responsible for electing it)",
-                         replace_monitored_master());
-        if (masters.empty()) result_.notify_sentinels = !settled_on(state_, result_.survivor);
+                         hint_without_master());
         bool named = false;
         for (const SentinelState& sentinel : state_.sentinels) {
             if (!sentinel.details) continue;
@@ -227,16 +231,55 @@ class Diagnoser {
             return result_.notes.push_back(
                 "the Sentinels monitor none of these masters; the operator will point the Sentinels at the remaining "
                 "master");
-        if (result_.survivor.empty() || result_.notify_sentinels || settled_on(state_, result_.survivor)) return;
-        std::string sentinel_master;
-        for (const std::string& master : masters)
-            if (settled_on(state_, master)) sentinel_master = master;
+        if (result_.survivor.empty() || settled_on(state_, result_.survivor)) return;
+        result_.notify_sentinels |= masters.empty() || is_requested;
+        if (result_.notify_sentinels) return check_overruled_master();
+        const std::string& monitored = state_.masters.monitored;
         block("watchers", "",
-              sentinel_master.empty() ? "the Sentinels do not agree"
-                                      : fmt::format("the Sentinels report {}", sentinel_master),
+              monitored.empty() ? "the Sentinels do not agree" : fmt::format("the Sentinels report {}", monitored),
               fmt::format("most Sentinels report {}", result_.survivor),
-              sentinel_master.empty() ? "wait until they agree: " + Hint("status")
-                                      : Hint("heal", "--keep", sentinel_master).text());
+              "to keep the node with the best data, and notify them: " + Hint::again("--keep", result_.survivor));
+    }
+
+    // The Sentinels may reach a master that this machine does not.
+    void check_overruled_master() {
+        const std::string& monitored = state_.masters.monitored;
+        if (result_.promote || monitored.empty() || state_.view_of(monitored) != nullptr) return;
+        const bool is_down = std::ranges::any_of(state_.sentinels, [](const SentinelState& one) {
+            return one.details && redis::is_unreachable(one.details->master.flags);
+        });
+        if (is_down) return;
+        block("silent-master", monitored, "the Sentinels are still connected to it", "reachable",
+              "the master is up, but not reachable from this machine: try another route with --via");
+    }
+
+    // Sentinels miss a failover that is interrupted, and forget one when they all restart without their state.
+    void check_outdated_sentinels() {
+        const std::string& master = result_.survivor;
+        if (!watched_by_sentinels(state_) || settled_on(state_, master)) return;
+        const NodeState* monitored = state_.node(state_.masters.monitored);
+        if (was_promoted_by_record(master))
+            add_problem("the Sentinels do not report {} as the master, although an interrupted failover promoted it",
+                        master);
+        else if (monitored != nullptr && monitored->is_replica())
+            add_problem("the Sentinels report the replica {} as the master", monitored->name);
+        else
+            return;
+        result_.notify_sentinels = true;
+    }
+
+    // If every node answers as a replica, the Sentinels are slow to notice, so heal may promote the one with all data.
+    bool needs_election() const {
+        const bool may_fail_over =
+            state_.traits().has_operator() || std::ranges::any_of(state_.sentinels, [](const SentinelState& one) {
+                return !one.details || redis::has_flag(one.details->master.flags, "s_down");
+            });
+        // With every link down the master was lost, and replacing it is an emergency failover.
+        const bool master_was_lost =
+            !follows_recorded_target() && std::ranges::none_of(state_.nodes, [](const NodeState& node) {
+                return node.view && node.view->link_up == true;
+            });
+        return result_.survivor.empty() || may_fail_over || master_was_lost;
     }
 
     void report_cycles() {
@@ -251,26 +294,18 @@ class Diagnoser {
         }
     }
 
-    void add_misdirected(size_t i) {
-        const std::string& name = name_of(i);
-        const NodeView& view = *state_.nodes[i].view;
-        result_.misdirected.push_back(name);
-        // A linked replica has no writes of its own: its master, a loser or a foreign node, has them too.
-        const bool linked =
-            view.link_up == true && (graph_.master[i].has_value() || state_.stranger_over(name) != nullptr);
-        const bool listed = std::ranges::count(result_.lost_writes, name, &DivergentWrites::node) > 0;
-        const NodeView* survivor = state_.view_of(result_.survivor);
-        if (linked || listed || survivor == nullptr || redis::keys_by_database(state_.nodes[i].info).empty()) return;
-        const redis::Divergence divergence = redis::compare(view, *survivor);
-        if (divergence.only_first != 0)
-            result_.lost_writes.push_back(divergent_writes_by_offsets(name, result_.survivor, divergence));
+    // It already follows the survivor, so its next resync would discard those writes unsaved.
+    void check_own_writes(size_t i) {
+        if (!result_.has_lost_writes(name_of(i))) return;
+        add_problem("{} may have writes that its master {} lacks", name_of(i), result_.survivor);
+        result_.misdirected.push_back(name_of(i));
     }
 
     void check_replicas() {
         if (result_.survivor.empty()) return;
         std::set<size_t> in_cycle;
         for (const auto& cycle : graph_.loops) in_cycle.insert(cycle.begin(), cycle.end());
-        const std::optional<size_t> survivor = state_.index_of(result_.survivor);
+        const size_t survivor = graph_.first[*state_.index_of(result_.survivor)];
         for (size_t i = 0; i < state_.nodes.size(); i++) {
             const Result<NodeView>& view = state_.nodes[i].view;
             if (!view) {
@@ -279,7 +314,10 @@ class Diagnoser {
             }
             if (view->role != Role::replica || i == survivor || graph_.first[i] != i) continue;
             const std::optional<size_t>& followed = graph_.master[i];
-            if (followed && graph_.first[*followed] == survivor) continue;
+            if (followed && graph_.first[*followed] == survivor) {
+                check_own_writes(i);
+                continue;
+            }
             if (!followed) {
                 result_.problems.push_back(describe_foreign_master(i));
                 check_ownership(i);
@@ -295,7 +333,7 @@ class Diagnoser {
                 else
                     add_problem("{} replicates from {}", name_of(i), name_of(*followed));
             }
-            add_misdirected(i);
+            result_.misdirected.push_back(name_of(i));
         }
     }
 
@@ -390,6 +428,11 @@ bool Diagnosis::changes_servers() const {
     return promote || notify_sentinels || save_roles || !leftovers.empty() || !misdirected.empty() || !losers.empty();
 }
 
+bool Diagnosis::has_lost_writes(const std::string& node) const {
+    return std::ranges::any_of(lost_writes,
+                               [&](const DivergentWrites& one) { return one.node == node && may_hold_writes(one); });
+}
+
 bool Diagnosis::loses() const {
     return std::ranges::any_of(lost_writes, may_hold_writes);
 }
@@ -429,11 +472,8 @@ Diagnosis diagnose(const InstanceState& state, const HealInput& input) {
 }
 
 void check_saving(const InstanceState& state, Diagnosis& diagnosis, const std::vector<std::string>& given_up) {
-    for (const std::string& loser : diagnosis.losers) {
-        const bool loses = std::ranges::any_of(diagnosis.lost_writes, [&](const DivergentWrites& one) {
-            return one.node == loser && may_hold_writes(one);
-        });
-        if (!loses || std::ranges::find(given_up, loser) != given_up.end()) continue;
+    for (const std::string& loser : diagnosis.followers()) {
+        if (!diagnosis.has_lost_writes(loser) || std::ranges::count(given_up, loser) > 0) continue;
         for (const std::string_view command : {"PSYNC", "REPLCONF"}) {
             const model::Ability can = ability(*state.node(loser), lower(command));
             if (can != model::Ability::missing && can != model::Ability::denied) continue;

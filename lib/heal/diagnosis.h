@@ -19,8 +19,8 @@ using namespace failover;
 
 // What the diagnosis needs besides the instance state.
 struct HealInput {
-    std::string keep;                               // the master that the user chose with --keep
-    std::vector<DivergentWrites> divergent_writes;  // of each master against each other master
+    std::string keep;                               // the node that the user chose with --keep
+    std::vector<DivergentWrites> divergent_writes;  // of each master against each node that may replace it
     std::vector<Recorded> journals;                 // of this instance, newest first
     std::vector<std::string> paused;                // masters that hold writes back with CLIENT PAUSE
     std::optional<SwitchRecord> record = {};        // of an unfinished switch, from any machine
@@ -32,11 +32,12 @@ struct Diagnosis {
     std::string survivor;                  // empty if none can be chosen; a check has the reason
     std::string why;                       // the survivor was chosen
     bool promote = false;                  // the survivor is still a replica
+    std::string handed_over_by;            // the loser to which it has a working link, if any
     std::vector<std::string> losers;       // the other masters
-    std::vector<std::string> misdirected;  // replicas that do not follow the survivor
+    std::vector<std::string> misdirected;  // replicas that do not follow the survivor, or must be saved first
     std::vector<Leftover> leftovers;
     std::vector<std::string> paused;
-    bool notify_sentinels = false;             // an interrupted switch promoted the survivor without notifying them
+    bool notify_sentinels = false;             // they do not report the survivor
     bool save_roles = false;                   // an interrupted switch did not rewrite the configuration files
     std::vector<std::string> problems;         // one sentence each
     std::vector<Check> checks;                 // only those that block the heal
@@ -49,6 +50,8 @@ struct Diagnosis {
     bool changes_servers() const;
     // True if acknowledged writes can be lost.
     bool loses() const;
+    // True if the node may have writes that the survivor lacks.
+    bool has_lost_writes(const std::string& node) const;
     // The losers and the misdirected replicas: the nodes that must follow the survivor.
     std::vector<std::string> followers() const;
 };
@@ -62,7 +65,7 @@ std::vector<std::string> followers_without_tls(const InstanceState& state, const
 // try_logins() for the survivor first.
 void check_logins(const InstanceState& state, Diagnosis& diagnosis);
 
-// Blocks the heal if a loser has divergent writes that cannot be read, unless the user named it in `given_up`.
+// Blocks the heal if a follower has divergent writes that cannot be read, unless the user named it in `given_up`.
 void check_saving(const InstanceState& state, Diagnosis& diagnosis, const std::vector<std::string>& given_up);
 
 }  // namespace redisctl::heal

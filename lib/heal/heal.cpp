@@ -7,9 +7,11 @@
 #include "changes/runner/continuation.h"
 #include "failover/access_needed.h"
 #include "heal/diagnosis.h"
+#include "heal/remaining_faults.h"
 #include "model/replication.h"
 #include "observe/measurements.h"
 #include "observe/observe.h"
+#include "redis/history.h"
 #include "redis/info_fields.h"
 #include "session/identity.h"
 #include "session/journal_directory.h"
@@ -33,6 +35,7 @@ class Heal {
         : context_(context),
           request_(request),
           is_part_(parent != nullptr),
+          reports_faults_(!is_part_ && !observer.keeps_watching()),
           change_(context, "heal", observer, parent),
           options_(request.options) {
         options_.operation = change_.id();
@@ -48,6 +51,10 @@ class Heal {
         LiveInstanceClient client(context_.loop(), context_.fleet(), state, context_.client());
         TRY_ASSIGN(const HealInput input, gather_input(client, state));
         Diagnosis diagnosis = diagnose(state, input);
+        if (is_request_for_failover(state, input, diagnosis))
+            return fail(ErrorCode::refused, fmt::format("--keep {}: this node is not the master", request_.keep),
+                        "nothing needs to be fixed, and heal does not change the master of a healthy instance",
+                        Hint("failover", "--promote", request_.keep));
         if (!diagnosis.survivor.empty()) {
             state.masters.current = diagnosis.survivor;
             TRY(observe::try_logins(context_.fleet(), state, Deadline::after(Millis(5'000))));
@@ -56,13 +63,9 @@ class Heal {
             check_routes(state, diagnosis);
         }
         change_.result().to = diagnosis.survivor;
-        if (diagnosis.healthy() && !request_.keep.empty() && request_.keep != diagnosis.survivor)
-            return fail(ErrorCode::refused, fmt::format("--keep {}: this node is not the master", request_.keep),
-                        "nothing needs to be fixed, and heal does not change the master of a healthy instance",
-                        Hint("failover", "--promote", request_.keep));
         const std::vector<Error> unknown = unknown_routes(state);
         change_.result().report.warnings = unknown;
-        if (diagnosis.healthy()) return Healed{change_.nothing_to_do(), {}};
+        if (diagnosis.healthy()) return without_repair(state);
         Proposal proposal{.supersedes = std::move(superseded_)};
         if (diagnosis.loses()) proposal.consent.warning = "Recent writes can be lost. ";
         if (diagnosis.loses() && is_part_)
@@ -74,6 +77,7 @@ class Heal {
         for (const Error& warning : unknown) plan.notes.push_back(warning.message);
         proposal.describe = [&](OperationResult& result) {
             result.report.warnings.insert(result.report.warnings.end(), unknown.begin(), unknown.end());
+            report_remaining_faults(state, result.report);
         };
         TRY_ASSIGN(Ended ended, change_.run(std::move(plan), proposal));
         if (change_.is_dry_run()) return Healed{std::nullopt, next_command(state, diagnosis)};
@@ -81,6 +85,30 @@ class Heal {
     }
 
   private:
+    // The user keeps a linked replica of a healthy instance. A failover moves the master with a much shorter pause.
+    static bool is_request_for_failover(const InstanceState& state, HealInput input, const Diagnosis& diagnosis) {
+        if (input.keep.empty()) return false;
+        if (diagnosis.handed_over_by.empty()) return diagnosis.healthy() && input.keep != diagnosis.survivor;
+        input.keep.clear();
+        return diagnose(state, input).healthy() && remaining_faults(state).empty();
+    }
+
+    Healed without_repair(const InstanceState& state) {
+        const std::vector<Error> faults = reports_faults_ ? remaining_faults(state) : std::vector<Error>();
+        if (faults.empty()) return {change_.nothing_to_do(), {}};
+        OperationResult result = change_.refuse(faults.front());
+        result.report.errors = faults;
+        return {std::move(result), {}, change_.is_dry_run()};
+    }
+
+    void report_remaining_faults(const InstanceState& before, Report& report) {
+        const bool has_succeeded = report.outcome == Outcome::done || report.outcome == Outcome::noop;
+        if (!has_succeeded || !reports_faults_) return;
+        // The runner has already warned of an observation that fails.
+        report.errors = await_remaining_faults(context_, before).value_or(std::vector<Error>());
+        if (!report.errors.empty()) report.outcome = report.changed ? Outcome::incomplete : Outcome::refused;
+    }
+
     // Only a warning: two masters must be repairable while the Services cannot be listed.
     static std::vector<Error> unknown_routes(const InstanceState& state) {
         if (!state.kubernetes || !state.kubernetes->services_error) return {};
@@ -101,12 +129,7 @@ class Heal {
                             foreign.why, Hint("status"));
         if (!request_.keep.empty() && state.node(request_.keep) == nullptr)
             return fail(unknown_node(request_.keep, state.names()));
-        for (const std::string& one : masters)
-            for (const std::string& other : masters) {
-                if (one == other) continue;
-                TRY_ASSIGN(input.divergent_writes.emplace_back(),
-                           read_divergent_writes(client, one, other, options_.limits));
-            }
+        TRY_ASSIGN(input.divergent_writes, compare_masters(client, state, options_.limits));
         const SystemId system = identify(context_, state);
         // Recent switches name the previous values of temporary settings.
         std::vector<Recorded> journals =
@@ -188,12 +211,27 @@ class Heal {
     Context& context_;
     const HealRequest& request_;
     const bool is_part_;
+    const bool reports_faults_;  // a rollout and the guard observe the instance themselves
     Change change_;
     HealOptions options_;
     std::vector<Recorded> superseded_;
 };
 
 }  // namespace
+
+Result<std::vector<DivergentWrites>> compare_masters(InstanceClient& client, const InstanceState& state,
+                                                     const ReadLimits& limits) {
+    std::vector<DivergentWrites> compared;
+    for (const std::string& master : state.masters.claimed)
+        for (const NodeState& other : state.nodes) {
+            const bool is_other_master = other.name != master && std::ranges::count(state.masters.claimed, other.name);
+            const bool is_disconnected = other.is_replica() && other.view->link_up != true;
+            const bool is_ahead = is_disconnected && redis::compare(*other.view, *state.view_of(master)).only_first > 0;
+            if (!is_other_master && !is_ahead) continue;
+            TRY_ASSIGN(compared.emplace_back(), read_divergent_writes(client, master, other.name, limits));
+        }
+    return compared;
+}
 
 Result<Healed> heal(Context& context, const HealRequest& request, ChangeObserver& observer, TaskRun* parent) {
     return Heal(context, request, observer, parent).run();

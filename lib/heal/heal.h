@@ -3,6 +3,7 @@
 
 #include "base/result.h"
 #include "base/time.h"
+#include "changes/executor/instance_client.h"
 #include "changes/runner/change.h"
 #include "changes/runner/observer.h"
 #include "heal/heal_planner.h"
@@ -10,6 +11,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace redisctl::heal {
 
@@ -23,7 +25,12 @@ struct HealRequest {
 struct Healed {
     changes::Ended change;     // nullopt: a dry run found problems
     std::string next_command;  // after such a dry run: the command that applies the plan, or what to do first
+    bool has_faults = false;   // a dry run found only faults that heal cannot repair
 };
+
+// Reads HealInput::divergent_writes from the masters' backlogs. Errors: those of read_divergent_writes().
+Result<std::vector<DivergentWrites>> compare_masters(InstanceClient& client, const InstanceState& state,
+                                                     const ReadLimits& limits);
 
 // `parent`: the change that this one is a step of. Its consent covers no repair that can lose writes.
 // Errors: not_found, for an unknown node; those of the observation and the output.

@@ -13,6 +13,7 @@
 #include "model/role_labels.h"
 #include "model/services.h"
 #include "model/system_traits.h"
+#include "redis/history.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -51,15 +52,18 @@ class HealPlanner {
         if (plan_.to.empty()) return std::move(plan_);
         estimate_loss(plan_);
         master_ = address_to_follow(state_, plan_.to);
+        plan_.baseline.replid = state_.view_of(plan_.to)->replid;
         const ScriptPatches scripts = script_patches(state_, plan_.to);
+        stop_replication();
+        if (is_survivor_at_risk()) secure_survivor();
         add_probe_suspension(plan_, scripts);
         const bool moves_services = route_services();
         enable_tls_replication();
-        fence();
+        if (!is_survivor_at_risk()) fence();
+        // These would copy the replica that they follow while it is saved.
+        if (!repointed_early_.empty()) add_repointing("repoint-replicas", repointed_early_);
         save();
         demote();
-        if (diagnosis_.promote) add_promotion(plan_, nodes_.at(plan_.to), "");
-        notify_sentinels();
         move_labels();
         kill_clients();
         repoint();
@@ -75,6 +79,44 @@ class HealPlanner {
 
   private:
     Words follow() const { return replicaof(master_.host, master_.port); }
+
+    // A replica copies its master at any moment, and Sentinels demote a master that they do not report.
+    bool is_survivor_at_risk() const { return diagnosis_.promote || diagnosis_.notify_sentinels; }
+
+    void secure_survivor() {
+        fence();
+        if (const std::string& master = diagnosis_.handed_over_by; !master.empty())
+            add_step(plan_, "catch-up", fmt::format("Wait until {} has every write of {}.", plan_.to, master), plan_.to,
+                     CatchUp{.master = master, .replica = plan_.to, .once = true});
+        if (diagnosis_.promote) add_promotion(plan_, nodes_.at(plan_.to), "");
+        notify_sentinels();
+    }
+
+    void stop_replication() {
+        for (const std::string& name : diagnosis_.misdirected)
+            if (diagnosis_.has_lost_writes(name)) saved_replicas_.push_back(name);
+        for (const std::string& name : replicas_to_stop(state_, plan_.to, saved_replicas_))
+            (diagnosis_.has_lost_writes(name) ? stopped_ : repointed_early_).push_back(name);
+        if (stopped_.empty()) return;
+        Step& step = plan_.steps.emplace_back(stop_replication_step(state_, stopped_));
+        Send back;
+        for (const std::string& name : stopped_) {
+            const redis::NodeView& view = *state_.view_of(name);
+            back.to.push_back({name, {replicaof(view.master_host, view.master_port.value_or(0))}});
+            step.undone.emplace_back(FollowsAddress{name, view.master_host, view.master_port.value_or(0)});
+        }
+        // The data safeguard withholds this if it would erase unsaved data.
+        step.undo = {std::move(back)};
+    }
+
+    // The replica as stop_replication() leaves it, which is what the undo of a later step must restore.
+    redis::NodeView view_after_stop(const std::string& name) const {
+        redis::NodeView view = *state_.view_of(name);
+        if (std::ranges::count(stopped_, name) == 0) return view;
+        view.master_host = redis::parking_host;
+        view.master_port = redis::parking_port;
+        return view;
+    }
 
     void enable_tls_replication() {
         for (const std::string& name : followers_without_tls(state_, diagnosis_))
@@ -156,7 +198,7 @@ class HealPlanner {
             step.undone.push_back(SettingIs{loser, fence_setting, node.min_replicas});
         }
         step.before.push_back(SameProcess{plan_.to, nodes_.at(plan_.to).run_id});
-        step.before.push_back(RoleIs{plan_.to, "master"});
+        step.before.push_back(RoleIs{plan_.to, diagnosis_.promote ? "replica" : "master"});
         step.action = std::move(send);
         step.undo = {std::move(back)};
     }
@@ -164,19 +206,23 @@ class HealPlanner {
     // Saves the divergent writes of the losers and of the misdirected replicas.
     void save() {
         for (const std::string& loser : diagnosis_.losers) {
-            const SaveDivergentWrites action = save_action(loser);
+            SaveDivergentWrites action = save_action(loser);
+            // The promotion can push the common history out of the survivor's INFO.
+            const redis::Divergence parted = redis::compare(*state_.view_of(loser), *state_.view_of(plan_.to));
+            if (diagnosis_.promote && parted.only_first) action.shared = parted.shared;
             Step& step = add_save_step(plan_, action);
+            step.already = {Follows{loser, plan_.to, false}};
             if (action.all)
                 step.why = fmt::format(
                     "Save all data on {0} as an RDB, because {0} has writes that are missing on {1}.", loser, plan_.to);
         }
-        for (const std::string& name : diagnosis_.misdirected) {
-            const bool has_own_writes = std::ranges::any_of(
-                plan_.unshared, [&](const DivergentWrites& one) { return one.node == name && may_hold_writes(one); });
-            if (!has_own_writes) continue;
-            add_saving_of_replica(plan_, nodes_.at(name), *state_.view_of(name), *state_.view_of(plan_.to),
+        for (const std::string& name : saved_replicas_) {
+            const size_t first = plan_.steps.size();
+            add_saving_of_replica(plan_, nodes_.at(name), view_after_stop(name), *state_.view_of(plan_.to),
                                   save_action(name));
-            detached_.insert(name);
+            // `resume` repeats the steps after the point of no return, and must not detach an attached node again.
+            for (size_t i = first; i < plan_.steps.size(); i++)
+                plan_.steps[i].already = {Follows{name, plan_.to, false}};
         }
     }
 
@@ -211,7 +257,7 @@ class HealPlanner {
         step.before.push_back(RoleIs{plan_.to, "master"});
         step.already = step.after;
         step.action = std::move(send);
-        step.commits = true;
+        step.commits = !is_survivor_at_risk();
     }
 
     void move_labels() {
@@ -235,15 +281,21 @@ class HealPlanner {
     void notify_sentinels() {
         if (!diagnosis_.notify_sentinels) return;
         const SwitchInput input = switch_input_for(state_, plan_.to);
-        add_step(plan_, "tell-sentinels", fmt::format("Notify the Sentinels that {} is the master.", plan_.to), "",
-                 sentinel_notice(*input.watch, nodes_.at(plan_.to)));
+        const SentinelWatch& watch = *input.watch;
+        Step& step =
+            add_step(plan_, "tell-sentinels", fmt::format("Notify the Sentinels that {} is the master.", plan_.to), "",
+                     sentinel_notice(watch, nodes_.at(plan_.to)));
+        if (diagnosis_.promote) return;
+        step.before = {SameProcess{plan_.to, nodes_.at(plan_.to).run_id}, RoleIs{plan_.to, "master"}};
+        step.already = {SentinelsName{watch.sentinels, watch.master, plan_.to, std::ssize(watch.sentinels) / 2 + 1}};
+        step.commits = true;
     }
 
     void kill_clients() {
         Send send;
         for (const std::string& loser : diagnosis_.losers) send.to.push_back({loser, close_clients()});
         for (const NodeState& node : state_.nodes)
-            if (diagnosis_.notify_sentinels && node.view && node.name != plan_.to &&
+            if (diagnosis_.notify_sentinels && node.is_replica() && node.name != plan_.to &&
                 std::ranges::count(state_.sentinels, node.name, &SentinelState::master_node) > 0)
                 send.to.push_back({node.name, close_clients()});
         if (send.to.empty()) return;
@@ -254,17 +306,22 @@ class HealPlanner {
     }
 
     void repoint() {
-        const std::vector<std::string>& names = diagnosis_.misdirected;
+        std::vector<std::string> names = diagnosis_.misdirected;
+        std::erase_if(names, [&](const std::string& name) { return std::ranges::count(repointed_early_, name) > 0; });
         if (names.empty()) return;
+        add_repointing("repoint", names).commits = diagnosis_.losers.empty() && !is_survivor_at_risk();
+    }
+
+    Step& add_repointing(std::string id, const std::vector<std::string>& names) {
         Send send, back;
-        Step& step = add_step_on(names, "repoint", fmt::format("Point {} at the master.", fmt::join(names, ", ")));
+        Step& step = add_step_on(names, std::move(id), fmt::format("Point {} at the master.", fmt::join(names, ", ")));
         for (const std::string& name : names) {
             const redis::NodeView& view = *state_.view_of(name);
             const SwitchNode& node = nodes_.at(name);
             step.before.push_back(SameProcess{name, node.run_id});
             step.after.push_back(FollowsAddress{name, master_.host, master_.port});
             // The step that detached this replica has the undo.
-            if (detached_.contains(name)) {
+            if (std::ranges::count(saved_replicas_, name) > 0) {
                 send.to.push_back({name, follow_and_unfence(node, follow())});
                 continue;
             }
@@ -275,7 +332,7 @@ class HealPlanner {
         step.already = step.after;
         step.action = std::move(send);
         step.undo = {std::move(back)};
-        step.commits = diagnosis_.losers.empty() && !diagnosis_.promote;
+        return step;
     }
 
     bool is_loser(const std::string& node) const { return std::ranges::count(diagnosis_.losers, node) > 0; }
@@ -372,7 +429,9 @@ class HealPlanner {
     const Diagnosis& diagnosis_;
     const HealOptions& options_;
     std::map<std::string, SwitchNode> nodes_;
-    std::set<std::string> detached_;  // replicas that are promoted temporarily, so that their writes can be read
+    std::vector<std::string> saved_replicas_;  // they are promoted temporarily, so that their writes can be read
+    std::vector<std::string> stopped_;         // by stop_replication()
+    std::vector<std::string> repointed_early_;
     net::HostPort master_;
     Plan plan_;
 };

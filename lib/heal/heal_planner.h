@@ -1,5 +1,7 @@
 // Turns a diagnosis into a plan. Pure. The plan fences the losers, saves their divergent writes, and then makes them
 // all follow the survivor, which is the point of no return. A failure before that point undoes every step.
+// A survivor that a resync or the Sentinels could overwrite is secured before the saves. That is then the point of no
+// return, and the data safeguard keeps a node that could not be saved from following.
 #pragma once
 
 #include "changes/executor/divergent_writes.h"

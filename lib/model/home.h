@@ -9,6 +9,10 @@
 
 namespace redisctl::model {
 
+// Set on the Services while the master is not on the pod that its chart starts as master. The value is a sentence that
+// begins with the master's pod.
+inline constexpr const char* drift_annotation = "redisctl.io/drift";
+
 // The pod with ordinal 0, or the one that is labelled as the master's component. Empty where the system has no home,
 // where Sentinels run, and while no pod has that label.
 std::string home_pod(const InstanceState& state, std::string_view system);

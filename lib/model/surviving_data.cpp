@@ -6,7 +6,6 @@
 #include "redis/statistics.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <optional>
@@ -25,23 +24,6 @@ constexpr int64_t missed_ping_seconds = 12;
 // The default repl-timeout, which is also enough for machines that boot together.
 constexpr int64_t same_outage_seconds = 60;
 
-// nullopt if the replica has had no link since it started.
-std::optional<int64_t> seconds_since_contact(const NodeView& replica) {
-    return replica.link_up == true ? replica.last_io_seconds : replica.link_down_seconds;
-}
-
-// Clients begin to fill an empty master at once, so it need not have zero keys.
-bool lacks_most_keys_of(const NodeView& node, const NodeView& other) {
-    return 2 * key_count(node) < key_count(other);
-}
-
-int64_t keys_without_expiry(const NodeView& view) {
-    int64_t keys = 0;
-    if (!view.data) return keys;
-    for (const auto& [name, database] : view.data->databases) keys += database.keys - database.with_expiry;
-    return keys;
-}
-
 // Whether the master has just started without an RDB, or from an older one.
 bool has_just_loaded_less(const NodeView& master, const NodeView& replica) {
     const bool has_just_restarted = master.uptime_seconds <= same_outage_seconds &&
@@ -56,33 +38,6 @@ bool has_just_loaded_less(const NodeView& master, const NodeView& replica) {
     if (!changes || was_promoted) return false;
     const int64_t removable = *changes + redis::info_count(master, "evicted_keys").value_or(0);
     return keys_without_expiry(master) + removable < keys_without_expiry(replica);
-}
-
-// Whether `ranked` has at least the data of `reloaded`, which has no history.
-bool is_ahead_of_reloaded(const NodeView& ranked, const NodeView& reloaded) {
-    const std::optional<int64_t> silence = seconds_since_contact(ranked);
-    // Its last master may have come back empty.
-    if (!silence || lacks_most_keys_of(ranked, reloaded)) return false;
-    const bool was_linked_after_restart = reloaded.sync_in_progress != true && *silence + 1 < reloaded.uptime_seconds;
-    return was_linked_after_restart || key_count(ranked) >= key_count(reloaded);
-}
-
-// With equal key counts, an AOF is newer than the RDB that a restarted replica took its offset from.
-std::string likeliest_replica(const std::vector<NamedReplica>& replicas) {
-    const auto rank = [](const NamedReplica& replica) {
-        const NodeView& view = *replica.view;
-        return std::tuple(key_count(view), seconds_since_contact(view).has_value(), !has_replication_history(view),
-                          view.priority != 0, -view.priority.value_or(0));
-    };
-    return std::ranges::max_element(replicas, {}, rank)->name;
-}
-
-// A replica that was cut off during an earlier failover has the ID that the others list as their previous one.
-std::set<std::string> newest_histories(const std::vector<NamedReplica>& replicas) {
-    std::set<std::string> replids;
-    for (const NamedReplica& replica : replicas) replids.insert(replica.view->replid);
-    for (const NamedReplica& replica : replicas) replids.erase(replica.view->replid2);
-    return replids;
 }
 
 bool is_silent_node(const NodeState& node) {
@@ -112,32 +67,8 @@ std::string describe_data(const NodeView& replica) {
     return fmt::format("{}, offset {}", keys, replica.applied_offset.value_or(0));
 }
 
-SurvivingHistory surviving_history(const std::vector<NamedReplica>& replicas) {
-    std::vector<NamedReplica> holders, ranked, reloaded;
-    for (const NamedReplica& replica : replicas) {
-        const bool is_ranked = has_replication_history(*replica.view);
-        if (!is_ranked && key_count(*replica.view) == 0) continue;
-        holders.push_back(replica);
-        (is_ranked ? ranked : reloaded).push_back(replica);
-    }
-    if (holders.empty()) return {{}, "no replica has any data"};
-    if (holders.size() == 1) return {holders.front().view->replid};
-
-    const std::set<std::string> newest = newest_histories(ranked);
-    if (newest.size() > 1) {
-        std::vector<std::string> shown;
-        shown.reserve(newest.size());
-        for (const std::string& replid : newest) shown.push_back(replid.substr(0, 8));
-        return {{},
-                fmt::format("the replicas have different histories: {}", fmt::join(shown, ", ")),
-                likeliest_replica(holders)};
-    }
-    const auto is_outranked = [&](const NamedReplica& one) {
-        return std::ranges::any_of(
-            ranked, [&](const NamedReplica& other) { return is_ahead_of_reloaded(*other.view, *one.view); });
-    };
-    if (!newest.empty() && std::ranges::all_of(reloaded, is_outranked)) return {*newest.begin()};
-    return {{}, "restarted replicas have no replication history to compare", likeliest_replica(holders)};
+bool lacks_most_keys_of(const NodeView& node, const NodeView& other) {
+    return 2 * key_count(node) < key_count(other);
 }
 
 bool restarted_since_link_loss(const NodeView& master, const NodeView& replica) {
@@ -168,13 +99,13 @@ bool has_data_that_master_lost(const NodeView& replica, const NodeView& master) 
 EmptiedMaster find_emptied_master(const InstanceState& state) {
     if (state.only_master() == nullptr) return {};
     const NodeState& master = *state.only_master();
-    std::vector<NamedReplica> holders;
+    std::vector<const NodeState*> holders;
     for (const NodeState& node : state.nodes) {
         if (!node.is_replica()) continue;
         // A replaced pod has a new address. Sentinels take the old one for a failed master, and elect another.
         const bool follows_elsewhere = !silent_upstream(state, node).empty();
         if (follows_elsewhere && (has_live_link(*node.view) || !state.sentinels.empty())) return {};
-        if (has_data_that_master_lost(*node.view, *master.view)) holders.push_back({node.name, &*node.view});
+        if (has_data_that_master_lost(*node.view, *master.view)) holders.push_back(&node);
     }
     if (holders.empty()) return {};
     return {&master, std::move(holders)};
@@ -182,6 +113,10 @@ EmptiedMaster find_emptied_master(const InstanceState& state) {
 
 bool has_live_link(const NodeView& replica) {
     return replica.link_up == true && replica.last_io_seconds.value_or(0) < missed_ping_seconds;
+}
+
+bool has_just_heard_master(const NodeView& replica) {
+    return replica.link_up == true && replica.last_io_seconds && *replica.last_io_seconds <= recent_contact_seconds;
 }
 
 std::string find_silent_master(const InstanceState& state) {

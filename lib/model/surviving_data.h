@@ -16,17 +16,8 @@ bool has_replication_history(const redis::NodeView& replica);
 // "1000 keys, offset 52011"
 std::string describe_data(const redis::NodeView& replica);
 
-struct NamedReplica {
-    std::string name;
-    const redis::NodeView* view = nullptr;
-};
-
-struct SurvivingHistory {
-    std::string replid;          // of the replicas with the best data; empty if none has data, or they cannot be ranked
-    std::string why_not = {};    // if `replid` is empty
-    std::string likeliest = {};  // if they cannot be ranked: the replica to suggest to the user
-};
-SurvivingHistory surviving_history(const std::vector<NamedReplica>& replicas);
+// Clients begin to fill an empty master at once, so it need not have zero keys.
+bool lacks_most_keys_of(const redis::NodeView& node, const redis::NodeView& other);
 
 // Whether the master's process is younger than the replica's last link.
 bool restarted_since_link_loss(const redis::NodeView& master, const redis::NodeView& replica);
@@ -39,7 +30,7 @@ bool has_data_that_master_lost(const redis::NodeView& replica, const redis::Node
 
 struct EmptiedMaster {
     const NodeState* master = nullptr;  // nullptr: the instance has no such master
-    std::vector<NamedReplica> holders = {};
+    std::vector<const NodeState*> holders = {};
 };
 // The result points into the state.
 EmptiedMaster find_emptied_master(const InstanceState& state);
@@ -47,6 +38,11 @@ EmptiedMaster find_emptied_master(const InstanceState& state);
 // The link is up and has not missed a replication ping, at the default period. A link to a hung or unreachable master
 // stays up until repl-timeout.
 bool has_live_link(const redis::NodeView& replica);
+
+// A master sends its replicas only writes, and a PING every repl-ping-replica-period. So recent traffic proves that it
+// runs, but a longer silence proves nothing.
+inline constexpr int64_t recent_contact_seconds = 2;
+bool has_just_heard_master(const redis::NodeView& replica);
 
 // The unreachable node, or the address, that the replicas have lost; empty if there is none, or it may be running.
 std::string find_silent_master(const InstanceState& state);

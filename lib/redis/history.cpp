@@ -14,7 +14,10 @@ bool counts_its_writes(const NodeView& view) {
 }  // namespace
 
 std::optional<int64_t> offset_of(const NodeView& view) {
-    return view.role == Role::replica ? view.applied_offset : view.master_offset;
+    if (view.role != Role::replica) return view.master_offset;
+    // Before Redis 7.0, slave_repl_offset is reset as soon as a full resync is agreed, while the old data remains.
+    const bool was_reset = view.applied_offset == 1 && view.master_offset > 1;
+    return was_reset ? view.master_offset : view.applied_offset;
 }
 
 std::optional<int64_t> extent(const NodeView& view, const std::string& replid) {

@@ -18,16 +18,26 @@ inline int64_t key_count(const NodeView& view) {
     return keys;
 }
 
+inline int64_t keys_without_expiry(const NodeView& view) {
+    int64_t keys = 0;
+    if (!view.data) return keys;
+    for (const auto& [name, database] : view.data->databases) keys += database.keys - database.with_expiry;
+    return keys;
+}
+
 // False if the node did not report its keyspace.
 inline bool is_known_empty(const NodeView& view) {
     return view.data && view.data->databases.empty();
 }
 
-// `source` has at most redisctl's own keys (lock, switch record, two probes), and `node` has clearly more. After a
-// FLUSHALL the replication history alone would say that `source` lacks nothing.
+// redisctl's lock, its switch record and two probes.
+inline constexpr int64_t most_own_keys = 4;
+
+// `source` has at most redisctl's own keys, and `node` has clearly more. After a FLUSHALL the replication history alone
+// would say that `source` lacks nothing.
 inline bool is_emptied_copy(const NodeView& source, const NodeView& node) {
-    constexpr int64_t own_keys = 4;
-    return source.data && source.loading != true && key_count(source) <= own_keys && key_count(node) > 2 * own_keys;
+    const bool is_empty = source.data && source.loading != true && key_count(source) <= most_own_keys;
+    return is_empty && key_count(node) > 2 * most_own_keys;
 }
 
 // Whether the maxmemory-policy finds a key to evict. Otherwise a full server refuses writes.

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "kube/objects.h"
+#include "model/data_ranking.h"
 #include "model/lag.h"
 #include "model/surviving_data.h"
 #include "redis/keyspace.h"
@@ -43,7 +44,7 @@ std::optional<int64_t> seconds_until_started(const kube::Pod& pod, const Instanc
     return std::clamp(usual_pod_start_seconds - age, shortest_wait_seconds, usual_pod_start_seconds);
 }
 
-std::string advice_to_wait(const Findings& out, const kube::Pod& pod, int64_t seconds, const Hint& failover) {
+std::string advice_to_wait(const Findings& out, const kube::Pod& pod, int64_t seconds, const std::string& failover) {
     const bool keeps_data = std::ranges::any_of(
         pod.volumes, [](const kube::Volume& volume) { return !volume.pvc.empty() || volume.type == "hostPath"; });
     const char* otherwise = keeps_data ? "if it does not start"
@@ -53,19 +54,39 @@ std::string advice_to_wait(const Findings& out, const kube::Pod& pod, int64_t se
                        out.command("wait", "--for", "healthy"), otherwise, failover);
 }
 
-std::string describe_replicas(const std::vector<model::NamedReplica>& replicas) {
+std::string describe_replicas(const model::RankedNodes& replicas) {
     std::vector<std::string> texts;
     texts.reserve(replicas.size());
-    for (const model::NamedReplica& replica : replicas)
-        texts.push_back(fmt::format("{} ({})", replica.name, model::describe_data(*replica.view)));
+    for (const NodeState* replica : replicas)
+        texts.push_back(fmt::format("{} ({})", replica->name, model::describe_data(*replica->view)));
     return some_of(texts);
 }
 
-// If the replicas cannot be ranked, the user decides, and the hint suggests one.
-Hint failover_among(const Findings& out, const std::string& master, const model::SurvivingHistory& history) {
+Hint failover_to(const Findings& out, const std::string& master, const std::string& replica) {
     Hint::Words arguments = replace_master_arguments(master);
-    if (!history.likeliest.empty()) arguments.insert(arguments.end(), {"--promote", history.likeliest});
+    if (!replica.empty()) arguments.insert(arguments.end(), {"--promote", replica});
     return out.command("failover", arguments);
+}
+
+std::string failover_among(const Findings& out, const InstanceState& state, const std::string& master,
+                           const model::SurvivingHistory& history) {
+    if (history.choices.empty()) return failover_to(out, master, "");
+    return choice_hint(state, history.choices, std::bind_front(failover_to, std::cref(out), master));
+}
+
+void add_failover_finding(Findings& out, const char* code, std::string message, std::string failover) {
+    out.add(Severity::critical, code, "", std::move(message), std::move(failover));
+    out.set_hint_command("failover");
+}
+
+void add_outdated_master_finding(Findings& out, const InstanceState& state) {
+    const NodeState* better = model::better_than_master(state);
+    if (better == nullptr) return;
+    const NodeState& master = *state.only_master();
+    out.add(Severity::critical, "MASTER_OUTDATED", "",
+            fmt::format("the master {} ({}) lacks data that is on {}; attaching that node would erase it", master.name,
+                        counted(redis::key_count(*master.view), "key"), describe_replicas({better})),
+            out.command("heal"));
 }
 
 }  // namespace
@@ -74,39 +95,51 @@ Hint::Words replace_master_arguments(const std::string& failed_master) {
     return {"--accept-data-loss", "--failed", failed_master};
 }
 
+std::string choice_hint(const InstanceState& state, const std::vector<std::string>& nodes,
+                        const std::function<Hint(const std::string&)>& command_for) {
+    if (nodes.empty()) return {};
+    if (nodes.size() == 1) return command_for(nodes.front());
+    std::string hint = "no node clearly has the best data, so choose one:";
+    for (const std::string& node : nodes) {
+        std::string facts = counted(redis::key_count(*state.view_of(node)), "key");
+        if (node == state.masters.monitored) facts += ", the Sentinels' master";
+        if (node == model::designated_master(state)) facts += ", promoted by the last failover";
+        hint += fmt::format("\nfor {} ({}): {}", node, facts, command_for(node));
+    }
+    return hint;
+}
+
 void add_silent_master_finding(Findings& out, const InstanceState& state, const std::string& master) {
-    std::vector<model::NamedReplica> replicas;
-    for (const NodeState& node : state.nodes)
-        if (node.is_replica() && state.stranger_over(node.name) == nullptr)
-            replicas.push_back({node.name, &*node.view});
-    const model::SurvivingHistory history = model::surviving_history(replicas);
+    const model::RankedNodes replicas = model::data_holders(state);
+    const model::SurvivingHistory history = model::surviving_history(state, replicas);
 
     std::string message = fmt::format("the master {} does not respond", master);
     if (const std::optional<int64_t> seconds = seconds_without_master(state))
         message += fmt::format(" (its replicas lost their link {} s ago)", *seconds);
     message += ", and no other node is a master: every write fails";
-    if (!history.likeliest.empty())
+    if (!history.choices.empty())
         message += fmt::format("; {}, so choose one: {}", history.why_not, describe_replicas(replicas));
 
-    const Hint failover = failover_among(out, master, history);
+    const std::string failover = failover_among(out, state, master, history);
     const NodeState* node = state.node(master);
     const kube::Pod* pod = node == nullptr ? nullptr : kube::pod_named(state.pods, node->pod);
     if (const auto seconds = pod == nullptr ? std::nullopt : seconds_until_started(*pod, state))
         out.add(Severity::critical, "NO_MASTER", "", message, advice_to_wait(out, *pod, *seconds, failover));
     else
-        out.add(Severity::critical, "NO_MASTER", "", message, failover);
+        add_failover_finding(out, "NO_MASTER", message, failover);
 }
 
-void add_emptied_master_finding(Findings& out, const InstanceState& state) {
+void add_master_data_finding(Findings& out, const InstanceState& state) {
     const model::EmptiedMaster emptied = find_emptied_master(state);
-    if (emptied.master == nullptr) return;
+    if (emptied.master == nullptr) return add_outdated_master_finding(out, state);
     const std::string& master = emptied.master->name;
     const std::string keys = counted(redis::key_count(*emptied.master->view), "key");
-    out.add(Severity::critical, "MASTER_EMPTIED", "",
-            fmt::format("the master {} came back empty or with older data (it has {} now); the next resync erases the "
-                        "data that is still on {}",
-                        master, keys, describe_replicas(emptied.holders)),
-            failover_among(out, master, model::surviving_history(emptied.holders)));
+    add_failover_finding(
+        out, "MASTER_EMPTIED",
+        fmt::format("the master {} came back empty or with older data (it has {} now); the next resync erases the "
+                    "data that is still on {}",
+                    master, keys, describe_replicas(emptied.holders)),
+        failover_among(out, state, master, model::surviving_history(state, emptied.holders)));
 }
 
 }  // namespace redisctl::rules

@@ -20,6 +20,8 @@ class Findings {
 
     void add(Severity severity, std::string code, std::string node, std::string message, std::string hint = {});
     void add(Severity severity, std::string code, std::string node, std::string message, const Hint& hint);
+    // For the last finding, if its hint offers several forms of one command.
+    void set_hint_command(std::string name) { list_.back().hint_command = std::move(name); }
     // A symptom whose cause `status` and `doctor` then look for. Other commands refer to `doctor`.
     void add_undiagnosed(Severity severity, std::string code, std::string node, std::string message);
     // A command for this instance: "redisctl role -n default --instance redis".

@@ -1,5 +1,6 @@
 #include "base/text.h"
 #include "model/addresses.h"
+#include "model/data_ranking.h"
 #include "model/home.h"
 #include "model/lag.h"
 #include "model/surviving_data.h"
@@ -59,6 +60,9 @@ void about_no_master(Findings& out, const InstanceState& state, const model::Gra
                    out.command("failover", "--dry-run"));
     if (const std::string dead = find_silent_master(state); !dead.empty())
         return add_silent_master_finding(out, state, dead);
+    if (const NodeState* best = model::best_restarted_master(state); best != nullptr && silent.empty())
+        return add(fmt::format("no node is a master: every write is refused; {} has the best data", best->name),
+                   out.command("heal"));
     if (!silent.empty())
         return add(fmt::format("no reachable node is a master; no response from {}", some_of(silent)),
                    out.cure_or("failover"));
@@ -86,9 +90,10 @@ void about_count(Findings& out, const InstanceState& state, const model::Graph& 
         const char* what = one_system(state, masters) ? "and do not replicate writes to each other"
                                                       : "with no common replication history: they are separate "
                                                         "instances, or one of them restarted without its data";
-        out.add(Severity::critical, "SPLIT_BRAIN", "",
-                fmt::format("split brain: {} are masters at the same time, {}", some_of(names), what),
-                out.cure_or("heal"));
+        std::string message = fmt::format("split brain: {} are masters at the same time, {}", some_of(names), what);
+        const model::DataRanking ranking = model::rank_data(state, model::data_holders(state));
+        if (ranking.best.size() == 1) message += fmt::format("; {} has the best data", ranking.best.front());
+        out.add(Severity::critical, "SPLIT_BRAIN", "", std::move(message), out.cure_or("heal"));
     } else if (masters.empty() && state.masters.agreed.empty() && !answered.empty()) {
         about_no_master(out, state, graph, silent);
     }
@@ -129,7 +134,7 @@ void find_about_master(Findings& out, const InstanceState& state, const model::G
                 fmt::format("the master {} was not checked, because the label selector excludes it",
                             state.masters.unselected),
                 fmt::format("replace -l with --instance {}", state.name));
-    add_emptied_master_finding(out, state);
+    add_master_data_finding(out, state);
     auto masters = claimed_masters(state, graph);
     about_count(out, state, graph, masters);
     std::set<std::string> reported;

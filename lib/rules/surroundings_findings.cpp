@@ -124,6 +124,16 @@ std::string service_hint(const Findings& out, const ServiceState& service) {
     return out.kubectl("get endpointslices", "-l", "kubernetes.io/service-name=" + service.name, "-o", "wide");
 }
 
+// The selector names another pod than that of the only master.
+bool is_pinned_elsewhere(const ServiceState& service, const InstanceState& state) {
+    const NodeState* master = state.only_master();
+    if (master == nullptr || service.type != "master") return false;
+    const std::string prefix = fmt::format("{}=", kube::pod_name_label);
+    return std::ranges::any_of(service.selector, [&](const std::string& pair) {
+        return pair.starts_with(prefix) && pair != prefix + master->pod;
+    });
+}
+
 // The Services that will route to the single master again once the pods' labels are correct.
 std::set<std::string> misrouted_by_labels(const InstanceState& state) {
     std::set<std::string> names;
@@ -149,6 +159,11 @@ void find_about_surroundings(Findings& out, const InstanceState& state) {
     for (const auto& service : state.routes) {
         auto fault = fault_of(service, state);
         if (!fault) continue;
+        // With an endpoint, MASTER_DISAGREEMENT has this hint.
+        if (service.ready.empty() && is_pinned_elsewhere(service, state)) {
+            out.add(fault->severity, std::move(fault->code), "", std::move(fault->message), out.cure_or("services"));
+            continue;
+        }
         std::string hint =
             led_astray.contains(service.name) ? out.command("label sync").text() : service_hint(out, service);
         out.add(fault->severity, std::move(fault->code), "", std::move(fault->message), std::move(hint));

@@ -87,6 +87,7 @@ class Astray(Healing):
         master, orphan, _ = nodes = self.system()
         orphan.command("REPLICAOF", "NO", "ONE")
         orphan.command("SET", "own", 1)
+        master.command("SET", "other", 1)
         orphan.command("REPLICAOF", "127.0.0.1", free_port())
         await_link(orphan, "down")
         plan = self.look(nodes=nodes)

@@ -72,7 +72,8 @@ class Split(Healing):
         self.assertEqual([(check["name"], check["verdict"]) for check in plan["checks"]], [("keep", "block")])
         change = self.heal(nodes=nodes, code=6, outcome="refused")
         self.assertFalse(change.result["changed"])
-        self.assertRegex(change.result["errors"][0]["hint"], r"\Aredisctl heal --keep 127\.0\.0\.1:\d+ ")
+        for node in (one, other):
+            self.assertIn(f"redisctl heal --keep {node.address} ", change.result["errors"][0]["hint"])
         self.assertEqual([node.info()["role"] for node in nodes], ["master", "master", "slave"])
 
     def test_what_can_be_lost_wants_the_name(self):

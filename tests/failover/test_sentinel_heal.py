@@ -1,4 +1,4 @@
-"""redisctl heal where Sentinels watch: it does what they want themselves, at once and with what would be lost saved before, and nothing else."""
+"""redisctl heal where Sentinels watch: it does what they want themselves, at once and with what would be lost saved before. Only --keep overrules them."""
 import time
 
 import dying
@@ -48,12 +48,20 @@ class TwoMasters(Watched):
         self.assertEqual([len(known(sentinel, "REPLICAS")) for sentinel in self.sentinels], [2, 2, 2])
         running.go_on().finish()
 
-    def test_against_their_word_it_only_tells(self):
+    def test_keep_overrules_them(self):
         nodes = self.split()
-        change = self.change("heal", "--apply", "--keep", nodes[1].address, "--confirm", nodes[0].address, nodes=nodes, code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "heal was refused by preflight checks: watchers", f"the Sentinels report {nodes[0].address}, required: most Sentinels report {nodes[1].address}",
-                         f"redisctl heal --keep {nodes[0].address}")
-        self.assertEqual(change.result["changed"], False)
+        change = self.change("heal", "--apply", "--keep", nodes[1].address, "--confirm", nodes[0].address, nodes=nodes)
+        self.assertRegex(change.result["lostReason"], f"1 write that existed only on {nodes[0].address}, saved in ")
+        self.assert_sentinels_name(nodes[1])
+        self.assert_one_master(nodes, nodes[1])
+
+    def test_the_hint_names_the_best_data_against_them(self):
+        nodes = self.system()
+        self.poll_roles_every(60_000)
+        nodes[1].command("REPLICAOF", "NO", "ONE")
+        nodes[1].command("SET", "mine", "1")
+        change = self.change("heal", "--apply", "--yes", nodes=nodes, code=6, outcome="refused")
+        self.assert_says(change, "CHECK_FAILED", "watchers", hint=f"redisctl heal --keep {nodes[1].address}")
 
     def test_without_one_that_can_be_asked_it_only_tells(self):
         nodes = self.split()

@@ -1,7 +1,7 @@
 """After a failover, the chart restarts its initial master from the AOF on the pod's volume."""
 from pathlib import Path
 
-from cluster import NAME
+from cluster import NAME, POD_NAME, SERVICES
 from servers import eventually
 from switching import FIRST, SECOND, Switching
 
@@ -36,6 +36,16 @@ class RestartedFromItsVolume(Switching):
         self.server(SECOND).command("FLUSHALL")
         self.server(SECOND).command("SET", "order", "new")
         self.check_asks_for_a_choice()
+
+    def test_a_reset_selector_is_no_evidence(self):
+        self.server(SECOND).command("MSET", *(word for number in range(100) for word in (f"key:{number}", number)))
+        for name in SERVICES:
+            self.cluster.change("services", name, lambda service: service["spec"]["selector"].update({POD_NAME: FIRST}))
+        self.server(FIRST).command("SET", "order", "late")
+        change = self.finished(self.begin("heal", "--apply", "--confirm", NAME), 6, "refused")
+        self.assert_says(change, "CHECK_FAILED", "keep", hint=f"^redisctl heal --keep {SECOND}")
+        self.finished(self.begin("heal", "--apply", "--confirm", NAME, "--keep", SECOND))
+        self.check_state(SECOND)
 
     def check_asks_for_a_choice(self):
         self.assert_says(self.finished(self.begin("heal", "--apply", "--confirm", NAME), 6, "refused"), "CHECK_FAILED", "keep", hint=f"--keep {SECOND}")

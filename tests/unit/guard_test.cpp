@@ -292,8 +292,9 @@ TEST_CASE("A guard that starts beside two masters follows the Services, or nobod
     Guard guard;
     guard.observe(world.look(), {});
     CHECK(guard.master().empty());
-    CHECK(Guarded::lines(guard.judge({})) == Lines{"NO_MASTER : redis-0, redis-1 are masters, and the Services do not "
-                                                   "route to exactly one of them; the guard never promotes a node"});
+    CHECK(Guarded::lines(guard.judge({})) ==
+          Lines{"NO_MASTER : redis-0, redis-1 are masters, and the Services do not "
+                "route to exactly one with the best data; the guard never promotes a node"});
     guard.observe(world.look(), "redis-1");
     CHECK(guard.master() == "redis-1");
     CHECK(guard.suspects() == Lines{"redis-0"});

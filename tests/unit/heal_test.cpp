@@ -112,7 +112,7 @@ TEST_CASE("Two masters: the one with all writes stays, whatever the witnesses na
     SplitWorld world;
     const Diagnosis diagnosis = world.diagnosed(0, 7);
     CHECK(diagnosis.survivor == "redis-1");
-    CHECK(diagnosis.why == "it has all the writes of the other masters");
+    CHECK(diagnosis.why == "it has all the writes of the other nodes");
     CHECK_FALSE(diagnosis.loses());
 }
 
@@ -121,7 +121,8 @@ TEST_CASE("Two masters with divergent writes: the user must choose") {
     const Diagnosis diagnosis = world.diagnosed(3, 7);
     CHECK(diagnosis.survivor == "");
     REQUIRE(names(diagnosis.checks) == Lines{"keep"});
-    CHECK(diagnosis.checks.front().hint == "--keep redis-0");
+    for (const char* choice : {"--keep redis-0", "--keep redis-1"})
+        CHECK(diagnosis.checks.front().hint.find(choice) != std::string::npos);
     CHECK(world.planned(diagnosis).steps.empty());
 }
 

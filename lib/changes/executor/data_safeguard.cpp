@@ -4,6 +4,7 @@
 #include "changes/executor/actions.h"
 #include "changes/executor/conditions.h"
 #include "changes/executor/divergent_writes.h"
+#include "changes/executor/promotion_safeguard.h"
 #include "changes/executor/supersession.h"
 #include "fleet/fleet.h"
 #include "redis/history.h"
@@ -29,16 +30,9 @@ bool would_lose_data(const redis::NodeView& node, const redis::NodeView& source)
     return may_have_keys(node) && redis::compare(node, source).only_first != 0;
 }
 
-// Empty if no node of the plan has this address.
-std::string node_with_address(const Plan& plan, const std::string& host, int64_t port) {
-    if (is_address_of(plan, plan.to, host, port)) return plan.to;
-    for (const auto& [node, addresses] : plan.addresses)
-        if (is_address_of(plan, node, host, port)) return node;
-    return {};
-}
-
-std::string upstream_of(const Plan& plan, const redis::NodeView& replica) {
-    return node_with_address(plan, replica.master_host, replica.master_port.value_or(0));
+// A replica without a link refuses its own replicas with NOMASTERLINK.
+bool serves_replicas(const redis::NodeView& view) {
+    return view.role == redis::Role::master || view.link_up == true;
 }
 
 // The node of the plan that these commands attach to. Empty if they only detach, or restore a foreign master.
@@ -64,11 +58,22 @@ bool has_saved_writes(const Readings& readings, const std::string& node) {
     });
 }
 
-// heal and resync stop at a failed save, unless the user has given up those writes. A failover goes on, so there the
-// save must have happened.
+// Before the point of no return, a failed save stops heal and resync. After it they go on, so the save must have left a
+// reading, as it also does if the user has given up those writes.
+bool is_saved_by_repair(const Plan& plan, const Readings& readings, const std::string& node) {
+    if (std::ranges::count(readings.saved, node, &DivergentWrites::node) > 0) return true;
+    for (const Step& step : plan.steps) {
+        const auto* save = std::get_if<SaveDivergentWrites>(&step.action);
+        if (save != nullptr && save->node == node) return true;
+        if (step.commits) break;
+    }
+    return false;
+}
+
+// A failover goes on after a failed save, so the save must have happened.
 bool is_saved_by(const Plan& plan, const Readings& readings, const std::string& node, const redis::NodeView& view) {
     if (!has_save_step(plan, node)) return false;
-    if (plan.engine.empty()) return true;
+    if (plan.engine.empty()) return is_saved_by_repair(plan, readings, node);
     const bool takes_no_writes = view.role == redis::Role::replica || node == plan.from;
     return takes_no_writes && !is_new_process(plan, node, view) && has_saved_writes(readings, node);
 }
@@ -84,7 +89,7 @@ bool is_planned_demotion(const Plan& plan, const std::string& node, const redis:
 
 // Whether the user has agreed to discard the writes of this node, or of one that it replicates from.
 bool is_discarded_by(const Plan& plan, const NodeViews& views, std::string node) {
-    if (is_new_process(plan, node, *views.at(node))) return false;
+    if (is_new_process(plan, node, *views.at(node)) || has_save_step(plan, node)) return false;
     for (size_t depth = 0; depth <= views.size(); depth++) {
         if (has_save_step(plan, node) || std::ranges::count(plan.unshared, node, &DivergentWrites::node) > 0)
             return plan.engine.empty();
@@ -139,6 +144,12 @@ Result<void> check_attachment(const Plan& plan, const Readings& readings, const 
         if (!has_own_writes && (is_undo || (may_be_running && !awaits_save))) return {};
         return fail(uncertain_error(message, "their data cannot be compared: " + other.error().message));
     }
+    const bool is_unsaved = is_undo ? !has_saved_writes(readings, node) : !is_saved;
+    const bool would_resync = !is_master && (!is_undo || serves_replicas(*other)) && would_lose_data(*own, *other);
+    if (plan.engine.empty() && has_save_step(plan, node)) {
+        if (is_unsaved && would_resync) return fail(data_at_risk_error(plan, message, "its data is not saved"));
+        if (is_undo && !serves_replicas(*other)) return {};
+    }
     if (is_master && redis::is_emptied_copy(*other, *own) && is_saved_in_part(readings, node))
         return fail(data_at_risk_error(plan, message, fmt::format("{} was emptied after the save", source)));
     const DataExpectation expected{.source_restarted = is_new_process(plan, source, *other),
@@ -151,24 +162,99 @@ Result<void> check_attachment(const Plan& plan, const Readings& readings, const 
     return fail(data_at_risk_error(plan, message, cause));
 }
 
-SafeAction safeguard_attachments(InstanceClient& client, const Plan& plan, const Readings& readings, Send send,
-                                 bool is_undo) {
+// In a hand-over every linked node has the same data, and each further request would lengthen the write pause. A
+// migration overwrites its target on purpose.
+bool has_indirect_risks(const Plan& plan) {
+    const bool is_hand_over = !plan.engine.empty() && plan.mode == Mode::planned;
+    return !is_hand_over && plan.new_nodes.empty() && plan.baseline.run_ids.contains(plan.to);
+}
+
+// A node that was silent at planning would only cost a timeout.
+NodeViews read_responding_nodes(InstanceClient& client, const Plan& plan, std::set<std::string> nodes) {
+    for (const auto& [node, run_id] : plan.baseline.run_ids)
+        if (has_indirect_risks(plan) && plan.addresses.contains(node)) nodes.insert(node);
+    return look_at_data(client, {nodes.begin(), nodes.end()}, comparison_timeout);
+}
+
+// Whether `replica` follows `node`, directly or through replicas that are not in `moved`.
+bool is_downstream_of(const Plan& plan, const NodeViews& views, std::string replica, const std::string& node,
+                      const std::set<std::string>& moved) {
+    for (size_t depth = 0; depth < views.size() && !moved.contains(replica); depth++) {
+        const auto view = views.find(replica);
+        if (view == views.end() || !view->second || view->second->role != redis::Role::replica) return false;
+        replica = upstream_of(plan, *view->second);
+        if (replica == node) return true;
+    }
+    return false;
+}
+
+// `node` is about to serve the data of `source` to its replicas. `moved`: the nodes that the same action reconfigures.
+Result<void> check_followers(const Plan& plan, const Readings& readings, const NodeViews& views,
+                             const std::string& node, const std::string& source, const std::set<std::string>& moved) {
+    const Result<redis::NodeView>& own = views.at(node);
+    const Result<redis::NodeView>& served = views.at(source);
+    const Result<redis::NodeView>& kept = views.at(plan.to);
+    if (!own || !served) return {};
+    for (const auto& [name, view] : views) {
+        if (!is_downstream_of(plan, views, name, node, moved) || !would_lose_data(*view, *served)) continue;
+        if (name != plan.to) {
+            // A linked replica has its master's data, and one whose master serves it resyncs in any case.
+            if (view->link_up == true || serves_replicas(*own) || has_saved_writes(readings, name)) continue;
+            if (kept && !would_lose_data(*view, *kept)) continue;
+        }
+        return fail(data_at_risk_error(
+            plan, fmt::format("the role of {} was not changed", node),
+            fmt::format("{} replicates from it, and a resync would erase data that is not saved", name)));
+    }
+    return {};
+}
+
+// The node whose data these commands make their recipient serve: its new master, or itself after a promotion.
+std::string served_after(const Plan& plan, const Send::To& to) {
+    std::string source = replication_source(plan, to.commands);
+    const bool promotes = std::ranges::count(to.commands, Words{"REPLICAOF", "NO", "ONE"}) > 0;
+    return source.empty() && promotes && has_indirect_risks(plan) ? to.node : source;
+}
+
+SafeAction safeguard_role_changes(InstanceClient& client, const Plan& plan, const Readings& readings, Send send,
+                                  bool is_undo) {
     std::set<std::string> nodes;
     for (const Send::To& to : send.to)
-        if (const std::string source = replication_source(plan, to.commands); !source.empty())
-            nodes.insert({to.node, source});
+        if (const std::string source = served_after(plan, to); !source.empty()) nodes.insert({to.node, source});
     if (nodes.empty()) return {std::move(send), std::nullopt};
 
-    const NodeViews views = look_at_data(client, {nodes.begin(), nodes.end()}, comparison_timeout);
+    const NodeViews views = read_responding_nodes(client, plan, std::move(nodes));
     std::optional<Error> withheld;
-    std::erase_if(send.to, [&](const Send::To& to) {
-        const std::string source = replication_source(plan, to.commands);
-        if (source.empty()) return false;
-        const Result<void> safe = check_attachment(plan, readings, to.node, source, views, is_undo);
+    const auto withholds = [&](const Result<void>& safe) {
         if (!safe && (!withheld || safe.error().reason == data_at_risk_reason)) withheld = safe.error();
         return !safe;
+    };
+    std::erase_if(send.to, [&](const Send::To& to) {
+        const std::string source = replication_source(plan, to.commands);
+        return !source.empty() && withholds(check_attachment(plan, readings, to.node, source, views, is_undo));
     });
+    // An undo only restores the links that there were before.
+    if (is_undo || !has_indirect_risks(plan)) return {std::move(send), std::move(withheld)};
+
+    // A node whose command is withheld stays a replica of its master, which must then be checked again.
+    for (bool has_withheld = true; has_withheld;) {
+        std::set<std::string> moved;
+        for (const Send::To& to : send.to) moved.insert(to.node);
+        const auto endangers_followers = [&](const Send::To& to) {
+            const std::string source = served_after(plan, to);
+            return !source.empty() && withholds(check_followers(plan, readings, views, to.node, source, moved));
+        };
+        has_withheld = std::erase_if(send.to, endangers_followers) > 0;
+    }
     return {std::move(send), std::move(withheld)};
+}
+
+Result<void> check_before_promotion(InstanceClient& client, const Plan& plan, const Readings& readings,
+                                    const std::string& node) {
+    if (!has_indirect_risks(plan)) return {};
+    const NodeViews views = read_responding_nodes(client, plan, {node});
+    TRY(safeguard_promotion(plan, node, views));
+    return check_followers(plan, readings, views, node, node, {node});
 }
 
 // The user has agreed to lose the last writes of a master that is down, not of one that accepts writes again.
@@ -209,7 +295,10 @@ std::string data_at_risk(const std::string& node, const redis::NodeView& own, co
 SafeAction safeguard_data(InstanceClient& client, const Plan& plan, const Readings& readings, const Action& action,
                           bool is_undo) {
     if (const auto* send = std::get_if<Send>(&action))
-        return safeguard_attachments(client, plan, readings, *send, is_undo);
+        return safeguard_role_changes(client, plan, readings, *send, is_undo);
+    if (const auto* promote = std::get_if<Promote>(&action))
+        if (Result<void> safe = check_before_promotion(client, plan, readings, promote->node); !safe)
+            return {Wait{}, std::move(safe).error()};
     if (const auto* deletion = std::get_if<DeletePod>(&action)) return safeguard_deletion(client, plan, *deletion);
     return {action, std::nullopt};
 }

@@ -35,7 +35,8 @@ struct SafeAction {
     std::optional<Error> withheld;
 };
 
-// Compares the node of each REPLICAOF, and of a pod deletion, with the source of its next data.
+// Compares the node of each REPLICAOF, and of a pod deletion, with the source of its next data. A node that is promoted
+// or attached begins to serve its own replicas, so those are compared too.
 SafeAction safeguard_data(InstanceClient& client, const Plan& plan, const Readings& readings, const Action& action,
                           bool is_undo);
 

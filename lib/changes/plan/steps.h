@@ -2,6 +2,7 @@
 #pragma once
 
 #include "changes/plan/plan.h"
+#include "model/home.h"
 #include "model/instance_state.h"
 #include "redis/node_view.h"
 
@@ -46,8 +47,7 @@ struct MovedService {
     std::string original = {};      // the selector to record on the Service, if `to` drops a part of it
 };
 
-// Set on the Services while the master is not on the pod that its chart starts as master. The value is a sentence.
-inline constexpr const char* drift_annotation = "redisctl.io/drift";
+using model::drift_annotation;
 
 Words config_set(std::string name, std::string value);
 Words replicaof(const std::string& host, int64_t port);

@@ -16,6 +16,8 @@ bool is_silent_among(const Servers& servers, const std::string& name) {
     return std::ranges::any_of(servers, [&](const auto& one) { return one.name == name && !one.view; });
 }
 
+}  // namespace
+
 Result<InstanceState> observe_again(Context& context, const InstanceState& before) {
     // A node that was silent before is probably silent again, and must not delay the result for long.
     const auto is_silent = [](const auto& node) { return !node.view; };
@@ -30,8 +32,6 @@ Result<InstanceState> observe_again(Context& context, const InstanceState& befor
         if (!context.in_kubernetes() || state.full_name() == before.full_name()) return std::move(state);
     return fail(ErrorCode::not_found, fmt::format("{} was not found", before.full_name()));
 }
-
-}  // namespace
 
 std::vector<Finding> new_critical_findings(const InstanceState& before, const InstanceState& after,
                                            const std::vector<std::string_view>& expected) {

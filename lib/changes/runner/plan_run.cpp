@@ -7,6 +7,7 @@
 #include "changes/executor/rerouting.h"
 #include "changes/executor/supersession.h"
 #include "changes/runner/final_state.h"
+#include "changes/runner/kept_data.h"
 #include "changes/runner/other_choice.h"
 #include "changes/runner/proof.h"
 #include "changes/runner/returned_clients.h"
@@ -250,6 +251,7 @@ StepsEnded run_plan_steps(const PlanRun& run, Plan& plan, OperationResult& resul
     if (run.abandoned && report.outcome == Outcome::done)
         (void)client.ask_one({plan.to, {{"DEL", switch_record_key}}}, Millis(1'000));
     report_other_choice(plan, result);
+    if (!is_switch) verify_kept_data(client, plan, result);
     return {true, false};
 }
 

@@ -22,10 +22,6 @@ namespace {
 using redis::NodeView;
 using redis::Role;
 
-// A live master sends its replicas no acknowledgements, only writes and a PING every repl-ping-replica-period (10 s by
-// default). So traffic within this time proves that it runs, but a longer silence proves nothing.
-constexpr int64_t just_now = 2;
-
 // The server replies but cannot serve, and may never recover.
 bool speaks_only(const Error& error) {
     return error.reason == reasons::busy || error.reason == reasons::loading || error.reason == reasons::max_clients;
@@ -105,7 +101,7 @@ std::optional<Evidence> of_replica(const InstanceState& state, size_t i) {
                         view->link_down_seconds
                             ? fmt::format("its link to the master has been down for {} s", *view->link_down_seconds)
                             : "its link to the master is down"};
-    if (view->link_up == true && view->last_io_seconds && *view->last_io_seconds <= just_now)
+    if (model::has_just_heard_master(*view))
         return Evidence{
             name, SaysDead::no,
             fmt::format("its link is up, and it last received data from the master {} s ago", *view->last_io_seconds)};
@@ -138,7 +134,7 @@ Evidence of_sentinel(const InstanceState& state, const SentinelState& sentinel) 
         return say(SaysDead::unknown, fmt::format("it reports the flags {}", flags));
     // In TILT mode, a Sentinel never reports a node as down.
     const std::optional<int64_t> silent = sentinel.master->ping_age_ms;
-    if (silent && *silent >= 1'000 * (just_now + 1))
+    if (silent && *silent >= 1'000 * (model::recent_contact_seconds + 1))
         return say(SaysDead::unknown,
                    fmt::format("it reports the flags {}, but has had no response from the master for {} s", flags,
                                *silent / 1'000));
@@ -170,6 +166,22 @@ std::vector<Evidence> of_kubernetes(const InstanceState& state) {
     return evidence;
 }
 
+void check_signs_of_life(const InstanceState& state, Checks& out) {
+    std::vector<std::string> alive;
+    for (const Evidence& one : hear_evidence(state))
+        if (one.says_dead == SaysDead::no) alive.push_back(fmt::format("{}: {}", one.witness, one.sentence));
+    if (const std::optional<OpenLink> link = open_link(state); link && alive.empty())
+        alive.push_back(fmt::format("{}: its link is up, and it last received data from the master {} s ago",
+                                    link->replica, link->silent_for.count() / 1'000));
+    const Error* reply = master_error_reply(state);
+    Verdicts(out, "witness-alive", {}, "none",
+             reply != nullptr ? reply->hint
+             : leaving(state).empty()
+                 ? "the master is up, and only this machine cannot reach it: run redisctl from another machine"
+                 : "the master's pod is being deleted and still serves clients: wait until it is gone")
+        .block_if_any(alive, "none");
+}
+
 void judge_evidence(const InstanceState& state, Checks& out) {
     const NodeState* master = state.node(state.masters.current);
     Verdicts answers(out, "master-answers", state.masters.current, "no response",
@@ -184,22 +196,12 @@ void judge_evidence(const InstanceState& state, Checks& out) {
     else
         answers.good_if(true, "the master is unreachable or is not serving clients");
 
-    std::vector<std::string> alive, dead;
-    for (const Evidence& one : hear_evidence(state)) {
-        if (one.says_dead == SaysDead::no) alive.push_back(fmt::format("{}: {}", one.witness, one.sentence));
+    check_signs_of_life(state, out);
+    if (refuses(out.back())) return;
+    std::vector<std::string> dead;
+    for (const Evidence& one : hear_evidence(state))
         if (one.says_dead == SaysDead::yes && one.witness != "redisctl") dead.push_back(one.witness);
-    }
-    if (const std::optional<OpenLink> link = open_link(state); link && alive.empty())
-        alive.push_back(fmt::format("{}: its link is up, and it last received data from the master {} s ago",
-                                    link->replica, link->silent_for.count() / 1'000));
     const Error* reply = master_error_reply(state);
-    Verdicts(out, "witness-alive", {}, "none",
-             reply != nullptr ? reply->hint
-             : leaving(state).empty()
-                 ? "the master is up, and only this machine cannot reach it: run redisctl from another machine"
-                 : "the master's pod is being deleted and still serves clients: wait until it is gone")
-        .block_if_any(alive, "none");
-    if (!alive.empty()) return;
     Verdicts(out, "witness-dead", {}, "at least one observer other than redisctl reports the master as down",
              reply != nullptr ? reply->hint + "\nor repeat this command after repl-timeout (60 s by default)"
                               : "add a replica of the master, or a Sentinel: --host HOST:PORT, --sentinel HOST:PORT")
@@ -211,6 +213,14 @@ void check_history(const InstanceState& state, const SwitchOptions& options, con
                      "choose the node whose data should be kept: --promote NODE");
     const NodeView* view = state.view_of(target);
     if (view == nullptr) return history.unknown("it does not respond");
+    const NodeState* old = model::best_restarted_master(state);
+    if (old != nullptr && old->name == state.masters.current) {
+        history.hint("to keep that data: " + Hint("heal", "--keep", old->name));
+        const std::string better = fmt::format("{} has better data ({})", old->name, model::describe_data(*old->view));
+        // A few writes, which are saved to a file, do not justify a longer outage.
+        const bool is_refused = options.promote.empty() && model::lacks_most_keys_of(*view, *old->view);
+        return is_refused ? history.block(better) : history.warn(better);
+    }
     const model::SurvivingHistory wanted = history_of(state);
     const bool is_best = !wanted.replid.empty() && view->replid == wanted.replid;
     if (is_best && model::has_replication_history(*view)) return history.good_if(true, view->replid.substr(0, 8));
@@ -339,6 +349,18 @@ std::vector<Evidence> hear_evidence(const InstanceState& state) {
     for (const SentinelState& sentinel : state.sentinels) evidence.push_back(of_sentinel(state, sentinel));
     for (Evidence& one : of_kubernetes(state)) evidence.push_back(std::move(one));
     return evidence;
+}
+
+std::vector<Check> master_is_gone_checks(const InstanceState& state) {
+    Checks checks;
+    check_signs_of_life(state, checks);
+    const size_t before = checks.size();
+    check_majority(state, checks);
+    // Only the emergency failover can override this check.
+    if (checks.size() > before)
+        checks.back().hint +=
+            "; otherwise: " + Hint("failover", rules::replace_master_arguments(state.masters.current));
+    return checks;
 }
 
 Result<std::vector<Check>> emergency_checks(const InstanceState& state, const SwitchOptions& options,

@@ -28,6 +28,10 @@ std::vector<Evidence> hear_evidence(const InstanceState& state);
 Result<std::vector<Check>> emergency_checks(const InstanceState& state, const SwitchOptions& options,
                                             const std::string& target);
 
+// The part of those that every promotion without a hand-over must pass: no witness knows masters.current to be alive,
+// and this machine is not on the minority side of a partition.
+std::vector<Check> master_is_gone_checks(const InstanceState& state);
+
 // A replica whose link to the silent master is up, and has not yet missed a replication ping.
 struct OpenLink {
     std::string replica;

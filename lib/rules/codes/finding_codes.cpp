@@ -167,6 +167,12 @@ std::vector<FindingCode> instance_finding_codes() {
          "the master came back without its data, which a replica still has until its next resync",
          "promote that replica at once, and do not repair its link",
          {"redisctl failover --accept-data-loss --failed NODE"}},
+        {"MASTER_OUTDATED",
+         critical,
+         "a disconnected replica has better data than the only master, usually because a start script assigned the "
+         "roles",
+         "`heal` compares them and names the node to keep; do not repair that replica's link",
+         {"redisctl heal"}},
         {"DATA_LOST",
          warning,
          "the master restarted empty, and its replicas have copied that; reported for an hour, and while it is empty",

@@ -1,0 +1,190 @@
+#include "model/data_comparison.h"
+
+#include "model/surviving_data.h"
+#include "redis/history.h"
+#include "redis/keyspace.h"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <tuple>
+
+namespace redisctl::model {
+
+namespace {
+
+// The PING that a master sends every ten seconds. Every write is longer.
+constexpr int64_t replication_ping_bytes = 14;
+
+// nullopt if the replica has had no link since it started.
+std::optional<int64_t> seconds_since_contact(const redis::NodeView& replica) {
+    return replica.link_up == true ? replica.last_io_seconds : replica.link_down_seconds;
+}
+
+bool history_includes(const redis::NodeView& one, const redis::NodeView& other) {
+    // The offsets are not read at the same moment, so a replica can appear to be ahead of its own master.
+    const bool are_master_and_replica = one.role != other.role && one.replid == other.replid;
+    if (are_master_and_replica) return one.role == redis::Role::master;
+    const std::optional<int64_t> missing = redis::compare(other, one).only_first;
+    return missing && (*missing == 0 || *missing == replication_ping_bytes);
+}
+
+// From Redis 7.0 on, a master that starts from an RDB has a previous replication ID too.
+bool was_promoted_since_start(const NodeState& node) {
+    return node.is_master() && !node.view->replid2.empty() && !has_never_replicated(*node.view);
+}
+
+// Loading an RDB or an AOF counts no command. False if the statistics are unknown.
+bool has_run_no_write(const NodeState& node) {
+    const std::vector<std::string> commands = redis::commands_run(node.info);
+    return !commands.empty() && std::ranges::all_of(commands, [&](const std::string& name) {
+        const CommandEntry* command = node.command(name);
+        return command != nullptr && !command->writes && name != "config|resetstat";
+    });
+}
+
+// The node has only what it loaded at its start, which can be of any age.
+bool is_reloaded(const NodeState& node) {
+    if (node.is_replica()) return !has_replication_history(*node.view);
+    return !was_promoted_since_start(node) && has_run_no_write(node);
+}
+
+// Whether the master was already running when the other node last received data.
+bool has_outlasted(const redis::NodeView& master, const redis::NodeView& other) {
+    const std::optional<int64_t> silence = seconds_since_contact(other);
+    return master.uptime_seconds >= (silence ? silence : other.uptime_seconds);
+}
+
+}  // namespace
+
+DataComparison::DataComparison(const InstanceState& state, const RankingEvidence& evidence)
+    : state_(state), evidence_(evidence), designated_(designated_master(state)) {}
+
+Preference DataComparison::prefer(const NodeState& one, const NodeState& other) const {
+    struct Rule {
+        bool (DataComparison::*favours)(const NodeState&, const NodeState&) const;
+        Preference preference;
+    };
+    using enum Confidence;
+    // The first rule that favours either node decides.
+    static constexpr std::array<Rule, 9> rules{{
+        {&DataComparison::has_all_writes_of, {proven, "it has all the writes of the other nodes"}},
+        {&DataComparison::has_data_lost_by, {likely, "it has data that the master lost in a restart"}},
+        {&DataComparison::is_working_master_beside, {presumed, "it is the only master"}},
+        {&DataComparison::is_ahead_of_reloaded, {presumed, "it kept running while the others restarted"}},
+        {&DataComparison::is_on_later_branch, {presumed, "it has the history of the latest master"}},
+        {&DataComparison::has_far_more_keys, {likely, "it has more than twice as many keys"}},
+        {&DataComparison::has_more_keys_after_restart, {likely, "it has more keys"}},
+        {&DataComparison::was_last_master, {likely, "it was the master before the restarts"}},
+        {&DataComparison::is_as_good_a_replica, {likely, "no other node has more keys"}},
+    }};
+    for (const Rule& rule : rules) {
+        if ((this->*rule.favours)(one, other)) return rule.preference;
+        if ((this->*rule.favours)(other, one)) break;
+    }
+    return {};
+}
+
+bool DataComparison::has_all_writes_of(const NodeState& one, const NodeState& other) const {
+    const redis::NodeView& own = *one.view;
+    const redis::NodeView& theirs = *other.view;
+    const bool are_masters = one.is_master() && other.is_master();
+    // Its history would say that a flushed master lacks nothing.
+    if (are_masters && redis::is_emptied_copy(own, theirs)) return false;
+    if (redis::is_known_empty(theirs) && theirs.loading != true) {
+        // An empty node can have only deletions that the other lacks.
+        const bool is_newer = history_includes(theirs, own) && !history_includes(own, theirs);
+        return are_masters || !is_newer;
+    }
+    const auto read = evidence_.has_extra_writes.find({other.name, one.name});
+    if (read != evidence_.has_extra_writes.end()) return !read->second;
+    return history_includes(own, theirs);
+}
+
+bool DataComparison::is_chosen_master(const NodeState& node) const {
+    // Sentinels that restart from their initial configuration are in epoch 0.
+    const bool is_elected = std::ranges::any_of(state_.sentinels, [&](const SentinelState& sentinel) {
+        return sentinel.master_node == node.name && sentinel.master && sentinel.master->config_epoch > 0;
+    });
+    return node.is_master() && (was_promoted_since_start(node) || node.name == designated_ || is_elected);
+}
+
+// Start scripts that follow the current master make that master follow itself.
+bool DataComparison::may_be_former_master(const NodeState& node) const {
+    return node.name == designated_ || (designated_.empty() && node.master_node == node.name);
+}
+
+bool DataComparison::has_data_lost_by(const NodeState& one, const NodeState& other) const {
+    return has_data_that_master_lost(*one.view, *other.view);
+}
+
+// The usual case of a stray or restarted replica, which must not put the master in question.
+bool DataComparison::is_working_master_beside(const NodeState& one, const NodeState& other) const {
+    if (!one.is_master() || !other.is_replica() || other.name == designated_) return false;
+    const redis::NodeView& master = *one.view;
+    const redis::NodeView& replica = *other.view;
+    const bool is_followed = other.master_node == one.name;
+    const bool was_in_use = has_outlasted(master, replica) && !is_reloaded(one);
+    if (has_more_keys(replica, master)) return is_followed && was_in_use;
+    const bool replica_branched_off = replica.replid2 == master.replid;
+    const bool replica_only_restarted = was_in_use && is_reloaded(other) && !may_be_former_master(other);
+    return is_followed || is_chosen_master(one) || replica_branched_off || replica_only_restarted;
+}
+
+bool DataComparison::is_ahead_of_reloaded(const NodeState& one, const NodeState& other) const {
+    if (is_reloaded(one) || !is_reloaded(other)) return false;
+    const redis::NodeView& running = *one.view;
+    const redis::NodeView& reloaded = *other.view;
+    const bool has_enough_keys = !has_more_keys(reloaded, running);
+    if (one.is_master()) {
+        const bool was_in_use = is_chosen_master(one) || !may_be_former_master(other);
+        return was_in_use && other.name != designated_ && has_outlasted(running, reloaded) && has_enough_keys;
+    }
+
+    const std::optional<int64_t> silence = seconds_since_contact(running);
+    // Its last master may have come back empty.
+    if (!silence || lacks_most_keys_of(running, reloaded)) return false;
+    if (has_enough_keys) return true;
+    if (evidence_.longest_link_age && std::chrono::seconds(*silence) <= *evidence_.longest_link_age) return true;
+    // A link after a master's restart led to another master, whose data may be older.
+    if (other.is_master() || may_be_former_master(other)) return false;
+    return reloaded.sync_in_progress != true && *silence + 1 < reloaded.uptime_seconds;
+}
+
+// A replica that was cut off during an earlier failover has the ID that the others list as their previous one. A
+// restart from an old RDB starts a branch too, hence the key counts.
+bool DataComparison::is_on_later_branch(const NodeState& one, const NodeState& other) const {
+    const bool are_replicas = one.is_replica() && other.is_replica();
+    return are_replicas && one.view->replid2 == other.view->replid && !has_more_keys(*other.view, *one.view);
+}
+
+bool DataComparison::has_far_more_keys(const NodeState& one, const NodeState& other) const {
+    // Clients may have drained a queue on the promoted master since the other node saved its file.
+    const bool may_be_outdated = one.is_master() ? !is_chosen_master(one) : is_reloaded(one);
+    if (may_be_outdated && was_promoted_since_start(other) && has_outlasted(*other.view, *one.view)) return false;
+    return redis::key_count(*one.view) > 2 * redis::key_count(*other.view) + redis::most_own_keys;
+}
+
+// Without a history, the key counts are the only sign of which file is newer. They say nothing against a master whose
+// clients may have deleted keys since.
+bool DataComparison::has_more_keys_after_restart(const NodeState& one, const NodeState& other) const {
+    const bool are_comparable = is_reloaded(other) || (is_reloaded(one) && other.is_replica());
+    return are_comparable && has_more_keys(*one.view, *other.view);
+}
+
+bool DataComparison::was_last_master(const NodeState& one, const NodeState& other) const {
+    const bool has_enough_keys = !has_more_keys(*other.view, *one.view);
+    return may_be_former_master(one) && is_reloaded(other) && has_enough_keys;
+}
+
+// With equal key counts, an AOF is newer than the RDB that a restarted replica took its offset from.
+bool DataComparison::is_as_good_a_replica(const NodeState& one, const NodeState& other) const {
+    const auto rank = [](const NodeState& node) {
+        const redis::NodeView& view = *node.view;
+        return std::tuple(redis::key_count(view), seconds_since_contact(view).has_value(), is_reloaded(node));
+    };
+    const bool are_replicas = one.is_replica() && other.is_replica();
+    return are_replicas && (is_reloaded(one) || is_reloaded(other)) && rank(one) >= rank(other);
+}
+
+}  // namespace redisctl::model
