@@ -26,7 +26,7 @@ Fault kill_fault(std::string name, Killed::Next next, Millis delay) {
 }
 
 size_t sentinel_number(const std::string& name) {
-    return static_cast<size_t>(name.at(name.find(':') - 1) - '0');
+    return static_cast<size_t>(name.at(name.find_first_of(":/") - 1) - '0');
 }
 
 bool is_read(const changes::Words& words) {
@@ -59,8 +59,8 @@ std::vector<Fault> faults_on(Platform platform) {
             faults.push_back({fmt::format("{} {}", i, what), std::move(begin)});
         };
         add("hangs", [i](Client& client) { client.model.hang(i, Millis(9'000)); });
-        add("restarts", [i](Client& client) { client.model.restart(i, true, Millis(2'000)); });
-        add("restarts empty", [i](Client& client) { client.model.restart(i, false, Millis(500)); });
+        add("restarts", [i](Client& client) { client.model.restart(i, RestartWith::all_data, Millis(2'000)); });
+        add("restarts empty", [i](Client& client) { client.model.restart(i, RestartWith::nothing, Millis(500)); });
         if (i > 0) add("lags", [=](Client& client) { client.model.nodes.at(i).stalled_until = after(Millis(5'000)); });
     }
     return faults;
@@ -79,9 +79,9 @@ void SimulatedClient::begin_request() {
 
 changes::Answer SimulatedClient::answer(const changes::Ask& ask) {
     if (SteadyClock::now() < cut_until) return no_answer();
-    const std::optional<size_t> node = node_at(ask.node);
-    if (node && model.nodes.at(*node).is_down())
-        return fail(ErrorCode::unreachable, "no connection", std::strerror(ECONNREFUSED));
+    const std::optional<size_t> node = ask.node.ends_with("/sentinel") ? std::nullopt : node_at(ask.node);
+    const bool is_down = node ? model.nodes.at(*node).is_down() : model.is_sentinel_down(sentinel_number(ask.node));
+    if (is_down) return fail(ErrorCode::unreachable, "no connection", std::strerror(ECONNREFUSED));
     if (node && !model.nodes.at(*node).responds()) return no_answer();
     std::vector<redis::Value> replies;
     replies.reserve(ask.requests.size());
@@ -121,10 +121,27 @@ Result<void> SimulatedClient::pause(Millis duration) {
     return {};
 }
 
+Result<fleet::HistoryPart> SimulatedClient::history(const std::string& node, const fleet::HistoryRange& range,
+                                                    Deadline deadline) {
+    fleet::HistoryPart part;
+    TRY_ASSIGN(part.view, ask_one({node, redis::node_view_requests()}, deadline).and_then(redis::parse_node_view));
+    const std::string obstacle = fleet::why_not_in_backlog(part.view, range);
+    if (!obstacle.empty()) return fail(ErrorCode::refused, "the backlog cannot be read", obstacle);
+    for (const StreamEntry& entry : model.nodes.at(node_at(node).value()).backlog)
+        if (entry.end_offset >= range.from) part.bytes += stream_bytes(entry.write);
+    return part;
+}
+
+// redisctl reads the data as a replica does, so it waits as long as one.
 Result<std::string> SimulatedClient::save_all(const std::string& node, const std::string& directory) {
     TRY(ask_one({node, {{"PING"}}}, Millis(1'000)));
-    const Node& source = model.nodes.at(node_at(node).value());
+    Node& source = model.nodes.at(node_at(node).value());
     if (!source.is_master() && !source.link_up) return fail(ErrorCode::server, "NOMASTERLINK");
+    model.begin_full_resync(source);
+    const std::string replid = source.replid;
+    model.advance(model.full_resync_time);
+    if (source.replid != replid) return fail(ErrorCode::unreachable, "the connection was closed");
+    if (is_traced) fmt::print("    {} {}> PSYNC: {} keys saved\n", requests - 1, node, source.writes.size());
     model.mark_expendable(source.writes);
     return directory + "/saved.rdb";
 }

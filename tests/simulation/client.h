@@ -40,6 +40,8 @@ class SimulatedClient final : public changes::StubInstanceClient {
 
     std::vector<changes::Answer> ask(std::span<const changes::Ask> asks, Deadline deadline) override;
     Result<void> pause(Millis duration) override;
+    Result<fleet::HistoryPart> history(const std::string& node, const fleet::HistoryRange& range,
+                                       Deadline deadline) override;
     Result<std::string> save_all(const std::string& node, const std::string& directory) override;
     Result<kube::Service> service(const std::string& name) override;
     Result<kube::Pod> pod(const std::string& name) override;

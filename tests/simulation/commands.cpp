@@ -1,7 +1,6 @@
 #include "base/text.h"
 #include "changes/executor/switch_record.h"
 #include "model.h"
-#include "redis/node_view.h"
 
 #include <fmt/core.h>
 
@@ -82,7 +81,7 @@ Value listed_replica(size_t index, const Node& node) {
                   "slave-priority",
                   node.settings.at("replica-priority"),
                   "slave-repl-offset",
-                  std::to_string(node.writes.size()),
+                  std::to_string(node.offset),
                   "role-reported",
                   node.is_master() ? "master" : "slave",
                   "info-refresh",
@@ -100,37 +99,6 @@ std::string sentinel_id(size_t index) {
 }
 
 }  // namespace
-
-std::string Model::info(size_t index, const std::string& section) const {
-    const Node& node = nodes.at(index);
-    if (section == "persistence") return "loading:0\n";
-    if (section == "server")
-        return fmt::format("redis_version:7.2.5\nrun_id:{}\ntcp_port:6379\nuptime_in_seconds:{}\nconfig_file:/conf\n",
-                           node.run_id, ms_since(node.started) / 1'000);
-    std::string lines = fmt::format(
-        "role:{}\nmaster_replid:{}\nmaster_repl_offset:{}\nrepl_backlog_active:1\nmaster_failover_state:{}\n",
-        node.is_master() ? "master" : "slave", node.replid, node.writes.size(),
-        node.failover_to.empty() ? "no-failover" : "waiting-for-sync");
-    if (!node.replid2.empty())
-        lines += fmt::format("master_replid2:{}\nsecond_repl_offset:{}\n", node.replid2, node.shared_with_replid2 + 1);
-    if (node.settings.at("min-replicas-to-write") != "0")
-        lines += fmt::format("min_slaves_good_slaves:{}\n", linked_replicas(index));
-    for (size_t i = 0, listed = 0; i < node_count; i++)
-        if (nodes[i].link_up && node_at(nodes[i].master) == index)
-            lines += fmt::format("slave{}:ip={},port=6379,state=online,offset={},lag=0\n", listed++, host_of(i),
-                                 nodes[i].writes.size());
-    if (!node.is_master())
-        lines += fmt::format(
-            "master_host:{}\nmaster_port:{}\nmaster_link_status:{}\nmaster_sync_in_progress:0\nslave_repl_offset:{}\n"
-            "slave_read_only:1\nslave_priority:{}\n{}:{}\n",
-            node.master, node.master == redis::parking_host ? redis::parking_port : redis_port,
-            node.link_up ? "up" : "down", node.writes.size(), node.settings.at("replica-priority"),
-            node.link_up ? "master_last_io_seconds_ago" : "master_link_down_since_seconds",
-            ms_since(std::max(node.last_heard_master, node.started)) / 1'000);
-    if (section == "replication") return lines;
-    if (!node.writes.empty()) lines += fmt::format("db0:keys={},expires=0\n", node.writes.size());
-    return lines + "keyspace_hits:0\nloading:0\n";
-}
 
 void Model::receive_hello(const std::string& hello) {
     const auto fields = split(hello, ',');
@@ -160,6 +128,7 @@ void Model::check_promotion(size_t index) {
     const bool is_any_fenced =
         std::ranges::any_of(nodes, [](const Node& one) { return one.settings.at("min-replicas-to-write") != "0"; });
     for (const size_t master : masters()) {
+        if (masters_to_replace.contains(master)) continue;
         const Node& other = nodes.at(master);
         // Nobody has chosen a node that restarts as a master, or a failed one that returns.
         const bool was_chosen = other.master_since > std::max(other.started, other.hung_until);
@@ -189,9 +158,7 @@ void Model::replicaof(size_t index, const std::string& host) {
         });
         if (!others_have_it) violations.insert("REPLICAOF discarded the only copy of acknowledged writes");
     }
-    node.master = host;
-    node.link_up = false;
-    node.full_resync_at.reset();
+    follow(node, host);
 }
 
 void Model::delete_pod(size_t index) {
@@ -201,7 +168,7 @@ void Model::delete_pod(size_t index) {
     if (nodes.at(index).responds() && !has_just_changed() && std::ranges::none_of(nodes, has_its_writes))
         violations.insert("the pod with the only copy of acknowledged writes was deleted");
     const int changed_before = changed_at_request_;
-    restart(index, false, Millis(8'000));
+    restart(index, RestartWith::nothing, Millis(8'000));
     changed_at_request_ = changed_before;
     nodes.at(index).pod_generation++;
 }
@@ -224,9 +191,10 @@ Value Model::sentinel_command(size_t index, const changes::Words& words) {
         for (size_t i = 0; i < node_count; i++)
             if (i != sentinels->master) reply.elements.push_back(listed_replica(i, nodes[i]));
     } else if (argument == "SENTINELS") {
+        const char* network = in_kubernetes() ? "10.0.1" : "10.0.2";
         for (size_t i = 0; i < node_count; i++)
             if (i != index)
-                reply.elements.push_back(array({"ip", fmt::format("10.0.2.{}", i), "port", "26379", "runid",
+                reply.elements.push_back(array({"ip", fmt::format("{}.{}", network, i), "port", "26379", "runid",
                                                 sentinel_id(i), "flags", "sentinel", "last-ok-ping-reply", "500"}));
     } else if (argument == "FAILOVER") {
         if (sentinels->forced_failover_at) return error("INPROG Failover already in progress");
@@ -263,6 +231,8 @@ Value Model::node_command(size_t index, const changes::Words& words) {
     } else if (verb == "CONFIG" && argument == "REWRITE") {
         // The chart's init container writes the file again at each start.
         if (platform != Platform::kubernetes) node.master_in_file = node.master;
+    } else if (argument == "KILL" && (words.back() == "replica" || words.back() == "slave")) {
+        disconnect_replicas_of(node);
     } else if (argument == "PAUSE" || argument == "UNPAUSE") {
         node.paused_until = SteadyClock::now() + Millis(argument == "PAUSE" ? std::stoll(words.at(2)) : 0);
     } else if (is_write && argument == changes::switch_record_key) {

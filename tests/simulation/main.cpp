@@ -1,11 +1,15 @@
-// Runs failover, heal, resume, abort and the watchdog on the model, with faults at their requests.
+// Runs failover, heal, resume, abort and the watchdog on the model, with faults at their requests or from generated
+// states.
 //
 // usage: simulation                            a seeded sample
 //        simulation SEED PAIRS                 every fault at every request, and so many pairs for each scenario
 //        simulation SCENARIO REQUEST FAULT …   one schedule as it is printed for a violation, with each command
+//        simulation states FIRST COUNT         the generated states with these seeds
+//        simulation state SEED [hints|0|1|2]   one of them with its history and commands; a number is the node to keep
 #include "base/text.h"
 #include "observation.h"
 #include "session.h"
+#include "states.h"
 #include "user.h"
 
 #include <fmt/core.h>
@@ -51,7 +55,7 @@ Scenario emergency(std::string name, Platform platform, bool deletes_pod) {
         if (model.sentinels) model.sentinels->down_after = Millis(30'000);
         model.nodes[1].stalled_until = SteadyClock::now() + Millis(1'200);
         model.advance(Millis(1'000));
-        model.restart(0, true, std::chrono::hours(1));
+        model.restart(0, RestartWith::all_data, std::chrono::hours(1));
         model.advance(Millis(4'000));
     };
     return {std::move(name), platform, prepare, [=](Session& session) { return session.plan_failover(options); }};
@@ -62,7 +66,7 @@ Scenario heal(std::string name, Platform platform, bool has_two_masters) {
         if (has_two_masters)
             model.promote_by_hand(2);
         else
-            model.nodes[2].master = redis::parking_host;
+            model.follow(model.nodes[2], std::string(redis::parking_host));
         model.advance(Millis(1'000));
     };
     return {std::move(name), platform, prepare,
@@ -77,6 +81,7 @@ std::vector<Scenario> all_scenarios() {
             planned("sentinels-prefer-old", hosts_with_sentinels, "", 0),
             planned("sentinel-engine", hosts_with_sentinels, "sentinel"),
             planned("kubernetes", kubernetes, ""),
+            planned("kubernetes-sentinels", kubernetes_with_sentinels, ""),
             emergency("emergency-hosts", hosts, false),
             emergency("emergency-sentinels", hosts_with_sentinels, false),
             emergency("emergency-delete-pod", kubernetes, true),
@@ -213,14 +218,25 @@ bool trace(const std::vector<std::string>& arguments, const Environment& environ
     return violations.empty();
 }
 
+bool dispatch(const std::vector<std::string>& arguments, const Environment& environment) {
+    constexpr unsigned long sampled_states = 1'000;
+    const auto number = [&](size_t i) { return std::stoul(arguments.at(i)); };
+    if (arguments.empty()) {
+        const bool schedules_pass = all_pass({}, environment);
+        return states_pass(1, sampled_states, environment) && schedules_pass;
+    }
+    const std::string& mode = arguments.front();
+    if (mode == "states") return states_pass(number(1), number(2), environment);
+    if (mode == "state") return trace_state(number(1), arguments.size() > 2 ? arguments[2] : "", environment);
+    if (parse_int(mode)) return all_pass({number(0), number(1), 1}, environment);
+    return trace(arguments, environment);
+}
+
 bool run(const std::vector<std::string>& arguments) {
     // In memory, because each intent is synced.
     const std::string directory = "/dev/shm/redisctl-simulation-" + changes::new_operation();
     const Environment environment = [&directory](const char*) { return std::optional(directory); };
-    Extent extent;
-    const bool has_seed = !arguments.empty() && parse_int(arguments.front());
-    if (has_seed) extent = {std::stoul(arguments.at(0)), std::stoul(arguments.at(1)), 1};
-    const bool passed = arguments.empty() || has_seed ? all_pass(extent, environment) : trace(arguments, environment);
+    const bool passed = dispatch(arguments, environment);
     std::filesystem::remove_all(directory);
     return passed;
 }

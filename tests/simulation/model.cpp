@@ -17,7 +17,7 @@ namespace redisctl::simulation {
 
 namespace {
 
-constexpr Millis longest_tick{500}, full_resync_time{2'000}, replication_timeout{60'000};
+constexpr Millis longest_tick{500}, ping_period{10'000};
 // redis src/sentinel.c: sentinelCheckSubjectivelyDown, and sentinelRefreshInstanceInfo.
 constexpr Millis two_info_periods{20'000}, second_master_tolerated{8'000}, failover_timeout{30'000};
 constexpr Millis sentinel_tick{100};
@@ -33,7 +33,7 @@ std::string host_of(size_t node) {
 }
 
 std::optional<size_t> node_at(const std::string& host) {
-    for (const std::string_view prefix : {"10.0.1.", "redis-"})
+    for (const std::string_view prefix : {"10.0.1.", "redis-node-", "redis-"})
         if (host.starts_with(prefix)) return static_cast<size_t>(host.at(prefix.size()) - '0');
     return std::nullopt;
 }
@@ -44,7 +44,8 @@ Model::Model(Platform where) : platform(where) {
         nodes[i].replid = new_id();
         nodes[i].master = nodes[i].master_in_file = i == 0 ? "" : host_of(0);
     }
-    if (platform == Platform::hosts_with_sentinels) sentinels.emplace();
+    if (platform == Platform::hosts_with_sentinels || platform == Platform::kubernetes_with_sentinels)
+        sentinels.emplace();
     if (platform == Platform::kubernetes) services = {{"redis", {"redis-0", {}}}, {"redis-master", {"redis-0", {}}}};
     advance(2 * full_resync_time);
 }
@@ -59,9 +60,8 @@ void Model::advance(Millis duration) {
         if (sentinels) run_sentinels();
         for (Node& node : nodes) continue_failover(node);
         for (size_t i = 0; i < node_count; i++) {
-            if (!accepts_writes(i)) continue;
-            nodes[i].writes.push_back(++last_id_);
-            acknowledged[i].push_back(last_id_);
+            if (has_writer(i)) write(i, 1);
+            ping_replicas(i);
         }
         // Twice, for a replica of a replica.
         for (int round = 0; round < 2; round++)
@@ -69,58 +69,37 @@ void Model::advance(Millis duration) {
     }
 }
 
-void Model::promote(Node& node) {
-    if (node.is_master()) return;
-    node.master.clear();
-    node.link_up = false;
-    node.full_resync_at.reset();
-    node.replid2 = std::exchange(node.replid, new_id());
-    node.shared_with_replid2 = node.writes.size();
-    node.master_since = virtual_now;
+bool Model::has_writer(size_t index) const {
+    if (writer != Writer::on_routed_master) return writer == Writer::on_every_master;
+    if (sentinels) return sentinels->master == index;
+    return services.empty() || node_at(services.begin()->second.pod) == index;
 }
 
-void Model::replicate(Node& node) {
-    if (node.is_master() || !node.responds()) return;
-    const std::optional<size_t> index = node_at(node.master);
-    const Node* source = index ? &nodes.at(*index) : nullptr;
-    const bool is_silent =
-        source != nullptr && !source->is_down() && (!source->responds() || virtual_now < node.stalled_until);
-    if (is_silent && virtual_now - node.last_heard_master < replication_timeout) return;
-    if (source == nullptr || source->is_down() || is_silent || !(source->is_master() || source->link_up)) {
-        node.link_up = false;
-        node.full_resync_at.reset();
-        return;
+void Model::write(size_t index, size_t count) {
+    if (!accepts_writes(index)) return;
+    for (size_t i = 0; i < count; i++) {
+        feed_stream(nodes.at(index), ++last_id_);
+        acknowledged.at(index).push_back(last_id_);
     }
-    const bool continues_history = node.replid == source->replid && node.writes.size() <= source->writes.size();
-    const bool continues_old_history =
-        node.replid == source->replid2 && node.writes.size() <= source->shared_with_replid2;
-    if (continues_old_history) {
-        node.replid2 = node.replid;
-        node.shared_with_replid2 = node.writes.size();
-    } else if (!continues_history) {
-        node.link_up = false;
-        if (!node.full_resync_at) node.full_resync_at = virtual_now + full_resync_time;
-        if (virtual_now < *node.full_resync_at) return;
-        node.replid2.clear();
-        node.writes.clear();
-        note_change();
-    }
-    node.replid = source->replid;
-    node.link_up = true;
-    node.full_resync_at.reset();
-    node.last_heard_master = virtual_now;
-    node.switch_record = source->switch_record;
-    node.writes.insert(node.writes.end(), source->writes.begin() + std::ssize(node.writes), source->writes.end());
+}
+
+// Pings move the offset too, so a higher offset does not always mean more writes.
+void Model::ping_replicas(size_t index) {
+    Node& node = nodes.at(index);
+    if (virtual_now - node.last_ping < ping_period) return;
+    node.last_ping = virtual_now;
+    const bool is_serving = node.is_master() && node.responds() && node.failover_to.empty();
+    if (is_serving && linked_replicas(index) > 0) feed_stream(node, replication_ping);
 }
 
 void Model::continue_failover(Node& node) {
     if (node.failover_to.empty() || !node.responds()) return;
     Node& target = nodes.at(node_at(node.failover_to).value());
-    const bool has_caught_up = target.replid == node.replid && target.writes.size() == node.writes.size();
+    const bool has_caught_up = target.replid == node.replid && target.offset == node.offset;
     if (virtual_now > node.failover_until) {
         node.failover_to.clear();
     } else if (target.responds() && target.link_up && has_caught_up) {
-        node.master = std::exchange(node.failover_to, "");
+        follow(node, std::exchange(node.failover_to, ""));
         promote(target);
     }
 }
@@ -144,16 +123,18 @@ void Model::run_sentinels() {
         const TimePoint wrong_since =
             std::max({node.master_since, node.hung_until, node.down_until, sentinels->last_switch});
         if (virtual_now < wrong_since + (node.is_master() ? second_master_tolerated : failover_timeout)) continue;
-        node.master = node.master_in_file = host_of(sentinels->master);
-        node.link_up = false;
+        follow(node, host_of(sentinels->master));
+        node.master_in_file = node.master;
         note_change();
     }
 }
 
 bool Model::elect() {
+    const bool lacks_majority = in_kubernetes() && std::ranges::count_if(nodes, &Node::is_down) > 1;
+    if (lacks_majority) return false;
     const auto rank = [&](size_t i) {
         const int priority = std::stoi(nodes[i].settings.at("replica-priority"));
-        return std::tuple(-priority, nodes[i].writes.size(), i == sentinels->preferred);
+        return std::tuple(-priority, nodes[i].is_master() ? 0 : nodes[i].offset, i == sentinels->preferred);
     };
     std::optional<size_t> winner;
     for (size_t i = 0; i < node_count; i++) {
@@ -164,8 +145,8 @@ bool Model::elect() {
     promote(nodes.at(*winner));
     for (size_t i = 0; i < node_count; i++) {
         if (i == sentinels->master || !nodes[i].responds()) continue;
-        nodes[i].master = nodes[i].master_in_file = i == winner ? "" : host_of(*winner);
-        nodes[i].link_up = false;
+        if (i != winner) follow(nodes[i], host_of(*winner));
+        nodes[i].master_in_file = nodes[i].master;
     }
     sentinels->master = *winner;
     sentinels->epoch++;
@@ -184,21 +165,56 @@ void Model::hang(size_t node, Millis duration) {
     note_change();
 }
 
-void Model::restart(size_t index, bool keeps_data, Millis downtime) {
+// redis src/rdb.c, rdbPopulateSaveInfo.
+void Model::save(size_t index) {
     Node& node = nodes.at(index);
+    const bool has_history = node.is_master() ? node.backlog_start.has_value() : node.has_cached_master;
+    node.file = {node.writes, has_history ? node.replid : "", node.offset};
+}
+
+// With Sentinels, the chart's start script asks them who the master is.
+std::string Model::start_role(size_t index) const {
+    if (platform != Platform::kubernetes_with_sentinels) return nodes.at(index).master_in_file;
+    return sentinels->master == index ? "" : host_of(sentinels->master);
+}
+
+// redis src/server.c, loadDataFromDisk.
+void Model::restart(size_t index, RestartWith data, Millis downtime) {
+    Node& node = nodes.at(index);
+    if (data == RestartWith::all_data) save(index);
+    if (data == RestartWith::nothing) node.file = {};
+    disconnect_replicas_of(node);
     const Node before = std::exchange(node, {});
     node.run_id = new_id();
     node.replid = new_id();
     node.pod_generation = before.pod_generation;
-    node.master = node.master_in_file = before.master_in_file;
+    node.master_in_file = before.master_in_file;
+    node.master = start_role(index);
     node.started = node.master_since = node.down_until = virtual_now + downtime;
-    if (keeps_data) node.writes = before.writes;
+    node.file = before.file;
+    node.writes = node.file.writes;
+    node.counters.keys_loaded = node.writes.size();
     note_change();
+
+    if (persistence == Persistence::aof || node.file.replid.empty()) return;
+    node.offset = node.file.offset;
+    if (node.is_master()) {
+        node.replid2 = node.file.replid;
+        node.shared_with_replid2 = node.offset;
+        node.backlog_start = node.offset;
+    } else {
+        node.replid = node.file.replid;
+        node.has_cached_master = true;
+    }
 }
 
 void Model::promote_by_hand(size_t node) {
     if (nodes.at(node).responds()) promote(nodes.at(node));
     note_change();
+}
+
+bool Model::in_kubernetes() const {
+    return platform == Platform::kubernetes || platform == Platform::kubernetes_with_sentinels;
 }
 
 std::vector<size_t> Model::masters() const {

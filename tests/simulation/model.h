@@ -1,5 +1,5 @@
 // A master, two replicas, their Sentinels, their Services and a writer on every master, in virtual time. The Sentinels
-// always agree with each other. Nodes are numbered; node 0 starts as the master.
+// always agree with each other, and a pod keeps its address. Nodes are numbered; node 0 starts as the master.
 #pragma once
 
 #include "base/time.h"
@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <random>
 #include <set>
 #include <string>
 #include <vector>
@@ -20,9 +21,34 @@ namespace redisctl::simulation {
 inline constexpr size_t node_count = 3;
 inline constexpr int64_t redis_port = 6379, sentinel_port = 26379;
 
-enum class Platform : uint8_t { hosts, hosts_with_sentinels, kubernetes };
+enum class Platform : uint8_t { hosts, hosts_with_sentinels, kubernetes, kubernetes_with_sentinels };
+enum class Persistence : uint8_t { rdb, aof };
+enum class RestartWith : uint8_t { nothing, older_file, all_data };
+enum class Writer : uint8_t { on_every_master, on_routed_master, idle };
 
-using Writes = std::vector<int>;  // ascending IDs; their number is the offset
+using Writes = std::vector<int>;  // ascending IDs; each write adds one key
+
+inline constexpr int replication_ping = 0;  // in place of a write's ID
+
+struct StreamEntry {
+    int write = replication_ping;
+    int64_t end_offset = 0;
+};
+
+// The entry as it is sent to replicas.
+std::string stream_bytes(int write);
+
+struct DataFile {
+    Writes writes;
+    std::string replid;  // empty if the file has no replication history
+    int64_t offset = 0;
+};
+
+// Since the start of the process.
+struct Counters {
+    size_t keys_loaded = 0, writes_run = 0, full_resyncs = 0, partial_resyncs = 0;
+    int64_t bytes_replicated = 0;
+};
 
 struct Node {
     std::string run_id, replid, replid2;
@@ -32,10 +58,16 @@ struct Node {
         {"min-replicas-to-write", "0"}, {"min-replicas-max-lag", "10"}, {"replica-priority", "100"}};
     Writes writes;
     std::string switch_record;
-    size_t shared_with_replid2 = 0;
+    DataFile file;
+    Counters counters;
+    int64_t offset = 0, shared_with_replid2 = 0;
+    std::optional<int64_t> backlog_start;  // without a backlog, writes do not move the offset
+    std::vector<StreamEntry> backlog;
+    bool has_cached_master = false;  // it can ask for a partial resync
     bool link_up = false;
     int pod_generation = 0;
-    std::optional<TimePoint> full_resync_at;
+    std::optional<TimePoint> full_resync_at, link_lost_at;
+    TimePoint connects_at{}, last_ping{};
     TimePoint down_until{}, hung_until{}, paused_until{}, stalled_until{}, failover_until{};
     TimePoint started{}, master_since{}, last_heard_master{};
 
@@ -70,9 +102,17 @@ class Model {
     // model.cpp: what happens without redisctl.
     void advance(Millis duration);
     void hang(size_t node, Millis duration);
-    void restart(size_t node, bool keeps_data, Millis downtime);
+    void write(size_t index, size_t count);
+    void save(size_t index);
+    void restart(size_t index, RestartWith data, Millis downtime);
     void promote_by_hand(size_t node);
     void force_sentinel_failover();
+
+    // replication.cpp: roles, links and resyncs.
+    void follow(Node& node, const std::string& host);
+    static void drop_link(Node& node);
+    // What any PSYNC that needs a full resync does to its source.
+    void begin_full_resync(Node& source);
 
     // commands.cpp: what redisctl does. A command that does harm is recorded as a violation.
     void begin_request() { requests_++; }
@@ -81,12 +121,26 @@ class Model {
     void delete_pod(size_t index);
     // These writes are saved, or the user has agreed to lose them.
     void mark_expendable(const Writes& writes) { expendable_.insert(writes.begin(), writes.end()); }
+    bool is_expendable(int id) const { return expendable_.contains(id); }
 
+    // info.cpp
+    std::string info(size_t index, const std::string& section) const;
+    std::string describe() const;
+
+    bool in_kubernetes() const;
+    bool is_sentinel_down(size_t index) const { return in_kubernetes() && nodes.at(index).is_down(); }
     std::vector<size_t> masters() const;  // those that respond
     size_t linked_replicas(size_t master) const;
     bool accepts_writes(size_t index) const;
 
     Platform platform;
+    Persistence persistence = Persistence::aof;
+    Writer writer = Writer::on_every_master;
+    Millis full_resync_time{2'000};
+    // A refused replica tries again at a random time within this. Each request of redisctl takes 1 ms.
+    Millis longest_retry{0};
+    std::minstd_rand retry_random;
+    std::set<size_t> masters_to_replace;  // by the running plan, with the user's consent
     std::array<Node, node_count> nodes;
     std::array<Writes, node_count> acknowledged;
     std::optional<Sentinels> sentinels;
@@ -96,7 +150,14 @@ class Model {
   private:
     std::string new_id() { return std::to_string(++last_id_); }
     void promote(Node& node);
+    void disconnect_replicas_of(const Node& source);
+    void connect(Node& node, Node& source);
+    void finish_full_resync(Node& node, const Node& source);
     void replicate(Node& node);
+    static void feed_stream(Node& node, int id);
+    bool has_writer(size_t index) const;
+    void ping_replicas(size_t index);
+    std::string start_role(size_t index) const;
     void continue_failover(Node& node);
     void run_sentinels();
     bool elect();
@@ -104,7 +165,6 @@ class Model {
     // No check can see what happens between its reads and the command that follows them.
     bool has_just_changed() const { return requests_ - changed_at_request_ <= 2; }
 
-    std::string info(size_t index, const std::string& section) const;
     void receive_hello(const std::string& hello);
     void replicaof(size_t index, const std::string& host);
     void check_promotion(size_t index);

@@ -2,10 +2,12 @@
 
 #include "healthy_instance.h"
 #include "kube/objects.h"
+#include "redis/statistics.h"
 #include "rules/evaluate.h"
 
 #include <fmt/core.h>
 
+#include <memory>
 #include <utility>
 
 namespace redisctl::simulation {
@@ -32,13 +34,21 @@ fleet::Instance hosts_instance(const Model& model) {
     return instance;
 }
 
-testing::HealthyInstance& chart() {
-    static testing::HealthyInstance world;
-    return world;
+fleet::Listed sentinel_chart() {
+    fleet::Listed listed = testing::bitnami_sentinel(node_count);
+    for (size_t i = 0; i < node_count; i++) listed.pods[i].ip = host_of(i);
+    testing::make_slices(listed);
+    return listed;
+}
+
+testing::HealthyInstance& chart(const Model& model) {
+    static testing::HealthyInstance fixed_master;
+    static testing::HealthyInstance with_sentinels(sentinel_chart());
+    return model.sentinels ? with_sentinels : fixed_master;
 }
 
 fleet::Instance kubernetes_instance(const Model& model) {
-    fleet::Instance instance = chart().world.instance();
+    fleet::Instance instance = chart(model).world.instance();
     for (size_t i = 0; i < node_count; i++) instance.nodes[i].uid = uid_of(model, i);
     for (const auto& [name, stored] : model.services) {
         for (kube::Service& service : instance.services) {
@@ -56,8 +66,15 @@ fleet::Instance kubernetes_instance(const Model& model) {
 void read_node(const Node& server, const changes::Answer& answer, NodeState& node) {
     node.view = answer.and_then(redis::parse_node_view);
     if (!node.view) return;
+    const std::string& info = answer->at(2).text;
+    node.view->statistics =
+        std::make_shared<const redis::StatisticsReplies>(redis::StatisticsReplies{SteadyClock::now(), info});
     testing::make_healthy(node);
-    node.info.merge(redis::parse_info(answer->at(2).text));
+    node.view->backlog_active = server.backlog_start.has_value();  // make_healthy() has overwritten it
+    node.info.merge(redis::parse_info(info));
+    node.commands["info"].exists = true;
+    node.commands["set"].exists = true;
+    node.commands["set"].writes = true;
     for (const auto& [name, value] : server.settings) (*node.settings)[name] = value;
 }
 
@@ -78,14 +95,15 @@ Result<model::SentinelDetails> sentinel_details(SimulatedClient& client, const S
 
 std::string name_of(Platform platform, size_t node) {
     if (platform == Platform::kubernetes) return fmt::format("redis-{}", node);
+    if (platform == Platform::kubernetes_with_sentinels) return fmt::format("redis-node-{}", node);
     return fmt::format("{}:{}", host_of(node), redis_port);
 }
 
 InstanceState observe_model(SimulatedClient& client) {
     const Model& model = client.model;
-    const bool is_kubernetes = model.platform == Platform::kubernetes;
+    const bool is_kubernetes = model.in_kubernetes();
     InstanceState state(is_kubernetes ? kubernetes_instance(model) : hosts_instance(model));
-    if (is_kubernetes) state.kubernetes = chart().state.kubernetes;
+    if (is_kubernetes) state.kubernetes = chart(model).state.kubernetes;
 
     const std::vector<changes::Words> requests{{"INFO", "server"}, {"INFO", "replication"}, {"INFO"}, {"ROLE"}};
     for (size_t i = 0; i < node_count; i++)

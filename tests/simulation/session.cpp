@@ -14,8 +14,11 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
 #include <functional>
 #include <utility>
+
+#include <unistd.h>
 
 namespace redisctl::simulation {
 
@@ -41,7 +44,9 @@ tl::unexpected<Error> refusal(std::string message, std::string hint) {
 Result<void> passes(const std::vector<Check>& checks) {
     const auto failed = std::ranges::find_if(checks, refuses);
     if (failed == checks.end()) return {};
-    return refusal(failed->name + ": " + failed->value, failed->hint);
+    const auto hinted =
+        std::ranges::find_if(checks, [](const Check& one) { return refuses(one) && !one.hint.empty(); });
+    return refusal(failed->name + ": " + failed->value, hinted == checks.end() ? "" : hinted->hint);
 }
 
 size_t vouched_master(const Plan& plan) {
@@ -53,6 +58,7 @@ size_t vouched_master(const Plan& plan) {
 Result<Proposed> Session::plan_failover(failover::SwitchOptions options) {
     const TimePoint began = SteadyClock::now();
     failover::SwitchRequest request{std::move(options), "failover", "simulated"};
+    request.file_prefix = saved_directory() + "/simulated";
     failover::SwitchProgress progress;
     for (;; client_.model.advance(Millis(1'000))) {
         InstanceState state = observe_model(client_);
@@ -96,8 +102,10 @@ Result<Proposed> Session::plan_heal(const std::string& keep) {
     TRY(passes(diagnosis.checks));
     if (diagnosis.survivor.empty()) return refusal("nothing to do", "");
     state.masters.current = diagnosis.survivor;
-    Plan plan = heal::plan_heal(state, diagnosis,
-                                {.operation = "simulated", .directory = "/saved", .give_up = {}, .limits = {}});
+    Plan plan = heal::plan_heal(
+        state, diagnosis, {.operation = "simulated", .directory = saved_directory(), .give_up = {}, .limits = {}});
+    const auto moves_service = [](const Step& step) { return std::holds_alternative<PatchSelector>(step.action); };
+    if (diagnosis.healthy() && std::ranges::none_of(plan.steps, moves_service)) return refusal("nothing to do", "");
     return Proposed{std::move(state), std::move(plan), diagnosis.loses(), true, input.record};
 }
 
@@ -110,7 +118,12 @@ std::string Session::run(const Proposed& proposed) {
 
     Model& model = client_.model;
     const size_t master = vouched_master(plan);
-    if (plan.mode == Mode::emergency) {
+    model.masters_to_replace.clear();
+    for (const std::string& name : proposed.state.masters.claimed) {
+        const bool is_emptied = plan.mode == Mode::emergency && name == plan.from;
+        if (plan.engine.empty() || is_emptied) model.masters_to_replace.insert(node_at(name).value());
+    }
+    if (plan.mode == Mode::emergency && !plan.from.empty() && proposed.state.view_of(plan.from) == nullptr) {
         // The user agrees to lose the writes that only the failed master has.
         Writes unreplicated = model.nodes.at(master).writes;
         for (size_t i = 0; i < node_count; i++)
@@ -169,8 +182,27 @@ std::string Session::status() {
         const bool was_promoted = record && record->to.is(member, node.view->run_id) && state.masters.agreed.empty();
         if (has_leftover || was_promoted) hints = Hint("heal");
     }
-    for (const Finding& finding : state.findings) hints += "\n" + finding.hint;
+    for (const Finding& finding : state.findings) hints += fmt::format("\n{}: {}", finding.code, finding.hint);
     return hints;
+}
+
+std::string Session::saved_directory() const {
+    return fmt::format("{}/saved-{}", environment_("XDG_STATE_HOME").value(), ::getpid());
+}
+
+// Writes from a backlog count as saved only once they are in a file.
+void Session::read_saved_files() {
+    constexpr std::string_view key_prefix = "key:";
+    std::error_code missing;
+    for (const auto& entry : std::filesystem::directory_iterator(saved_directory(), missing)) {
+        Writes saved;
+        std::ifstream file(entry.path());
+        for (std::string word; file >> word;)
+            if (word.starts_with(key_prefix)) saved.push_back(std::stoi(word.substr(key_prefix.size())));
+        if (client_.is_traced) fmt::print("    {}: {} writes saved\n", entry.path().filename().string(), saved.size());
+        client_.model.mark_expendable(saved);
+    }
+    if (!missing) std::filesystem::remove_all(saved_directory());
 }
 
 Recorded Session::read_operation() const {
@@ -188,7 +220,10 @@ std::string Session::run_steps(const InstanceState& state, Plan plan, const std:
         was_rolled_back = false_claim(plan, Outcome::rolled_back, true).empty();
     };
     note_truth();
-    AfterEachStep observer(note_truth);
+    AfterEachStep observer([&] {
+        read_saved_files();
+        note_truth();
+    });
     OperationResult result;
     const std::string connection = "redisctl:simulated";
     wants_watchdog_ = false;
@@ -196,6 +231,7 @@ std::string Session::run_steps(const InstanceState& state, Plan plan, const std:
         run_plan_steps({client_, observer, state, connection, open_->journal, resumed, how, abandoned}, plan, result);
     if (plan.engine.empty()) observe_master_afterwards(client_, state, false, result);
     last_outcome_ = result.report.outcome;
+    claimed_no_loss_ = result.lost_bytes == 0;
     wants_watchdog_ = ended.needs_watchdog;
 
     // The runner's check for new findings follows these steps, and reports a second master after a heal.
@@ -203,8 +239,12 @@ std::string Session::run_steps(const InstanceState& state, Plan plan, const std:
     const std::string claim = was_true ? "" : false_claim(plan, last_outcome_, result.lost_bytes == 0);
     if (!claim.empty()) client_.model.violations.insert(fmt::format("{}, but {}", outcome_name(last_outcome_), claim));
     if (ended.is_over) close_operation();
+    if (client_.is_traced) fmt::print("    {}, with the target {}\n", outcome_name(last_outcome_), plan.to);
     std::string hints;
-    for (const Error& error : result.report.errors) hints += error.hint + "\n";
+    for (const Error& error : result.report.errors) {
+        if (client_.is_traced) fmt::print("    error: {} ({})\n", error.message, error.cause);
+        hints += error.hint + "\n";
+    }
     return hints;
 }
 

@@ -43,6 +43,7 @@ class Session {
 
     bool has_open_operation() const { return open_.has_value(); }
     changes::Outcome last_outcome() const { return last_outcome_; }
+    bool claimed_no_loss() const { return claimed_no_loss_; }
     // True once after a command that has left its operation to the watchdog.
     bool take_watchdog_request() { return std::exchange(wants_watchdog_, false); }
 
@@ -54,6 +55,8 @@ class Session {
         size_t acknowledged_before = 0;
     };
 
+    std::string saved_directory() const;
+    void read_saved_files();
     changes::Recorded read_operation() const;
     std::string run_steps(const InstanceState& state, changes::Plan plan,
                           const std::optional<changes::Recorded>& resumed, changes::Continue how,
@@ -65,6 +68,7 @@ class Session {
     std::optional<Operation> open_;
     changes::Outcome last_outcome_ = changes::Outcome::unknown;
     bool wants_watchdog_ = false;
+    bool claimed_no_loss_ = false;
 };
 
 }  // namespace redisctl::simulation

@@ -1,13 +1,16 @@
 #include "user.h"
 
 #include "base/text.h"
+#include "data_checks.h"
+#include "observation.h"
 
 #include <fmt/core.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <set>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -41,7 +44,21 @@ std::string value_of(const std::string& hint, const std::string& flag) {
     const size_t at = hint.find(flag + " ");
     if (at == std::string::npos) return {};
     const size_t begin = at + flag.size() + 1;
-    return hint.substr(begin, hint.find_first_of(" \n;", begin) - begin);
+    return hint.substr(begin, hint.find_first_of(" \n;,", begin) - begin);
+}
+
+// Several commands with --keep, or one with a placeholder, recommend no node.
+bool leaves_choice_to_user(const std::string& hints) {
+    std::set<std::string> offered;
+    for (size_t at = hints.find("--keep "); at != std::string::npos; at = hints.find("--keep ", at + 1))
+        offered.insert(value_of(hints.substr(at), "--keep"));
+    return offered.size() > 1 || offered.contains("NODE");
+}
+
+std::string node_with_most_keys(const Model& model) {
+    const auto rank = [](const Node& node) { return std::tuple(node.responds(), node.writes.size(), !node.link_up); };
+    const auto index = std::ranges::max_element(model.nodes, {}, rank) - model.nodes.begin();
+    return name_of(model.platform, static_cast<size_t>(index));
 }
 
 class User {
@@ -49,7 +66,29 @@ class User {
     User(Session& session, SimulatedClient& client) : session_(session), client_(client), model_(client.model) {}
 
     void run(const Proposed& first) {
-        std::string hints = attempt("the change", [&] { return session_.run(first); });
+        follow(attempt("the change", [&] { return session_.run(first); }));
+    }
+
+    void repair(const std::string& keep) {
+        checks_data_ = true;
+        if (keep.empty()) return follow(attempt("status", [this] { return session_.status(); }));
+        follow(keep_node(keep));
+    }
+
+  private:
+    std::string keep_node(const std::string& name) {
+        own_choice_ = name;
+        return attempt("redisctl heal --keep " + name, [&] {
+            // The replica of a running master is promoted by a failover.
+            const bool is_linked = model_.nodes.at(node_at(name).value()).link_up;
+            const Result<Proposed> proposed = session_.plan_heal(name);
+            if (!proposed && proposed.error().message.starts_with("keep:") && !is_linked)
+                model_.violations.insert("--keep refused a node that responds");
+            return run_change(proposed);
+        });
+    }
+
+    void follow(std::string hints) {
         for (int commands = 0; commands < most_commands; commands++) {
             if (!session_.has_open_operation() && trouble_of(model_).empty()) return;
             model_.advance(time_to_paste);
@@ -59,15 +98,15 @@ class User {
         if (!trouble.empty()) model_.violations.insert("the hints end with " + trouble);
     }
 
-  private:
     std::string attempt(const std::string& command, const std::function<std::string()>& action) {
+        if (client_.is_traced) fmt::print("$ {}\n", command);
         try {
             std::string hints = action();
-            trace(command, hints);
+            trace(hints);
             if (!session_.take_watchdog_request()) return hints;
             return attempt("watchdog", [&] { return run_watchdog(); }) + hints;
         } catch (const Killed& killed) {
-            trace(command, "killed");
+            trace("killed");
             model_.advance(killed.delay);
             if (killed.next == Killed::Next::abort) return Hint("abort");
             if (killed.next == Killed::Next::status) return {};
@@ -82,7 +121,14 @@ class User {
     }
 
     std::string run_change(const Result<Proposed>& proposed) {
-        return proposed ? session_.run(*proposed) : proposed.error().message + "\n" + proposed.error().hint;
+        if (!proposed) return proposed.error().message + "\n" + proposed.error().hint;
+        if (!checks_data_) return session_.run(*proposed);
+        const DataChecks checks(model_, proposed->plan);
+        std::string hints = session_.run(*proposed);
+        checks.check_losses(session_.last_outcome(), session_.claimed_no_loss());
+        const bool is_done = session_.last_outcome() == changes::Outcome::done;
+        if (is_done && proposed->plan.to != own_choice_) checks.check_choice();
+        return hints;
     }
 
     // nullptr: the hint only shows something, or is no command.
@@ -97,10 +143,13 @@ class User {
         if (has("redisctl abort")) return [this] { return session_.continue_operation(Continue::backward); };
         if (has("redisctl heal") || has("--keep"))
             return [this, hint] { return run_change(session_.plan_heal(value_of(hint, "--keep"))); };
-        if (!has("--accept-data-loss") && !has("--promote")) return nullptr;
+        // Without a master, a plain failover is refused with a hint that adds --accept-data-loss.
+        const bool is_emergency = hint.ends_with("redisctl failover") && model_.masters().empty();
+        if (!is_emergency && !has("--accept-data-loss") && !has("--promote")) return nullptr;
         failover::SwitchOptions options;
         options.accept_data_loss = true;
         options.promote = value_of(hint, "--promote");
+        if (options.promote == "NODE") options.promote = own_choice_ = node_with_most_keys(model_);
         options.from = value_of(hint, "--from");
         options.failed = value_of(hint, "--failed");
         return [this, options] { return run_change(session_.plan_failover(options)); };
@@ -108,6 +157,7 @@ class User {
 
     // The first hint that has been tried least. Without a new one, the user waits and runs status.
     std::string paste_one_of(const std::string& hints) {
+        if (leaves_choice_to_user(hints)) return keep_node(node_with_most_keys(model_));
         for (const std::string_view line : split(hints, '\n')) {
             const std::string hint(line);
             const auto command = command_of(hint);
@@ -122,15 +172,11 @@ class User {
         return attempt("status", [this] { return session_.status(); });
     }
 
-    void trace(const std::string& command, const std::string& output) const {
+    void trace(const std::string& output) const {
         if (!client_.is_traced) return;
-        std::vector<std::string> roles;
-        roles.reserve(node_count);
-        for (const Node& node : model_.nodes)
-            roles.push_back(fmt::format("{}{}:{}", node.responds() ? "" : "silent ",
-                                        node.is_master() ? "master" : node.master, node.writes.size()));
-        fmt::print("$ {}  -> {}, at request {}\n{}\n  {}\n", command, outcome_name(session_.last_outcome()),
-                   client_.requests, output, fmt::join(roles, " | "));
+        for (const std::string_view line : split(output, '\n'))
+            if (!line.empty()) fmt::print("  {}\n", line);
+        fmt::print("{}", model_.describe());
     }
 
     Session& session_;
@@ -139,12 +185,18 @@ class User {
     std::map<std::string, int> tries_;
     int rounds_ = 1;
     bool has_run_status_ = false;
+    bool checks_data_ = false;
+    std::string own_choice_;  // the node that the user has chosen without a recommendation
 };
 
 }  // namespace
 
 void run_and_follow_hints(Session& session, SimulatedClient& client, const Proposed& first) {
     User(session, client).run(first);
+}
+
+void repair(Session& session, SimulatedClient& client, const std::string& keep) {
+    User(session, client).repair(keep);
 }
 
 }  // namespace redisctl::simulation
