@@ -7,6 +7,7 @@
 #include "changes/runner/watchdog.h"
 #include "failover/decision.h"
 #include "heal/diagnosis.h"
+#include "heal/heal.h"
 #include "heal/heal_planner.h"
 #include "observation.h"
 
@@ -88,11 +89,7 @@ Result<Proposed> Session::plan_heal(const std::string& keep) {
     heal::HealInput input;
     input.keep = keep;
     const std::vector<std::string> masters = state.masters.claimed;
-    for (const std::string& one : masters)
-        for (const std::string& other : masters) {
-            if (one == other) continue;
-            TRY_ASSIGN(input.divergent_writes.emplace_back(), read_divergent_writes(client_, one, other, {}));
-        }
+    TRY_ASSIGN(input.divergent_writes, heal::compare_masters(client_, state, {}));
     if (open_) {
         Recorded& recorded = input.journals.emplace_back(read_operation());
         recorded.ended = cannot_be_resumed(recorded, state);
