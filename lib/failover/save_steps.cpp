@@ -19,7 +19,9 @@ bool is_stopped_for_save(const InstanceState& state, const NodeState& node, cons
         return node.view->link_up != true && std::ranges::count(saved, node.master_node) > 0;
     // An unknown address may be that of a Service, which the plan is about to route to the new master.
     const bool may_follow_service = node.master_node.empty() && !node.pod.empty();
-    return may_follow_service || state.view_of(node.master_node) != nullptr;
+    // Sentinels repoint a stray replica, but only failover-timeout after its configuration has last changed.
+    const bool may_be_repointed = !state.sentinels.empty() && node.master_node != state.masters.current;
+    return may_follow_service || may_be_repointed || state.view_of(node.master_node) != nullptr;
 }
 
 }  // namespace

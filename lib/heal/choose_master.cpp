@@ -135,13 +135,17 @@ class MasterChooser {
         return node;
     }
 
-    // A replica that is about to resync from its master needs no repair, unless it may have the better data.
+    // A replica that is about to resync from its master needs no repair, unless its data is in question.
     bool is_ordinary_resync(const NodeState& replica, const NodeState& kept) const {
         if (!kept.is_master() || replica.master_node != kept.name) return false;
+        if (replica.view->loading == true) return true;
         const model::DataRanking ranking = model::rank_data(state_, {&kept, &replica}, evidence_);
         if (!ranking.is_best(kept.name)) return false;
+        if (ranking.confidence == Confidence::proven) return true;
+        // With --keep, the user decides between datasets, and expects all the others to be saved.
+        if (!input_.keep.empty()) return false;
         const bool is_ahead = redis::compare(*replica.view, *kept.view).only_first > 0;
-        return ranking.confidence == Confidence::proven || !is_ahead || replica.view->sync_in_progress == true;
+        return !is_ahead || replica.view->sync_in_progress == true;
     }
 
     // The writes of other nodes that `kept` lacks: as read from their backlogs, or else estimated from the offsets.
