@@ -49,7 +49,9 @@ class MasterChooser {
             keep_requested_node();
             return std::move(result_);
         }
-        if (result_.no_master) result_.obstacle = check_silent_nodes(state_, input_, hint_for(ranking));
+        const std::string hint = hint_for(ranking);
+        result_.obstacle =
+            result_.no_master ? check_silent_nodes(state_, input_, hint) : check_designated_master(state_, hint);
         if (!result_.obstacle) follow(ranking);
         return std::move(result_);
     }
@@ -78,9 +80,10 @@ class MasterChooser {
 
     // A node that loads its own files reports only a part of its keys.
     const NodeState* unranked_loading_node() const {
-        if (state_.masters.claimed.size() == 1) return nullptr;
-        const auto loading = std::ranges::find_if(holders_, [](const NodeState* node) {
-            return node->view->loading == true && node->view->sync_in_progress != true;
+        const NodeState* master = state_.only_master();
+        const auto loading = std::ranges::find_if(holders_, [&](const NodeState* node) {
+            const bool is_in_place = master != nullptr && (node == master || node->master_node == master->name);
+            return node->view->loading == true && node->view->sync_in_progress != true && !is_in_place;
         });
         return loading == holders_.end() ? nullptr : *loading;
     }

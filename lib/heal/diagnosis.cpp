@@ -99,7 +99,7 @@ class Diagnoser {
 
     void report_contested_master(const std::string& master) {
         if (input_.keep.empty())
-            add_problem("{} is the only master, but a replica may have better data", master);
+            add_problem("{} is the only master, but another node may have better data", master);
         else
             add_problem("{} is the master, not {}", master, input_.keep);
     }

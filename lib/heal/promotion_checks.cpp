@@ -70,12 +70,16 @@ std::optional<Check> check_error_replies(const InstanceState& state) {
     return std::nullopt;
 }
 
+std::string wait_or(const std::string& keep_hint) {
+    return "wait until it responds; or, if it stays down, go on without its data:\n" + keep_hint;
+}
+
 std::string hint_for_silent_node(const InstanceState& state, const std::string& keep_hint) {
     const std::string failed = state.masters.current.empty() ? model::find_silent_master(state) : state.masters.current;
     if (!failed.empty()) return Hint("failover", rules::replace_master_arguments(failed));
     if (keep_hint.empty()) return Hint("status");
     // No replica follows the silent node, so an emergency failover would have no master to replace.
-    return "start it again; or, if it is down, go on without its data:\n" + keep_hint;
+    return wait_or(keep_hint);
 }
 
 }  // namespace
@@ -102,6 +106,13 @@ std::optional<Check> check_silent_nodes(const InstanceState& state, const HealIn
                 hint_for_silent_node(state, keep_hint));
     }
     return std::nullopt;
+}
+
+std::optional<Check> check_designated_master(const InstanceState& state, const std::string& keep_hint) {
+    const NodeState* designated = state.node(model::designated_master(state));
+    if (designated == nullptr || designated->view) return std::nullopt;
+    return silent_node_check(fmt::format("{} does not respond, and the last failover promoted it", designated->name),
+                             wait_or(keep_hint));
 }
 
 std::optional<Check> check_promotion(const InstanceState& state, const NodeState& replica) {

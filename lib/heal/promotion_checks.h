@@ -20,6 +20,9 @@ bool follows_external_master(const InstanceState& state);
 std::optional<Check> check_silent_nodes(const InstanceState& state, const HealInput& input,
                                         const std::string& keep_hint);
 
+// Without --keep, a pod that has started as a master does not replace the promoted one while that does not respond.
+std::optional<Check> check_designated_master(const InstanceState& state, const std::string& keep_hint);
+
 // For the replica that the user keeps: the emergency failover's checks, for each master that may be unreachable.
 std::optional<Check> check_promotion(const InstanceState& state, const NodeState& replica);
 

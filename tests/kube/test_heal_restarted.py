@@ -47,5 +47,11 @@ class RestartedFromItsVolume(Switching):
         self.finished(self.begin("heal", "--apply", "--confirm", NAME, "--keep", SECOND))
         self.check_state(SECOND)
 
+    def test_it_does_not_replace_the_promoted_pod_while_that_is_down(self):
+        for server in self.servers[1:]:
+            server.stop()
+        change = self.finished(self.begin("heal", "--apply", "--confirm", NAME), 6, "refused")
+        self.assert_says(change, "CHECK_FAILED", "silent", hint=f"--keep {FIRST}")
+
     def check_asks_for_a_choice(self):
         self.assert_says(self.finished(self.begin("heal", "--apply", "--confirm", NAME), 6, "refused"), "CHECK_FAILED", "keep", hint=f"--keep {SECOND}")

@@ -12,14 +12,6 @@ namespace redisctl::changes {
 
 namespace {
 
-// The plan blocks this master's writes, and waits until its replica has them all.
-bool hands_over_in(const Plan& plan, const std::string& master) {
-    return std::ranges::any_of(plan.steps, [&](const Step& step) {
-        const auto* catch_up = std::get_if<CatchUp>(&step.action);
-        return catch_up != nullptr && catch_up->master == master;
-    });
-}
-
 // The master at the end of the node's working links, if it is known to run; otherwise empty.
 std::string running_master_of(const Plan& plan, const std::string& node, const NodeViews& views) {
     const redis::NodeView* replica = &*views.at(node);
@@ -39,6 +31,13 @@ std::string running_master_of(const Plan& plan, const std::string& node, const N
 }
 
 }  // namespace
+
+bool hands_over_in(const Plan& plan, const std::string& master) {
+    return std::ranges::any_of(plan.steps, [&](const Step& step) {
+        const auto* catch_up = std::get_if<CatchUp>(&step.action);
+        return catch_up != nullptr && catch_up->master == master;
+    });
+}
 
 std::string node_with_address(const Plan& plan, const std::string& host, int64_t port) {
     if (is_address_of(plan, plan.to, host, port)) return plan.to;

@@ -14,6 +14,9 @@ namespace redisctl::changes {
 // receives data from a master that still accepts writes.
 Result<void> safeguard_promotion(const Plan& plan, const std::string& node, const NodeViews& views);
 
+// Whether the plan blocks this master's writes, and waits until its replica has them all.
+bool hands_over_in(const Plan& plan, const std::string& master);
+
 // The node of the plan that the replica follows; empty if there is none.
 std::string upstream_of(const Plan& plan, const redis::NodeView& replica);
 

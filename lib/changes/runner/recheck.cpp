@@ -3,6 +3,7 @@
 #include "base/interrupt.h"
 #include "changes/executor/conditions.h"
 #include "changes/executor/divergent_writes.h"
+#include "changes/executor/promotion_safeguard.h"
 #include "redis/keyspace.h"
 
 #include <fmt/format.h>
@@ -74,7 +75,7 @@ void add_sentinel_changes(InstanceClient& client, const InstanceState& agreed, S
 void add_new_divergent_writes(InstanceClient& client, const Plan& plan, StateChanges& out) {
     for (const Step& step : plan.steps) {
         const auto* save = std::get_if<SaveDivergentWrites>(&step.action);
-        if (save == nullptr) continue;
+        if (save == nullptr || hands_over_in(plan, save->node)) continue;
         const Result<DivergentWrites> writes = read_divergent_writes(client, save->node, save->versus, {});
         if (writes && may_hold_writes(*writes))
             out.push_back(fmt::format("{} now has {} that {} lacks", save->node, amount_of(*writes), save->versus));
