@@ -87,7 +87,8 @@ changes::Answer SimulatedClient::answer(const changes::Ask& ask) {
     replies.reserve(ask.requests.size());
     for (const changes::Words& words : ask.requests) {
         if (!is_read(words)) waited_ = Millis(0);
-        if (is_traced && !is_read(words))
+        const bool starts_failover = words.front() == "SENTINEL" && words.at(1) == "FAILOVER";
+        if (is_traced && (starts_failover || !is_read(words)))
             fmt::print("    {} {}> {:.60}\n", requests - 1, ask.node, fmt::format("{}", fmt::join(words, " ")));
         if (words.front() == "REPLCONF") continue;  // GETACK has no reply
         if (node)

@@ -34,7 +34,20 @@ bool is_emptied_beside(const Writes& writes, const Writes& others) {
     return 10 * writes.size() < others.size() && without(writes, others) == writes;
 }
 
+bool is_strictly_older(const Writes& writes, const Writes& others) {
+    return writes.size() < others.size() && std::ranges::includes(others, writes);
+}
+
 }  // namespace
+
+bool is_master_outdated(const Model& model) {
+    const std::vector<size_t> masters = model.masters();
+    if (masters.size() != 1) return false;
+    const Writes& writes = model.nodes.at(masters.front()).writes;
+    return std::ranges::any_of(model.nodes, [&](const Node& other) {
+        return other.responds() && (is_emptied_beside(writes, other.writes) || is_strictly_older(writes, other.writes));
+    });
+}
 
 DataChecks::DataChecks(Model& model, const changes::Plan& plan)
     : model_(model),
@@ -77,10 +90,10 @@ void DataChecks::check_choice() const {
     for (const size_t index : reachable_) {
         const Writes& other = before_.nodes.at(index).writes;
         const bool has_caught_up = std::ranges::includes(model_.nodes.at(kept_).writes, other);
-        if (other == chosen || has_caught_up) continue;
+        if (has_caught_up) continue;
         if (is_emptied_beside(chosen, other))
             model_.violations.insert("the hinted " + command_ + " chose an empty node");
-        else if (std::ranges::includes(other, chosen))
+        else if (is_strictly_older(chosen, other))
             model_.violations.insert("the hinted " + command_ + " chose a strictly older node");
     }
 }

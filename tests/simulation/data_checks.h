@@ -9,6 +9,9 @@
 
 namespace redisctl::simulation {
 
+// The only master is empty, or strictly older than another node that responds.
+bool is_master_outdated(const Model& model);
+
 // Construct it before the change, and call the checks after it. They add to the model's violations.
 class DataChecks {
   public:

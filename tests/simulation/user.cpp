@@ -2,15 +2,12 @@
 
 #include "base/text.h"
 #include "data_checks.h"
-#include "observation.h"
 
 #include <fmt/core.h>
 
 #include <algorithm>
 #include <functional>
 #include <map>
-#include <set>
-#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -47,20 +44,6 @@ std::string value_of(const std::string& hint, const std::string& flag) {
     return hint.substr(begin, hint.find_first_of(" \n;,", begin) - begin);
 }
 
-// Several commands with --keep, or one with a placeholder, recommend no node.
-bool leaves_choice_to_user(const std::string& hints) {
-    std::set<std::string> offered;
-    for (size_t at = hints.find("--keep "); at != std::string::npos; at = hints.find("--keep ", at + 1))
-        offered.insert(value_of(hints.substr(at), "--keep"));
-    return offered.size() > 1 || offered.contains("NODE");
-}
-
-std::string node_with_most_keys(const Model& model) {
-    const auto rank = [](const Node& node) { return std::tuple(node.responds(), node.writes.size(), !node.link_up); };
-    const auto index = std::ranges::max_element(model.nodes, {}, rank) - model.nodes.begin();
-    return name_of(model.platform, static_cast<size_t>(index));
-}
-
 class User {
   public:
     User(Session& session, SimulatedClient& client) : session_(session), client_(client), model_(client.model) {}
@@ -71,11 +54,19 @@ class User {
 
     void repair(const std::string& keep) {
         checks_data_ = true;
-        if (keep.empty()) return follow(attempt("status", [this] { return session_.status(); }));
-        follow(keep_node(keep));
+        follow(keep.empty() ? first_status() : keep_node(keep));
     }
 
   private:
+    std::string first_status() {
+        const bool needs_repair = is_master_outdated(model_);
+        std::string hints = attempt("status", [this] { return session_.status(); });
+        // A resync may have ended while status ran.
+        if (needs_repair && is_master_outdated(model_) && !command_of(hints))
+            model_.violations.insert("status hints at no repair of an empty or strictly older master");
+        return hints;
+    }
+
     std::string keep_node(const std::string& name) {
         own_choice_ = name;
         return attempt("redisctl heal --keep " + name, [&] {
@@ -149,7 +140,6 @@ class User {
         failover::SwitchOptions options;
         options.accept_data_loss = true;
         options.promote = value_of(hint, "--promote");
-        if (options.promote == "NODE") options.promote = own_choice_ = node_with_most_keys(model_);
         options.from = value_of(hint, "--from");
         options.failed = value_of(hint, "--failed");
         return [this, options] { return run_change(session_.plan_failover(options)); };
@@ -157,7 +147,6 @@ class User {
 
     // The first hint that has been tried least. Without a new one, the user waits and runs status.
     std::string paste_one_of(const std::string& hints) {
-        if (leaves_choice_to_user(hints)) return keep_node(node_with_most_keys(model_));
         for (const std::string_view line : split(hints, '\n')) {
             const std::string hint(line);
             const auto command = command_of(hint);
