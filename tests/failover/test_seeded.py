@@ -1,7 +1,8 @@
-"""A sample of the generated instances and outages; tests/failover/score runs more."""
+"""A sample of the generated instances, outages and broken states; tests/failover/score runs more."""
 import unittest
 
 from generated import ordinary_system, outage
+from repairs import every_repair
 
 
 class Seeded(unittest.TestCase):
@@ -16,3 +17,9 @@ class Seeded(unittest.TestCase):
 
     def test_outages(self):
         self.assert_pass(outage, 1, 2)
+
+    def test_states_without_a_master(self):
+        self.assert_pass(every_repair, 1, 47)
+
+    def test_states_with_two_histories(self):
+        self.assert_pass(every_repair, 6, 11)
