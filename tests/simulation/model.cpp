@@ -20,7 +20,7 @@ namespace {
 constexpr Millis longest_tick{500}, ping_period{10'000};
 // redis src/sentinel.c: sentinelCheckSubjectivelyDown, and sentinelRefreshInstanceInfo.
 constexpr Millis two_info_periods{20'000}, second_master_tolerated{8'000}, failover_timeout{30'000};
-constexpr Millis sentinel_tick{100};
+constexpr Millis sentinel_tick{100}, shortest_info_period{1'000};
 
 }  // namespace
 
@@ -117,11 +117,13 @@ void Model::run_sentinels() {
                          virtual_now - sentinels->last_seen_as_master > sentinels->down_after + two_info_periods;
     if (is_down && elect()) sentinels->has_elected = true;
     if (is_down || !monitored.responds() || !monitored.is_master()) return;
+    // They correct other nodes only after an INFO has shown the master in its role (sentinelMasterLooksSane).
+    if (virtual_now < monitored.master_since + shortest_info_period) return;
     for (size_t i = 0; i < node_count; i++) {
         Node& node = nodes[i];
         if (i == sentinels->master || !node.responds() || node_at(node.master) == sentinels->master) continue;
         const TimePoint wrong_since =
-            std::max({node.master_since, node.hung_until, node.down_until, sentinels->last_switch});
+            std::max({node.master_since, node.follows_since, node.hung_until, node.down_until, sentinels->last_switch});
         if (virtual_now < wrong_since + (node.is_master() ? second_master_tolerated : failover_timeout)) continue;
         follow(node, host_of(sentinels->master));
         node.master_in_file = node.master;

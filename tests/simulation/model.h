@@ -67,7 +67,7 @@ struct Node {
     bool link_up = false;
     int pod_generation = 0;
     std::optional<TimePoint> full_resync_at, link_lost_at;
-    TimePoint connects_at{}, last_ping{};
+    TimePoint connects_at{}, follows_since{}, last_ping{};
     TimePoint down_until{}, hung_until{}, paused_until{}, stalled_until{}, failover_until{};
     TimePoint started{}, master_since{}, last_heard_master{};
 

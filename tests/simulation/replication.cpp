@@ -81,6 +81,7 @@ void Model::follow(Node& node, const std::string& host) {
     if (node.is_master()) node.has_cached_master = true;
     drop_link(node);
     node.master = host;
+    node.follows_since = SteadyClock::now();
     node.connects_at = {};
 }
 

@@ -115,8 +115,9 @@ std::string Session::run(const Proposed& proposed) {
 
     Model& model = client_.model;
     const size_t master = vouched_master(plan);
-    // A plan that replaces the elected master knows of that election.
-    if (model.sentinels && node_at(plan.from) == model.sentinels->master) model.sentinels->has_elected = false;
+    // A plan may replace an elected master, if the user has confirmed it after that election.
+    const bool knows_election = model.sentinels && node_at(proposed.state.masters.monitored) == model.sentinels->master;
+    if (knows_election) model.sentinels->has_elected = false;
     model.masters_to_replace.clear();
     for (const std::string& name : proposed.state.masters.claimed) {
         const bool is_emptied = plan.mode == Mode::emergency && name == plan.from;
