@@ -43,6 +43,8 @@ bool is_strictly_older(const Writes& writes, const Writes& others) {
 bool is_master_outdated(const Model& model) {
     const std::vector<size_t> masters = model.masters();
     if (masters.size() != 1) return false;
+    // No client is sent to a master that the Sentinels have replaced, and they will demote it.
+    if (model.sentinels && model.sentinels->master != masters.front()) return false;
     const Writes& writes = model.nodes.at(masters.front()).writes;
     return std::ranges::any_of(model.nodes, [&](const Node& other) {
         return other.responds() && (is_emptied_beside(writes, other.writes) || is_strictly_older(writes, other.writes));
