@@ -38,6 +38,7 @@ std::optional<size_t> node_at(const std::string& host) {
     return std::nullopt;
 }
 
+// NOLINTNEXTLINE(bugprone-random-generator-seed): every run must be repeatable.
 Model::Model(Platform where) : platform(where) {
     for (size_t i = 0; i < node_count; i++) {
         nodes[i].run_id = new_id();
