@@ -1,4 +1,4 @@
-// argv → which command, with which values. CLI11 is used in parser.cpp only.
+// argv → which command, with which values.
 #pragma once
 
 #include "base/environment.h"
