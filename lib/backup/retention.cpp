@@ -1,6 +1,7 @@
 #include "backup/retention.h"
 
 #include "backup/identity.h"
+#include "base/reasons.h"
 #include "base/sha256.h"
 #include "base/text.h"
 
@@ -15,6 +16,25 @@
 namespace redisctl::backup {
 
 namespace {
+
+Error not_counted_error(const std::string& path, const Error& why) {
+    return {why.code, fmt::format("{} cannot be read, so retention did not count it", printable(path)), why.cause,
+            Hint("backup verify", path), "BACKUP_UNREADABLE"};
+}
+
+// Without its manifest, a backup's instance and age are unknown, so it never expires.
+void report_unusable_manifests(const Catalog& catalog, const Manifest& newest, Pruning& pruning) {
+    for (const auto& [name, error] : catalog.unreadable) {
+        const std::string path = storage::join(catalog.directory, name);
+        if (error.reason == reasons::damaged)
+            pruning.findings.push_back(
+                {"BACKUP_MANIFEST_DAMAGED", Severity::warning, newest.full_name(), "",
+                 fmt::format("{} is damaged, so retention neither counts nor deletes its backup", printable(path)),
+                 Hint("backup verify", path)});
+        else if (!pruning.unread)
+            pruning.unread = not_counted_error(path, error);
+    }
+}
 
 // Reads each backup at most once. One that cannot be read is not known to be usable.
 class BackupVerifier {
@@ -47,10 +67,7 @@ class BackupVerifier {
         const Error& error = read.error();
         if (!concerns_one_file(error)) fatal_ = error;
         // A file that is gone was deleted by another run.
-        if (error.code != ErrorCode::not_found && !unread_)
-            unread_ =
-                Error{error.code, fmt::format("{} cannot be read, so retention did not count it", printable(path)),
-                      error.cause, Hint("backup verify", path), "BACKUP_UNREADABLE"};
+        if (error.code != ErrorCode::not_found && !unread_) unread_ = not_counted_error(path, error);
         return false;
     }
 
@@ -134,6 +151,7 @@ Result<Pruning> plan_pruning(const Catalog& catalog, const Manifest& newest, con
     }
     if (verifier.fatal()) return fail(*verifier.fatal());
     pruning.unread = verifier.unread();
+    report_unusable_manifests(catalog, newest, pruning);
     std::ranges::reverse(pruning.expired);
     if (namesakes > 0)
         pruning.findings.push_back(

@@ -207,11 +207,25 @@ class Faults(InBucket):
         for file in full["file"], Path(full["manifest"]).name:
             archived = s3_error(403, "InvalidObjectState")
             with FaultyProxy(STORE, lambda method, path, _, file=file, error=archived: method == "GET" and path.endswith(file) and error) as proxy:
-                self.back_up("--retain", 2, env=proxy.env)
+                is_manifest = file.endswith(".json")
+                done = self.document("backup rdb", "Backup", "--host", self.server.address, "--dir", self.dir, "--retain", 2, env=proxy.env,
+                                     code=7 if is_manifest else 0)
+                self.assertEqual([error["code"] for error in done["errors"]], ["BACKUP_UNREADABLE"] if is_manifest else [])
                 checked = self.document("backup verify", "BackupCheck", "--dir", self.dir, env=proxy.env, code=7)["items"]
                 self.assertEqual(collections.Counter(item["whole"] for item in checked), {True: 2, None: 1})
                 self.ask("restore", "rdb", full["id"], "--dir", self.dir, "--host", self.server.address, "--dry-run", env=proxy.env, code=5)
         self.assertIn(full["file"], STORE.names(self.dir))
+
+    def test_retention_reports_that_it_may_not_read(self):
+        denied = s3_error(403, "AccessDenied")
+        with FaultyProxy(STORE, lambda method, path, _: method == "GET" and path.endswith(".json") and denied) as proxy:
+            for what in ("rdb", "aof", "config", "all"):
+                with self.subTest(what=what):
+                    old = self.back_up(what=what)
+                    done = self.document(f"backup {what}", "Backup", "--host", self.server.address, "--dir", self.dir, "--retain", 1, env=proxy.env, code=7)
+                    self.assertEqual(self.only(done["errors"])["code"], "BACKUP_UNREADABLE")
+                    for item in (old, self.only(done["items"])):
+                        self.assertIn(Path(item["manifest"]).name, STORE.names(self.dir))
 
     def test_a_failed_listing_before_the_backup_is_reported(self):
         old = self.back_up()

@@ -160,7 +160,7 @@ class Retention(Stored):
         damaged, good = self.back_up(), self.back_up()
         self.edit(damaged, time="x")
         self.ask("backup", "verify", "--dir", self.folder, code=1)
-        self.ask("backup", "rdb", *self.host, "--dir", self.folder, "--retain", 2)
+        self.assertEqual(self.pruned("--retain", 2, findings={("BACKUP_MANIFEST_DAMAGED", "warning")}), [])
         self.assertTrue(os.path.exists(good["path"]))
 
     def test_a_damaged_id_fails_verification(self):

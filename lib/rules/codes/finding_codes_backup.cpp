@@ -17,6 +17,9 @@ std::vector<FindingCode> backup_finding_codes() {
         {"BACKUP_OF_NAMESAKE", info,
          "the retention policy kept backups that have the same instance name but may belong to a different instance",
          "delete them manually if they are from an earlier installation"},
+        {"BACKUP_MANIFEST_DAMAGED", warning,
+         "a backup's manifest is damaged, so the retention policy neither counts nor deletes that backup",
+         "delete the backup's files if you no longer need them"},
         {"BACKUP_SHRUNK", warning,
          "the retention policy kept an old backup, because every newer backup has less than half as many keys or half "
          "as much data",
