@@ -2,6 +2,7 @@
 
 #include "base/shell_words.h"
 #include "base/text.h"
+#include "cli/ambiguity.h"
 #include "cli/flags.h"
 #include "cli/named_systems.h"
 #include "cli/words.h"
@@ -169,14 +170,26 @@ std::string render_redisctl(const Hint& hint, const Globals& globals, std::strin
     return fmt::format("{} {}{}{}", program, hint.command(), words.empty() ? "" : " ", shell_line(words));
 }
 
+// Discovery appends "--node NAME" to a hint without knowing how the running command selects a node, or whether it can.
+Hint::Words with_own_node_flag(Hint::Words words, const Command& running, const Hint::Words& typed) {
+    const auto flag = std::find(words.begin() + 1, words.end(), "--node");
+    if (flag == words.end()) return words;
+    Spec spec;
+    bind_command(running, spec);
+    *flag = master_choice_flag(spec.options);
+    if (flag->empty() && spec.obeys_node) *flag = "--node";
+    if (flag->empty() || std::ranges::count(typed, *flag) > 0) words.erase(flag, words.end());
+    return words;
+}
+
 std::string render_again(const Hint& hint, const Command& running, const Globals& globals, std::string_view program) {
     const Hint::Words& typed = globals.own_typed;
     const std::vector<Option> options = options_of(running);
     const Option* option = option_named(options, hint.arguments().front());
     // The flag belongs to a nested change, not to the running command.
     if (option == nullptr) return shell_line(hint.arguments());
-    const bool repeatable = std::holds_alternative<std::vector<std::string>*>(option->target);
-    Hint::Words words = hint.arguments();
+    const bool repeatable = is_repeatable(*option);
+    Hint::Words words = with_own_node_flag(hint.arguments(), running, typed);
     for (size_t i = 0; i < typed.size(); i++) {
         if (repeatable || option_named(options, typed[i]) != option)
             words.push_back(typed[i]);

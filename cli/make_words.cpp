@@ -31,6 +31,7 @@ class Places {
         if (name == "SNAPSHOT_NAME") return argument("SNAPSHOT", value, words);
         if (name == "BACKUP_DIR") return has("--dir") && flag("--dir", value, words);
         if (name != "CMD" || !spec_.rest_is_argv) return false;
+        if (!rest.empty()) return fail(ErrorCode::usage, "CMD takes only one value", {}, "run one command at a time");
         const std::optional<Texts> command = words_of_line(value);
         if (!command)
             return fail(ErrorCode::usage, "CMD has an unterminated quote", {}, "redisctl exec -- GET 'a key'");

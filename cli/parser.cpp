@@ -2,7 +2,9 @@
 
 #include "base/shell_words.h"
 #include "base/text.h"
+#include "cli/ambiguity.h"
 #include "cli/hints.h"
+#include "cli/missing_subcommand.h"
 #include "cli/words.h"
 #include "commands/flags.h"
 #include "redis/sensitive.h"
@@ -27,6 +29,10 @@ std::string help_hint(const Command* command) {
 
 tl::unexpected<Error> misuse(std::string message, std::string hint) {
     return fail(ErrorCode::usage, std::move(message), {}, std::move(hint));
+}
+
+tl::unexpected<Error> empty_argument(std::string_view name) {
+    return fail(ErrorCode::usage, fmt::format("the argument {} is empty", name), "a shell variable may be unset");
 }
 
 std::string did_you_mean(const std::optional<std::string>& word) {
@@ -148,6 +154,7 @@ Result<void> place_arguments(std::vector<std::string> arguments, const Spec& spe
         if (place.required && next >= arguments.size())
             return fail(ErrorCode::usage, fmt::format("missing argument {}", place.name), place.help);
         while (next < arguments.size()) {
+            if (arguments[next].empty() && place.name != "VALUE") return empty_argument(place.name);
             TRY(check_argument(arguments[next], place, command, commands));
             place.target->push_back(std::move(arguments[next++]));
             if (!place.repeatable) break;
@@ -172,36 +179,47 @@ Result<void> fill_flags(const std::vector<Word>& words, const std::vector<Option
     return {};
 }
 
-std::string value_of(const std::vector<Word>& words, std::string_view flag) {
-    const auto word =
-        std::ranges::find_if(words, [&](const Word& one) { return one.kind == Word::Kind::flag && one.name == flag; });
-    return word == words.end() ? std::string() : word->value.value_or("");
+bool asks_for_help(const std::vector<Word>& words) {
+    return has_flag(words, "-h") || has_flag(words, "--help");
+}
+
+// Turns the argument INSTANCE, which is words[at], into the flags that it stands for.
+Result<void> replace_instance_argument(std::vector<Word>& words, size_t at, Invocation& invocation) {
+    const Command& command = *invocation.command;
+    const std::string name = words[at].name;
+    if (name.empty()) return empty_argument("INSTANCE");
+    const bool is_system = invocation.named.find(name) != nullptr;
+    const bool is_address = !is_system && (name.find(':') != std::string::npos || name.starts_with('/'));
+    const bool has_sentinel = has_flag(words, "--sentinel");
+    if (!is_system && (has_sentinel || has_flag(words, "--host"))) {
+        // The Sentinels can verify the name in "failover mymaster --sentinel s1".
+        if (command.group == Group::change && has_sentinel && !is_address && !has_flag(words, "--master-name"))
+            words.push_back({Word::Kind::flag, "--master-name", name});
+        TRY(check_instance_label(name, words, command, invocation.spec));
+    }
+    words[at] = {Word::Kind::flag, is_address ? "--host" : "--instance", name};
+    invocation.has_address_argument = is_address;
+    return {};
 }
 
 // Replaces the name of a system, as the first argument or as --instance, by its flags; without any target the default
 // system applies. Otherwise "status orders" is "status --instance orders", and "status db1:6379" has that --host.
-Result<void> resolve_target(std::vector<Word>& words, Invocation& invocation, const KnownFlags& known,
+Result<void> resolve_target(std::vector<Word>& words, Invocation& invocation, const std::vector<Option>& options,
                             const Commands& commands, const Environment& environment) {
     const Command& command = *invocation.command;
-    const auto has_flag = [&](const auto& matches) {
-        return std::ranges::any_of(words, [&](const Word& w) { return w.kind == Word::Kind::flag && matches(w.name); });
-    };
-    const auto has = [&](std::string_view flag) { return has_flag([&](const std::string& n) { return n == flag; }); };
-    if (has("-h") || has("--help")) return {};
-    TRY_ASSIGN(invocation.named, read_named_systems(value_of(words, "--config"), environment));
+    const auto has = [&](std::string_view flag) { return has_flag(words, flag); };
+    TRY_ASSIGN(invocation.named, read_named_systems(flag_value(words, "--config"), environment));
     const NamedSystems& named = invocation.named;
-    const bool is_explicit = has_flag(selects_target);
+    const bool is_explicit = std::ranges::any_of(words, selects_target, &Word::name);
 
     const auto first = std::ranges::find(words, Word::Kind::argument, &Word::kind);
-    std::string name = value_of(words, "--instance");
+    std::string name = flag_value(words, "--instance");
     const bool is_name =
         name.empty() && first != words.end() &&
         (takes_instance(command, invocation.spec, commands) || (!is_explicit && named.find(first->name) != nullptr));
     if (is_name) {
         name = first->name;
-        const bool is_address =
-            named.find(name) == nullptr && (name.find(':') != std::string::npos || name.starts_with('/'));
-        *first = {Word::Kind::flag, is_address ? "--host" : "--instance", name};
+        TRY(replace_instance_argument(words, static_cast<size_t>(first - words.begin()), invocation));
     }
     if (is_explicit) return {};
     const bool is_named = !name.empty();
@@ -213,11 +231,13 @@ Result<void> resolve_target(std::vector<Word>& words, Invocation& invocation, co
     std::vector<Word> added;
     for (const Word& flag : system->flags) {
         // A command that only reads backups has no target, but may filter by --instance.
-        if (!known.has(flag.name) || (command.uses != Uses::target && !is_named)) continue;
+        const Option* option = option_named(options, flag.name);
+        if (option == nullptr || (command.uses != Uses::target && !is_named)) continue;
+        if (has(flag.name) && !is_repeatable(*option)) continue;
         added.push_back(flag);
         if (!has(flag.name)) invocation.flags.globals.system_flags.push_back(flag.name);
     }
-    if (known.has("--dir") && !system->dir.empty() && !has("--dir") && !has("--stdout"))
+    if (option_named(options, "--dir") && !system->dir.empty() && !has("--dir") && !has("--stdout"))
         added.push_back({Word::Kind::flag, "--dir", system->dir});
     words.insert(words.begin(), added.begin(), added.end());
     invocation.flags.globals.system_name = name;
@@ -242,8 +262,11 @@ Result<TypedFlags> fill(Invocation& invocation, std::span<const char* const> arg
         if (const Option* option = option_named(options, word.name); option && word.name.starts_with("--"))
             word.name = shown_flag_names(*option).back();
     if (command.uses == Uses::target) TRY(check_redis_cli_flags(words.words, known));
-    if (command.uses == Uses::target || known.has("--dir"))
-        TRY(resolve_target(words.words, invocation, known, commands, environment));
+    if (!asks_for_help(words.words)) {
+        TRY(check_selections(words.words, options));
+        if (command.uses == Uses::target || known.has("--dir"))
+            TRY(resolve_target(words.words, invocation, options, commands, environment));
+    }
     TRY(fill_flags(words.words, options, known, command));
     if (typed.help) return typed;
     for (const Word& word : words.words) {
@@ -253,13 +276,12 @@ Result<TypedFlags> fill(Invocation& invocation, std::span<const char* const> arg
     KnownFlags own;
     own.add(spec.options);
     for (const Word& word : words.words) {
-        const bool is_own = word.kind == Word::Kind::argument || own.has(word.name);
+        // --node is not part of the target: another command, such as the watchdog's resume, may refuse it.
+        const bool is_own = word.kind == Word::Kind::argument || own.has(word.name) || word.name == "--node";
         if (!is_own && !target.has(word.name)) continue;
         std::vector<std::string>& list = is_own ? typed.own_words : typed.words;
         list.push_back(word.name);
         if (word.value) list.push_back(*word.value);
-        // The same command again is for the same nodes; another one may be for others.
-        if (word.name == "--node") typed.own_words.insert(typed.own_words.end(), {word.name, *word.value});
     }
     if (!words.rest.empty()) {
         typed.own_words.emplace_back("--");
@@ -279,6 +301,14 @@ Result<TypedFlags> fill(Invocation& invocation, std::span<const char* const> arg
     return typed;
 }
 
+// Only the servers know whether the argument is a replica, so changes/runner/instance_argument checks it.
+void record_instance_argument(Invocation& invocation, const std::string& name) {
+    Globals& globals = invocation.flags.globals;
+    const std::string flag = master_choice_flag(invocation.spec.options);
+    const bool is_chosen = invocation.values.contains(flag) || !globals.nodes.empty();
+    if (!is_chosen) globals.instance_argument = {name, flag};
+}
+
 Result<Invocation> parse_command(const Command& command, std::span<const char* const> args, const Commands& commands,
                                  const Environment& environment) {
     Invocation invocation;
@@ -293,7 +323,12 @@ Result<Invocation> parse_command(const Command& command, std::span<const char* c
     invocation.flags.globals.system_name = named.system_name;
     invocation.flags.globals.system_flags = named.system_flags;
     invocation.flags.globals.change = typed.change;
-    if (command.group == Group::change && !invocation.spec.obeys_node && !invocation.flags.globals.nodes.empty())
+    const Globals& globals = invocation.flags.globals;
+    if (invocation.has_address_argument && globals.hosts.size() == 1)
+        record_instance_argument(invocation, net::to_string(globals.hosts.front()));
+    // A node in config.yaml must not make the system unusable for commands that only read.
+    const bool is_default_node = command.group != Group::change && std::ranges::count(named.system_flags, "--node") > 0;
+    if (!invocation.spec.obeys_node && !globals.nodes.empty() && !is_default_node)
         return fail(ErrorCode::usage, fmt::format("--node cannot be used with {}", command.name),
                     "this command either does not act on individual nodes, or takes node names as arguments",
                     help_hint(&command));
@@ -331,21 +366,24 @@ Result<Invocation> parse_sentinel_spelling(const SentinelSpelling& spelling, std
         *word = spelling.argument;
     else
         args.erase(word);
-    return parse_named(*find_command(commands, spelling.command), args, commands, environment);
+    Result<Invocation> parsed = parse_named(*find_command(commands, spelling.command), args, commands, environment);
+    if (parsed && has_name) record_instance_argument(*parsed, parsed->flags.globals.master_name);
+    return parsed;
 }
 
 // Behind the first word of a family, which stood at `at`: its second word, perhaps behind flags. Without one it is the
-// command of the first word alone; where there is none (`bare` is nullptr), help is asked for.
+// command of the first word alone; where there is none (`bare` is nullptr), only help can be asked for.
 Result<Invocation> parse_member(const Command* bare, Family family, std::vector<const char*> args, size_t at,
                                 KnownFlags known, const Commands& commands, const Environment& environment) {
+    std::vector<std::string> subcommands;
     for (const Command* member : family.members) {
+        subcommands.emplace_back(Family::member_name(*member));
         Spec spec;
         bind_command(*member, spec);
         known.add(spec.options);
     }
     // What is wrong with the flags is told when they are read with the command.
     const auto behind = tell_apart(std::span(args).subspan(at), known, Until::first_argument);
-    if (!behind && !bare) return fail(behind.error());
     const bool second = behind && !behind->words.empty() && behind->words.back().kind == Word::Kind::argument;
     if (second) {
         const std::string name = family.name + ' ' + behind->words.back().name;
@@ -357,9 +395,19 @@ Result<Invocation> parse_member(const Command* bare, Family family, std::vector<
             std::ranges::find(sentinel_spellings, lower(behind->words.back().name), &SentinelSpelling::word);
         if (family.name == "sentinel" && spelling != sentinel_spellings.end())
             return parse_sentinel_spelling(*spelling, std::move(args), at + behind->taken - 1, commands, environment);
-        if (!bare) return unknown_command(name, commands);
+        if (!bare && nearest(behind->words.back().name, subcommands)) return unknown_command(name, commands);
     }
     if (bare) return parse_named(*bare, args, commands, environment);
+
+    const auto all = tell_apart(args, known, Until::end);
+    const bool is_help = args.empty() || (!second && all && asks_for_help(all->words));
+    const auto is_valid = [&](const Command& member, const std::vector<std::string>& words) {
+        std::vector<const char*> line;
+        line.reserve(words.size());
+        for (const std::string& word : words) line.push_back(word.c_str());
+        return parse_command(member, line, commands, environment).has_value();
+    };
+    if (!is_help) return fail(missing_subcommand(family, args, is_valid));
     Invocation invocation;
     invocation.asked = Asked::help;
     invocation.family = std::move(family);
@@ -385,6 +433,10 @@ Result<Invocation> parse(std::span<const char* const> args, const Commands& comm
         if (word.kind == Word::Kind::argument) {
             std::vector<const char*> others(args.begin(), args.end());
             const auto place = others.begin() + static_cast<std::ptrdiff_t>(before->taken) - 1;
+            // In "-h redis-master ping", the host only happens to have a command's name.
+            const bool has_second_command = place + 1 != others.end() && find_command(commands, place[1]) != nullptr;
+            if (has_flag(before->words, "-h") && has_second_command && !find_family(commands, word.name))
+                TRY(check_all());
             // "-h status orders" asks for help, "status -h db1" does not.
             for (auto flag = others.begin(); flag != place; ++flag)
                 if (std::string_view(*flag) == "-h") *flag = "--help";
@@ -398,6 +450,8 @@ Result<Invocation> parse(std::span<const char* const> args, const Commands& comm
             return parse_named(*command, others, commands, environment);
         }
         if (word.name == "--version") {
+            if (before->words.back().kind == Word::Kind::argument || !before->rest.empty())
+                return misuse("--version cannot be used with a command", "omit --version, or use it alone");
             invocation.asked = Asked::version;
             return invocation;
         }
@@ -406,10 +460,7 @@ Result<Invocation> parse(std::span<const char* const> args, const Commands& comm
             return unknown_flag(word.name, shared, nullptr);
         }
     }
-    bool help = args.empty() || std::any_of(before->words.begin(), before->words.end(), [](const Word& word) {
-                    return word.name == "-h" || word.name == "--help";
-                });
-    if (!help) return misuse("no command given", help_hint(nullptr));
+    if (!args.empty() && !asks_for_help(before->words)) return misuse("no command given", help_hint(nullptr));
     return invocation;
 }
 

@@ -27,14 +27,15 @@ struct Invocation {
     CheckedFlags flags;
     NamedSystems named;
     std::string unknown_name;  // the word that may be a mistyped name of a system
+    bool has_address_argument = false;  // the argument INSTANCE was taken as --host
     // The last value of each of the command's own options, by Option::names.
     std::map<std::string, std::string> values;
 };
 
 // args: what stands behind the program's name. Shared flags may stand before or behind the command's name; only that
-// command is bound. Of a repeated single flag the last one wins. What stands behind "--" is never looked at: it belongs
-// to the command, or is its last arguments. Errors (usage): with the nearest word that would have been right, and a
-// hint to paste.
+// command is bound. Of a repeated single flag the last one wins, unless cli/ambiguity refuses it. The words after "--"
+// are not parsed: they belong to the command, or are its last arguments. Errors (usage): with the nearest word that
+// would have been right, and a hint to paste.
 // The environment says where the user's names of systems are.
 Result<Invocation> parse(std::span<const char* const> args, const Commands& commands, const Environment& environment);
 

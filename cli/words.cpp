@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 namespace redisctl::cli {
 
 std::vector<std::string> flag_names(const Option& option) {
@@ -23,6 +25,21 @@ const Option* option_named(const std::vector<Option>& options, std::string_view 
         for (const std::string& name : flag_names(option))
             if (name == flag) return &option;
     return nullptr;
+}
+
+bool is_repeatable(const Option& option) {
+    return std::holds_alternative<std::vector<std::string>*>(option.target);
+}
+
+bool has_flag(const std::vector<Word>& words, std::string_view flag) {
+    return std::ranges::count(words, flag, &Word::name) > 0;
+}
+
+std::string flag_value(const std::vector<Word>& words, std::string_view flag) {
+    std::string value;
+    for (const Word& word : words)
+        if (word.name == flag) value = word.value.value_or("");
+    return value;
 }
 
 void KnownFlags::add(const std::vector<Option>& options) {

@@ -19,6 +19,7 @@ std::vector<std::string> flag_names(const Option& option);
 std::vector<std::string> shown_flag_names(const Option& option);
 // nullptr if no option has this flag.
 const Option* option_named(const std::vector<Option>& options, std::string_view flag);
+bool is_repeatable(const Option& option);
 
 // Which flags there are, and which of them take a value.
 class KnownFlags {
@@ -38,6 +39,10 @@ struct Word {
     std::string name;                  // "--namespace", "-n", or the argument
     std::optional<std::string> value;  // of a flag that takes one
 };
+
+bool has_flag(const std::vector<Word>& words, std::string_view flag);
+// The flag's last value; empty if it is absent.
+std::string flag_value(const std::vector<Word>& words, std::string_view flag);
 
 struct Words {
     std::vector<Word> words;

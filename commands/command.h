@@ -78,7 +78,7 @@ struct Spec {
     bool rest_is_argv = false;  // the words after -- go to `rest` unchanged
     bool rest_is_optional = false;
     std::vector<std::string>* rest = nullptr;
-    bool obeys_node = false;          // a changing command that does not is refused with --node
+    bool obeys_node = false;          // a command that does not is refused with --node
     bool uses_default_system = true;  // false if the command finds its target in a journal
 };
 

@@ -107,6 +107,7 @@ void bind_backup_config(Spec& spec) {
     spec.examples = {"redisctl backup config --dir /var/backups/redis --retain 7",
                      "redisctl backup config --instance redis --with-secrets --passphrase-file passphrase",
                      "redisctl backup config --host db1:6379"};
+    spec.obeys_node = true;
 }
 
 void bind_backup_k8s(Spec& spec) {
@@ -121,6 +122,7 @@ void bind_backup_all(Spec& spec) {
                      "redisctl backup all --instance redis --with-secrets --passphrase-file passphrase",
                      "redisctl backup all --dir s3://backups/redis --compress --encrypt --passphrase-file passphrase",
                      "redisctl backup all --host db1:6379"};
+    spec.obeys_node = true;
 }
 
 }  // namespace redisctl

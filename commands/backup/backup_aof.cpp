@@ -123,6 +123,7 @@ void bind_backup_aof(Spec& spec) {
                      "redisctl backup aof --instance redis --duration 1h --dir /var/backups/redis",
                      "redisctl backup aof --follow --dir s3://backups/redis --retain-for 7d",
                      "redisctl backup aof --host db1:6379"};
+    spec.obeys_node = true;
     spec.run = [options](Context& context) { return run(context, *options); };
 }
 

@@ -182,6 +182,7 @@ void bind_backup_rdb(Spec& spec) {
                      "redisctl backup rdb -A --dir /var/backups/redis --json",
                      "redisctl backup rdb --dir s3://backups/redis --compress --retain 7 --retain-for 30d",
                      "redisctl backup rdb --host db1:6379 --stdout"};
+    spec.obeys_node = true;
     spec.run = [options](Context& context) { return BackupRdb(context, *options).run(); };
 }
 

@@ -56,8 +56,7 @@ Result<ExitCode> run(Context& context, const SwitchFlags& flags, const std::stri
     for (const std::string& node : context.globals().nodes) {
         if (!options.promote.empty() && options.promote != node)
             return fail(ErrorCode::usage, "only one node can be promoted",
-                        fmt::format("both {} and {} were given", options.promote, node),
-                        Hint::again("--promote", "NODE"));
+                        fmt::format("both {} and {} were given", options.promote, node), "name only one of them");
         options.promote = node;
     }
     options.probe = !flags.no_probe;

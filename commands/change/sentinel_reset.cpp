@@ -52,11 +52,15 @@ void bind_sentinel_reset(Spec& spec) {
 void bind_sentinel_sync(Spec& spec) {
     auto options = std::make_shared<sentinels::SentinelChangeOptions>();
     spec.options = options_of(*options);
-    spec.options.insert(spec.options.begin(), {"--like", "NODE", "Use this Sentinel's settings if there is no majority",
-                                               &options->sentinels});
+    auto like = std::make_shared<std::string>();
+    spec.options.insert(spec.options.begin(),
+                        {"--like", "NODE", "Use this Sentinel's settings if there is no majority", like.get()});
     spec.examples = {"redisctl sentinel sync --dry-run", "redisctl sentinel sync --instance redis --yes",
                      "redisctl sentinel sync --sentinel db1:26379 --sentinel db2:26379 --sentinel db3:26379"};
-    spec.run = [options](Context& context) { return run(context, *options, sentinels::sync_sentinels); };
+    spec.run = [options, like](Context& context) {
+        if (!like->empty()) options->sentinels = {*like};
+        return run(context, *options, sentinels::sync_sentinels);
+    };
 }
 
 }  // namespace redisctl

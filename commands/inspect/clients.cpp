@@ -153,6 +153,7 @@ void bind_clients(Spec& spec) {
     spec.examples = {"redisctl clients", "redisctl clients --by name redis-0",
                      "redisctl clients --by command --limit 5"};
     spec.documents = {{"Clients", {rows_schema<clients_fields>}}};
+    spec.obeys_node = true;
     spec.run = [options](Context& context) { return run(context, *options); };
 }
 

@@ -105,6 +105,7 @@ void bind_config_get(Spec& spec) {
     bind_patterns(spec, *options);
     spec.examples = {"redisctl config get maxmemory maxmemory-policy", "redisctl config get 'repl*' --node redis-0",
                      "redisctl config get --json"};
+    spec.obeys_node = true;
     spec.run = [options](Context& context) { return show(context, *options, false); };
 }
 
@@ -114,6 +115,7 @@ void bind_config_diff(Spec& spec) {
     spec.options = {
         {"--own", "", "Include per-node settings: replicaof, bind, port, announced addresses", &options->own_too}};
     spec.examples = {"redisctl config diff", "redisctl config diff 'client-*' --own"};
+    spec.obeys_node = true;
     spec.run = [options](Context& context) { return show(context, *options, true); };
 }
 

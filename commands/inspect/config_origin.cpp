@@ -133,6 +133,7 @@ void bind_config_origin(Spec& spec) {
                          patterns.get(), false, true}};
     spec.examples = {"redisctl config origin", "redisctl config origin maxmemory 'repl*' --node redis-0",
                      "redisctl config origin --json"};
+    spec.obeys_node = true;
     spec.run = [patterns](Context& context) { return Origins(context, *patterns).run(); };
 }
 

@@ -229,6 +229,7 @@ void bind_data_diff(Spec& spec) {
     spec.examples = {"redisctl data diff", "redisctl data diff --all --node redis-1 --rate 20000",
                      "redisctl data diff --all --host old:6379 --to-host new:6379"};
     spec.documents = {{"DataDiff", {schema_of<data_diff::comparison_fields>}}};
+    spec.obeys_node = true;
     spec.run = [flags](Context& context) { return data_diff::run_diff(context, *flags); };
 }
 

@@ -67,6 +67,7 @@ void bind_dbsize(Spec& spec) {
     spec.positionals = {nodes_to_show(*nodes)};
     spec.examples = {"redisctl dbsize", "redisctl dbsize redis-0 redis-1", "redisctl dbsize -A --json"};
     spec.documents = {{"DatabaseSizes", {rows_schema<dbsize_fields>}}};
+    spec.obeys_node = true;
     spec.run = [nodes](Context& context) { return run_dbsize(context, *nodes); };
 }
 

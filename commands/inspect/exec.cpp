@@ -300,6 +300,7 @@ void bind_cli(Spec& spec) {
     add_exec_options(spec, options);
     spec.rest_is_optional = true;
     spec.examples = {"redisctl cli", "redisctl cli --node redis-1 --db 2", "redisctl cli -- GET greeting"};
+    spec.obeys_node = true;
     spec.run = [options](Context& context) -> Result<ExitCode> {
         if (!options->command.empty()) return run(context, *options);
         if (options->replicas || options->all || !options->value_file.empty() ||
@@ -315,6 +316,7 @@ void bind_exec(Spec& spec) {
     spec.examples = {"redisctl exec -- GET greeting", "redisctl exec --all-nodes -- INFO memory",
                      "redisctl exec --node redis-1 --json -- CONFIG GET maxmemory",
                      "redisctl exec --node redis-sentinel-0 -- SENTINEL MASTERS"};
+    spec.obeys_node = true;
     spec.run = [options](Context& context) { return run(context, *options); };
 }
 

@@ -114,6 +114,7 @@ void bind_forward(Spec& spec) {
     spec.examples = {"redisctl forward", "redisctl forward 6380 --node redis-1",
                      "redisctl forward --node redis-sentinel-0", "redisctl forward 0 --json"};
     spec.documents = {{"ForwardEvent", {.whole = members_of<forward_event_fields>}}};
+    spec.obeys_node = true;
     spec.run = [options](Context& context) { return Forwarding(context, *options).run(); };
 }
 

@@ -74,6 +74,7 @@ void bind_info(Spec& spec) {
     spec.positionals = {{"SECTION", "INFO sections: server, memory, replication … (default: same as plain INFO)",
                          section_names.get(), false, true}};
     spec.examples = {"redisctl info memory", "redisctl info replication --node redis-0", "redisctl info --json"};
+    spec.obeys_node = true;
     spec.run = [section_names](Context& context) { return run_info(context, *section_names); };
 }
 

@@ -149,6 +149,7 @@ void bind_keys(Spec& spec) {
                      {"string", "list", "set", "zset", "hash", "stream"}}};
     spec.positionals = {{"PATTERN", "Key pattern, such as user:* (default: all keys)", &options->pattern}};
     spec.examples = {"redisctl keys 'user:*'", "redisctl keys --type stream --limit 0 --node redis-1 -o name"};
+    spec.obeys_node = true;
     spec.run = [options](Context& context) { return run(context, *options); };
 }
 

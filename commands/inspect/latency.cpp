@@ -211,6 +211,7 @@ void bind_latency(Spec& spec) {
     spec.positionals = {nodes_to_show(options->nodes)};
     spec.examples = {"redisctl latency", "redisctl latency redis-0 --duration 30s", "redisctl latency --json"};
     spec.documents = {{"Latency", {rows_schema<latency_fields>, latency_extra}}};
+    spec.obeys_node = true;
     spec.run = [options](Context& context) { return run(context, *options); };
 }
 

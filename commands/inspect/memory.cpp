@@ -79,6 +79,7 @@ void bind_memory(Spec& spec) {
     spec.positionals = {nodes_to_show(*nodes)};
     spec.examples = {"redisctl memory", "redisctl memory -o wide", "redisctl memory redis-0 --json"};
     spec.documents = {{"Memory", {rows_schema<memory_fields>}}};
+    spec.obeys_node = true;
     spec.run = [nodes](Context& context) { return run_memory(context, *nodes); };
 }
 

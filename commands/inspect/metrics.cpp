@@ -223,6 +223,7 @@ void bind_metrics(Spec& spec) {
     spec.positionals = {nodes_to_show(options->nodes)};
     spec.examples = {"redisctl metrics", "redisctl metrics --serve 9121",
                      "redisctl metrics -A --serve 0.0.0.0:9121 --dir /var/backups/redis"};
+    spec.obeys_node = true;
     spec.run = [options](Context& context) {
         return options->serve.empty() ? print(context, *options) : serve(context, *options);
     };

@@ -274,6 +274,7 @@ void bind_monitor(Spec& spec) {
     spec.positionals = {{"NODE", "Nodes to monitor (default: the freshest replica)", &options->nodes, false, true}};
     spec.examples = {"redisctl monitor", "redisctl monitor redis-0 redis-1 --duration 2s",
                      "redisctl monitor --master --limit 100 --json"};
+    spec.obeys_node = true;
     spec.run = [options](Context& context) { return Monitor(context, *options).run(); };
 }
 

@@ -101,6 +101,7 @@ void bind_persistence(Spec& spec) {
     spec.positionals = {nodes_to_show(*nodes)};
     spec.examples = {"redisctl persistence", "redisctl persistence -o wide", "redisctl persistence redis-0 --json"};
     spec.documents = {{"Persistence", {rows_schema<persistence_fields>}}};
+    spec.obeys_node = true;
     spec.run = [nodes](Context& context) { return run_persistence(context, *nodes); };
 }
 

@@ -126,6 +126,7 @@ void bind_slowlog(Spec& spec) {
     spec.examples = {"redisctl slowlog", "redisctl slowlog --by-command --limit 128",
                      "redisctl slowlog redis-0 --json"};
     spec.documents = {{"SlowLog", {rows_schema<slow_log_fields>}}};
+    spec.obeys_node = true;
     spec.run = [options](Context& context) { return run(context, *options); };
 }
 

@@ -264,6 +264,7 @@ void bind_stats(Spec& spec) {
     spec.examples = {"redisctl stats", "redisctl stats --interval 10s redis-0", "redisctl stats -o wide",
                      "redisctl stats --watch --interval 2s"};
     spec.documents = {{"Stats", {rows_schema<stats_fields>}}};
+    spec.obeys_node = true;
     spec.run = [options](Context& context) { return Stats(context, *options).run(); };
 }
 

@@ -105,6 +105,7 @@ void bind_version(Spec& spec) {
         {"--client", "", "Show only the versions of redisctl and its libraries; do not connect", client_only.get()}};
     spec.examples = {"redisctl version --client", "redisctl version", "redisctl version -A --json"};
     spec.documents = {{"Version", {version_item, version_extra}}};
+    spec.obeys_node = true;
     spec.run = [client_only](Context& context) { return run_version(context, *client_only); };
 }
 

@@ -185,6 +185,7 @@ void bind_events(Spec& spec) {
     spec.examples = {"redisctl events", "redisctl events redis-1 --warnings", "redisctl events -f --json"};
     spec.documents = {{"KubernetesEvents", {schema_of<events_fields>}},
                       {"KubernetesEvent", {.whole = members_of<event_fields>}}};
+    spec.obeys_node = true;
     spec.run = [options](Context& context) { return Events(context, *options).run(); };
 }
 

@@ -151,6 +151,7 @@ void bind_logs(Spec& spec) {
                      "redisctl logs redis-1 --previous", "redisctl logs -c metrics --json",
                      "redisctl logs -f --operator --sentinels"};
     spec.documents = {{"LogLine", {.whole = members_of<log_line_fields>}}};
+    spec.obeys_node = true;
     spec.run = [options](Context& context) { return Logs(context, *options).run(); };
 }
 

@@ -55,6 +55,7 @@ void bind_ping(Spec& spec) {
     spec.positionals = {{"NODE", "Nodes to ping (default: all)", nodes.get(), false, true}};
     spec.examples = {"redisctl ping", "redisctl ping redis-0", "redisctl ping -A --json"};
     spec.documents = {{"Ping", {rows_schema<ping_fields>}}};
+    spec.obeys_node = true;
     spec.run = [nodes](Context& context) { return run_ping(context, *nodes); };
 }
 

@@ -62,6 +62,7 @@ void bind_role(Spec& spec) {
     spec.positionals = {nodes_to_show(*nodes)};
     spec.examples = {"redisctl role", "redisctl role redis-0 redis-1", "redisctl role --host 10.0.0.5:6379"};
     spec.documents = {{"Role", {role_item}}};
+    spec.obeys_node = true;
     spec.run = [nodes](Context& context) { return run_role(context, *nodes); };
 }
 

@@ -44,8 +44,13 @@ std::string memory_file_text(const Fd& file) {
 std::vector<std::string> evacuation_words(const Context& context, const fleet::InstanceResources& instance,
                                           const EvacuateOptions& options) {
     std::vector<std::string> words{"redisctl", "evacuate", options.k8s_node, "--yes", "--json"};
-    for (const std::string& word : context.globals().typed)
-        if (word != "-A" && word != "--all-namespaces") words.push_back(word);
+    const std::vector<std::string>& typed = context.globals().typed;
+    for (size_t i = 0; i < typed.size(); i++) {
+        if (typed[i] == "--instance")
+            i++;
+        else if (typed[i] != "-A" && typed[i] != "--all-namespaces")
+            words.push_back(typed[i]);
+    }
     words.insert(words.end(), {"--namespace", instance.ns, "--instance", instance.name});
     if (context.globals().change.dry_run) words.emplace_back("--dry-run");
     for (const std::string& name : options.overrides) words.insert(words.end(), {"--override", name});

@@ -81,6 +81,11 @@ Result<void> select_instance(Inventory& inventory, const Selection& selection,
 
     TRY_ASSIGN(const std::optional<std::string> meant, name_meant(inventory, selection));
     if (!meant) {
+        for (const Instance& instance : inventory.instances)
+            if (std::ranges::count(instance.nodes, selection.instance, &Node::name) > 0)
+                return fail(ErrorCode::not_found, fmt::format("no instance {} in {}", selection.instance, place),
+                            fmt::format("it is a node of {}", instance.full_name()),
+                            Hint::again("--instance", instance.full_name()).with("--node", selection.instance));
         const std::string near = nearest(selection.instance, names).value_or(names.front());
         return fail(ErrorCode::not_found, fmt::format("no instance {} in {}", selection.instance, place),
                     fmt::format("available instances: {}", fmt::join(names, ", ")), Hint::again("--instance", near));

@@ -28,6 +28,12 @@ struct ChangeFlags {
     std::string confirm;  // the instance's name
 };
 
+// A target that was typed as an argument, for a command that is left to choose the master.
+struct InstanceArgument {
+    std::string name;
+    std::string master_flag;  // the flag that would have made the choice: --promote or --keep
+};
+
 struct Globals {
     ChangeFlags change;
 
@@ -39,6 +45,7 @@ struct Globals {
 
     // The target.
     std::string instance, master_name, system;
+    InstanceArgument instance_argument;
     bool part_of_name = false;  // a part of the instance's name is enough where only one has it: nothing is changed
     std::vector<std::string> nodes;
     std::vector<net::HostPort> hosts, sentinels;

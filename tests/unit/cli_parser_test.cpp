@@ -29,6 +29,7 @@ void bind_lag(Spec& spec) {
                     {"--tag", "TAG", "Tags", &seen->tags},
                     {"--dry-run", "", "Change nothing", &seen->dry}};
     spec.positionals = {{"NODE", "Nodes", &seen->nodes, false, true}};
+    spec.obeys_node = true;
 }
 
 void bind_exec(Spec& spec) {
@@ -227,6 +228,19 @@ TEST_CASE("wrong usage is told with the nearest right word and a hint to paste")
          "",
          "redisctl replica-lag"},
         {{"\x1b"}, "unknown command '\\x1b'", "", "redisctl --help"},
+        {{"proxy", "--max=1", "a"},
+         "proxy needs a subcommand; did you mean 'proxy check'?",
+         "its subcommands are: check, make",
+         "redisctl proxy check --max 1 a"},
+        {{"proxy", "--make"},
+         "proxy needs a subcommand; did you mean 'proxy make'?",
+         "its subcommands are: check, make",
+         "redisctl proxy make --help"},
+        {{"--instance=a", "lag", "--instance=b"},
+         "--instance takes only one value",
+         "both 'a' and 'b' were given",
+         "use only one of them"},
+        {{"lag", ""}, "the argument NODE is empty", "a shell variable may be unset", "redisctl replica-lag --help"},
         {{"-n", "x"}, "no command given", "", "redisctl --help"},
         {{"--", "lag"}, "no command given", "", "redisctl --help"},
         {{"group", "rest"},
@@ -312,6 +326,13 @@ TEST_CASE("what was typed of the target and the way there can be typed again") {
     REQUIRE(parsed);
     CHECK(parsed->flags.globals.typed ==
           std::vector<std::string>{"--host", "db1", "--user", "u", "--password-stdin", "--tls", "--insecure"});
+}
+
+TEST_CASE("--node is not among the target flags, which the watchdog passes to resume") {
+    const auto parsed = parse_words({"lag", "--host", "db1", "--node", "a"});
+    REQUIRE(parsed);
+    CHECK(parsed->flags.globals.typed == std::vector<std::string>{"--host", "db1"});
+    CHECK(parsed->flags.globals.own_typed == std::vector<std::string>{"--node", "a"});
 }
 
 TEST_CASE("durations, sizes and numbers are parsed from the last value of their flag") {

@@ -8,6 +8,7 @@
 #include "changes/plan/steps.h"
 #include "changes/runner/change_event.h"
 #include "changes/runner/final_state.h"
+#include "changes/runner/instance_argument.h"
 #include "changes/runner/instance_lock.h"
 #include "changes/runner/new_findings.h"
 #include "changes/runner/plan_run.h"
@@ -139,6 +140,7 @@ OperationResult Change::refuse(const Error& why) const {
 
 Result<Ended> Change::run(Plan plan, const Proposal& proposal, const std::vector<Task>& tasks) {
     if (!resumed_) {
+        TRY(check_instance_argument(context_, state_, plan));
         plan.context = context_.kube_context();
         plan.identity = kubernetes_identity(context_, state_);
     }

@@ -1,0 +1,62 @@
+"""A node that is typed in place of the instance never makes another node the master."""
+import re
+import shlex
+
+from changing import Changing, is_master
+from instance import NAME
+
+
+class InstanceArgument(Changing):
+    def answer(self, *words, code):
+        answer = self.start(*words).finish()
+        self.assertEqual(answer.code, code, answer)
+        return answer
+
+    def follow_first_hint(self, answer):
+        hint = re.search(r"hint: .*?redisctl (.*)", answer.err)[1]
+        self.answer(*shlex.split(hint), code=0)
+
+    def test_a_replica_is_refused_and_the_hint_promotes_it(self):
+        master, preferred, named = self.system()
+        preferred.command("CONFIG", "SET", "replica-priority", 10)
+        for words in (["failover", named.address, "--host", master.address],
+                      ["failover", f"redis://{named.address}/0"],
+                      ["force-failover", f"localhost:{named.port}"],
+                      ["redis-failover", preferred.address],
+                      ["switchover", named.address]):
+            refused = self.answer(*words, "--yes", code=2)
+            self.assertTrue(is_master(master))
+        self.follow_first_hint(refused)
+        self.assertTrue(is_master(named))
+
+    def test_a_replica_as_the_master_name(self):
+        master, _, named = self.system()
+        answer = self.start("sentinel failover", named.address, "--host", master.address, "--yes").finish()
+        self.assertNotEqual(answer.code, 0, answer)
+        self.assertTrue(is_master(master))
+
+    def test_heal_does_not_promote_another_node(self):
+        master, named = self.system(replicas=1)
+        master.command("REPLICAOF", "127.0.0.1", named.port)
+        chosen = self.answer("heal", "--host", named.address, code=1).document["to"]
+        other = master if chosen == named.address else named
+        refused = self.answer("heal", other.address, "--apply", "--yes", code=2)
+        self.assertIn(f"redisctl heal --keep {other.address} ", refused.err)
+        self.assertFalse(is_master(master) or is_master(named))
+
+    def test_unambiguous_arguments_select_the_instance(self):
+        master, one, other = self.system()
+        self.answer("switchover", one.address, "--promote", other.address, "--dry-run", code=0)
+        self.answer("heal", one.address, code=0)
+        self.answer("switchover", master.address, "--yes", code=0)
+        self.assertFalse(is_master(master))
+
+    def test_the_sentinels_verify_a_name(self):
+        instance = self.start_instance()
+        self.answer("failover", "redis-1", *instance.flags(), "--dry-run", code=3)
+        self.answer("failover", NAME, *instance.flags(), "--dry-run", code=0)
+
+    def test_replication_info_shows_the_selected_node(self):
+        master, replica, _ = self.system()
+        answer = self.answer("redis-replication-info", f"POD={replica.address}", "--host", master.address, code=0)
+        self.assertEqual([node["name"] for node in answer.document["items"][0]["nodes"]], [replica.address])
