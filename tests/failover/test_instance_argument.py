@@ -36,13 +36,12 @@ class InstanceArgument(Changing):
         self.assertTrue(is_master(master))
 
     def test_heal_does_not_promote_another_node(self):
-        master, named = self.system(replicas=1)
-        master.command("REPLICAOF", "127.0.0.1", named.port)
-        chosen = self.answer("heal", "--host", named.address, code=1).document["to"]
-        other = master if chosen == named.address else named
-        refused = self.answer("heal", other.address, "--apply", "--yes", code=2)
-        self.assertIn(f"redisctl heal --keep {other.address} ", refused.err)
-        self.assertFalse(is_master(master) or is_master(named))
+        named, other = self.system(replicas=1)
+        named.command("CONFIG", "SET", "replica-priority", 0)
+        named.command("REPLICAOF", "127.0.0.1", other.port)
+        refused = self.answer("heal", named.address, "--apply", "--yes", code=2)
+        self.assertIn(f"redisctl heal --keep {named.address} ", refused.err)
+        self.assertFalse(is_master(named) or is_master(other))
 
     def test_unambiguous_arguments_select_the_instance(self):
         master, one, other = self.system()
