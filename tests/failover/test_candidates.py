@@ -88,7 +88,9 @@ class Candidates(unittest.TestCase):
         self.assertEqual(second.info()["role"], "master")
 
     def test_live_writes_and_expiry_are_no_difference(self):
-        self.keep_writing("SET new{i} 1 PX 20", "SET hot{slot} {i}", "DEL hot{slot}", "SELECT 1", "MSET a 1 b 2 c 3 d 4 e 5 f 6 g 7 h 8", "FLUSHDB", "SELECT 0")
+        # A synchronous FLUSHDB takes milliseconds on a Redis 8 replica, which status rightly reports.
+        self.keep_writing("SET new{i} 1 PX 20", "SET hot{slot} {i}", "DEL hot{slot}", "SELECT 1", "MSET a 1 b 2 c 3 d 4 e 5 f 6 g 7 h 8", "FLUSHDB ASYNC",
+                          "SELECT 0")
         for _ in range(10):
             self.assertEqual(self.findings("status", code=0), {})
 

@@ -36,7 +36,7 @@ class Certificates(Authority):
         return self
 
     def make_ca(self, name: str) -> None:
-        self.openssl("req", "-x509", *self.key(name), "-out", f"{name}.crt", "-days", "365")
+        self.openssl("req", "-x509", *self.key(name), "-out", f"{name}.crt", "-days", "365", "-addext", "keyUsage=critical,keyCertSign")
 
     def make(self, name: str, extension: str, days: int = 365) -> None:
         super().make(name, extension, days)

@@ -85,6 +85,8 @@ class Doctor(Asking):
         self.assertIn("with READONLY since startup, and the count is still rising: a client writes", found["message"])
 
     def test_a_master_that_refuses_writes(self):
+        # An empty Redis 8 needs less than 1 MB.
+        self.master.command("SETRANGE", "large", 1 << 20, "x")
         self.master.command("CONFIG", "SET", "maxmemory", "1mb")
         self.replica.command("CONFIG", "SET", "maxmemory", "1mb")
         with self.assertRaisesRegex(Exception, "OOM"):

@@ -54,7 +54,7 @@ class Replication(Diagnosing):
             self.ask("doctor", "--host", main.address, "--fail-on", "warning")
 
     def test_a_replica_that_cannot_read_its_masters_data(self):
-        with Server(SAVES, version="8.0") as main, Server(SAVES) as replica:
+        with Server(SAVES, version="8.0") as main, Server(SAVES, version="6.0") as replica:
             replica.command("REPLICAOF", "127.0.0.1", main.port)
             eventually("it has tried twice", lambda: int(main.info("stats")["sync_full"]) >= 2)
             answer = redisctl("doctor", "--host", replica.address)
