@@ -285,10 +285,12 @@ Result<Kubeconfig> parse_kubeconfig(std::string_view text, const std::string& fi
         if (reader.error()) return fail(*reader.error());
         return config;
     } catch (const YAML::Exception& error) {
-        bool deep = error.msg == YAML::ErrorMsg::BAD_FILE;
+        std::string why = printable(error.msg);
+        if (error.msg == YAML::ErrorMsg::BAD_FILE) why = "nested too deeply";
+        // yaml-cpp 0.8 appends the anchor's name, which may be an unquoted password that starts with '*'.
+        if (error.msg.starts_with(YAML::ErrorMsg::UNKNOWN_ANCHOR)) why = "the referenced anchor is not defined";
         return fail(ErrorCode::usage, fmt::format("{} is not valid YAML", printable(file)),
-                    fmt::format("line {}, column {}: {}", error.mark.line + 1, error.mark.column + 1,
-                                deep ? "nested too deeply" : printable(error.msg)));
+                    fmt::format("line {}, column {}: {}", error.mark.line + 1, error.mark.column + 1, why));
     } catch (const std::exception& error) {
         return no_kubeconfig(printable(error.what()));
     }
