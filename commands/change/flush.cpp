@@ -68,6 +68,11 @@ Json node_json(const FlushedNode& node, bool is_master, const Flushed& flushed, 
                       Hint("dbsize"), reasons::uncertain};
     if (done && unknown && !error) error = *unknown;
     if (done && !error && !node.after) error = node.after.error();
+    const bool was_promoted = done && !error && !is_master && !node.after->link_up.has_value();
+    if (was_promoted)
+        error = Error{ErrorCode::conflict, fmt::format("{} may not have been flushed", node.node->name),
+                      "it is a master now, and its replicas will copy the keys that it has", Hint("status"),
+                      "NOT_FOLLOWED"};
     if (done && !error && !is_master && !node.followed.value_or(false))
         error = Error{ErrorCode::timeout, fmt::format("{} has not been flushed yet", node.node->name),
                       node.after->link_up.value_or(false) ? "it has not yet applied all writes from the master"
@@ -108,7 +113,7 @@ Result<ExitCode> print(Context& context, const FlushPlan& plan, const Flushed& f
     if (done) document.add_table(std::move(table));
     TRY(context.output().print(document));
     if (!done) return ExitCode::ok;
-    if (!output::is_document(context.output().settings().format) && !unknown && plan.nodes.front().after &&
+    if (!output::is_document(context.output().settings().format) && answered.no == 0 && plan.nodes.front().after &&
         std::ranges::any_of(plan.nodes.front().after->keys, [](const auto& database) { return database.second > 0; }))
         context.output().note("the remaining keys were written after the flush, or are in other databases");
     return answered.no == 0 && new_findings.empty() ? ExitCode::ok : ExitCode::incomplete;
@@ -122,7 +127,7 @@ Result<ExitCode> run(Context& context, const FlushOptions& options) {
     FlushPlan plan;
     DocumentConsole console(context, [&] { return plan_text(context, plan); });
     changes::Change change(context, "flush", console);
-    TRY_ASSIGN(plan, plan_flush(context, options.database, options.async));
+    TRY_ASSIGN(plan, plan_flush(context, options.database));
     change.examined(plan.state());
     const changes::Proposal proposal{.consent = {"The keys will be DELETED. "},
                                      .lock_is_optional = true,
@@ -144,8 +149,8 @@ void bind_flush(Spec& spec) {
     auto options = std::make_shared<FlushOptions>();
     spec.options = {{"--db", "N", "Delete all keys of this database", DatabaseNumber{&options->database}},
                     {"--all", "", "Delete all keys of all databases", &options->all},
-                    {"--async", "", "Free the memory in the background, so that clients do not wait", &options->async}};
-    spec.examples = {"redisctl flush --db 0 --dry-run", "redisctl flush --all --async",
+                    {"--async", "", "No effect: the memory is always freed in the background", &options->async}};
+    spec.examples = {"redisctl flush --db 0 --dry-run", "redisctl flush --all",
                      "redisctl flush --db 3 --confirm redis --json"};
     spec.obeys_node = true;
     spec.run = [options](Context& context) { return run(context, *options); };

@@ -23,8 +23,7 @@ namespace {
 
 using Holds = FlushedNode::Holds;
 
-// Long enough for a large database: the server replies only after all keys are deleted.
-constexpr Millis flush_in{300'000};
+constexpr Millis flush_in{30'000};
 constexpr Millis replicas_follow_in{30'000};
 
 Result<Holds> read_holds(const Result<std::vector<redis::Value>>& replies) {
@@ -82,6 +81,18 @@ Result<void> choose_flush_command(Context& context, FlushPlan& plan) {
                       "enable the commands (in Bitnami's charts: disableCommands), and restart", "COMMAND_DISABLED"});
 }
 
+// The flush is pipelined with SELECT, and would delete database 0 if that failed.
+Result<void> check_database_exists(Context& context, const FlushPlan& plan) {
+    if (plan.database.value_or(0) == 0) return {};
+    const fleet::Call call{plan.nodes.front().node, {{"SELECT", std::to_string(*plan.database)}}, {}, true};
+    TRY_ASSIGN(const std::vector<redis::Value> replies, context.ask({&call, 1}).front().replies);
+    if (!replies.front().is_error()) return {};
+    Error error = redis::reply_error(replies.front(), "SELECT");
+    if (error.code == ErrorCode::server) error.code = ErrorCode::refused;
+    if (error.hint.empty()) error.hint = Hint("dbsize");
+    return fail(std::move(error));
+}
+
 // The results are those of send_flush().
 Result<std::optional<Error>> send_unlinks(Context& context, const FlushPlan& plan, changes::TaskRun& run,
                                           std::optional<int64_t>& flushed_at) {
@@ -98,7 +109,7 @@ Result<std::optional<Error>> send_unlinks(Context& context, const FlushPlan& pla
 // Pipelines ROLE with the flush. A node that was demoted meanwhile rejects the flush anyway.
 Result<std::optional<Error>> send_flush(Context& context, const FlushPlan& plan, std::optional<int64_t>& flushed_at) {
     std::vector<redis::Request> requests{{"ROLE"}};
-    if (plan.database) requests.push_back({"SELECT", std::to_string(*plan.database)});
+    if (plan.database.value_or(0) != 0) requests.push_back({"SELECT", std::to_string(*plan.database)});
     requests.push_back(plan.command);
     requests.push_back({"INFO", "replication"});
     // Use a separate connection because of SELECT: the lock key is in database 0.
@@ -143,11 +154,11 @@ std::map<std::string, int64_t> FlushPlan::hit() const {
     return keys;
 }
 
-Result<FlushPlan> plan_flush(Context& context, std::optional<int64_t> database, bool in_background) {
+Result<FlushPlan> plan_flush(Context& context, std::optional<int64_t> database) {
     FlushPlan plan;
     plan.database = database;
-    plan.command = {database ? "FLUSHDB" : "FLUSHALL"};
-    if (in_background) plan.command.emplace_back("ASYNC");
+    // A synchronous flush blocks the master, and the Sentinels would promote a replica that still has the keys.
+    plan.command = {database ? "FLUSHDB" : "FLUSHALL", "ASYNC"};
     TRY_ASSIGN(plan.seen, observe::observe(context, {observe::Depth::members, observe::Scope::one}));
     TRY(find_nodes(plan));
     for (const std::string& node : context.globals().nodes)
@@ -159,6 +170,7 @@ Result<FlushPlan> plan_flush(Context& context, std::optional<int64_t> database, 
     const std::vector<fleet::Outcome> outcomes = ask_all(context, plan);
     for (size_t i = 0; i < plan.nodes.size(); i++) plan.nodes[i].before = read_holds(outcomes[i].replies);
     TRY(plan.nodes.front().before);
+    TRY(check_database_exists(context, plan));
     TRY(choose_flush_command(context, plan));
     return plan;
 }

@@ -45,7 +45,7 @@ struct FlushPlan {
 
 // Errors: refused, where there is no master (NO_MASTER), --node names another node (NOT_MASTER), or the master knows
 // neither the command nor SCAN and UNLINK (COMMAND_DISABLED); those of the observation and of the master.
-Result<FlushPlan> plan_flush(Context& context, std::optional<int64_t> database, bool in_background);
+Result<FlushPlan> plan_flush(Context& context, std::optional<int64_t> database);
 
 // `unknown` is set if the connection broke, so that nobody knows whether the keys were deleted. All arguments must
 // outlive the tasks.

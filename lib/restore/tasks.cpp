@@ -85,7 +85,7 @@ Result<void> Restore::delete_keys_one_by_one(changes::TaskRun& run) {
     TRY(deleted);
     if (target_->functions && !target_->functions->empty()) {
         run.mark_changed();
-        const fleet::Call call{master_, {{"FUNCTION", "FLUSH"}}};
+        const fleet::Call call{master_, {{"FUNCTION", "FLUSH", "ASYNC"}}};
         TRY_ASSIGN(const auto replies,
                    context_.fleet().exec({&call, 1}, Deadline::after(Millis(30'000))).front().replies);
         if (replies.front().is_error()) return fail(redis::reply_error(replies.front(), "FUNCTION"));
@@ -96,7 +96,7 @@ Result<void> Restore::delete_keys_one_by_one(changes::TaskRun& run) {
 Result<void> Restore::delete_keys(changes::TaskRun& run) {
     if (!target_->has_flush) return delete_keys_one_by_one(run);
     fleet::Call call{master_, {{"FLUSHALL", "ASYNC"}}, {}, true};
-    if (target_->functions && !target_->functions->empty()) call.requests.push_back({"FUNCTION", "FLUSH"});
+    if (target_->functions && !target_->functions->empty()) call.requests.push_back({"FUNCTION", "FLUSH", "ASYNC"});
     const size_t flushes = call.requests.size();
     // In the same write, so that the master is never empty without the record.
     const std::optional<RestoreRecord> ours = record();

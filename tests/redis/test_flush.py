@@ -4,7 +4,7 @@ import unittest
 from asking import PASSWORD, Asking, by_name
 from keyboard import Keyboard
 from program import REDISCTL, environment
-from servers import Server
+from servers import Server, eventually
 
 
 class Flush(Asking):
@@ -34,7 +34,7 @@ class Flush(Asking):
 
     def test_one_database_on_the_master_and_its_replica(self):
         item = self.item("--db", "3", "--confirm", self.master.address)
-        self.assertEqual((item["command"], item["database"], item["done"], item["master"]), ("FLUSHDB", 3, True, self.master.address))
+        self.assertEqual((item["command"], item["database"], item["done"], item["master"]), ("FLUSHDB ASYNC", 3, True, self.master.address))
         for node in by_name(item["nodes"]).values():
             self.assertEqual((node["keysBefore"], node["keysAfter"], node["error"]), ({"db0": 7, "db3": 2}, {"db0": 7}, None))
         self.assertEqual((self.keys(self.master), self.keys(self.replica)), ({"db0": 7}, {"db0": 7}))
@@ -46,6 +46,15 @@ class Flush(Asking):
         self.assertIn(f"also on   {self.replica.address}", answer.out)
         self.assertRegex(answer.out, r"master +7 keys in db0, 2 keys in db3 +no keys")
         self.assertEqual((self.keys(self.master), self.keys(self.replica)), ({}, {}))
+
+    def test_the_keys_are_freed_in_the_background(self):
+        self.item("--all", "--confirm", self.master.address)
+        for node in (self.master, self.replica):
+            eventually("a background thread has freed the keys", lambda node=node: int(node.info("memory")["lazyfreed_objects"]) >= 9)
+
+    def test_a_missing_database_deletes_nothing(self):
+        self.flush("--db", "99", "--confirm", self.master.address, code=6)
+        self.untouched()
 
     def test_a_dry_run_says_what_would_be_deleted(self):
         self.assertIn("2 keys in db3 (only db3)", self.flush("--db", "3", "--dry-run").out)
