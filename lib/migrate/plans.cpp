@@ -33,7 +33,7 @@ constexpr const char* empty_a_copy =
     "local now = tonumber(string.match(i, 'master_repl_offset:(%d+)')) "
     "local since = tonumber(string.match(i, 'second_repl_offset:(%-?%d+)')) "
     "if since < 0 or now - since >= 38 or string.find(i, ARGV[1], 1, true) then return 'KEPT' end "
-    "return redis.call('FLUSHALL')";
+    "return redis.call('FLUSHALL', 'ASYNC')";
 
 std::vector<Words> leave_and_empty(const std::string& own) {
     return {{"MULTI"}, {"REPLICAOF", "NO", "ONE"}, {"EVAL", empty_a_copy, "0", own}, {"EXEC"}};
@@ -193,6 +193,7 @@ Plan plan_cancel(const InstanceState& state, const Sides& sides, const History& 
         target, send_to(target, leave_and_empty("no history")));
     detach.before = {Follows{target, source, false}};
     detach.already = detach.after = {RoleIs{target, "master"}};
+    detach.commits = true;
     detach.achieved = fmt::format("{} is detached; {} remains the master", target, source);
     add_own_replicas(plan, state, target, source, false);
     if (!sides.relay_address)

@@ -148,7 +148,7 @@ std::string point_of_no_return(const Plan& plan, bool is_brief) {
     if (is_brief) return fmt::format("a failure up to {} is rolled back; -v shows all checks and commands", commit);
     if (!plan.master.empty())
         return fmt::format("step {} and later steps cannot be undone: state discarded by a {} cannot be restored",
-                           commit, plan.command.starts_with("password") ? "server" : "Sentinel");
+                           commit, plan.command.starts_with("sentinel") ? "Sentinel" : "server");
     return fmt::format(
         "a failure up to and including step {} is rolled back; after that step, reverting requires another failover",
         commit);

@@ -262,6 +262,7 @@ TEST_CASE("Replicas that were detached for the deletion of their master's pod ar
     detach.id = "detach";
     detach.action = Send{{{"redis-1", {{"REPLICAOF", "127.0.0.1", "1"}}}}};
     detach.after = {FollowsAddress{"redis-1", redis::parking_host, redis::parking_port}};
+    detach.undo = {Wait{}};
     detach.timeout_ms = 1;
     gone.id = "delete";
     gone.action = DeletePod{"redis-0", "uid-0"};
@@ -328,6 +329,53 @@ TEST_CASE("If it is unknown whether the point of no return was passed, nothing i
     const Report report = bench.forward();
     CHECK(report.outcome == Outcome::unknown);
     CHECK(bench.state() == "a=new b=new c=new d=old e=old");
+}
+
+TEST_CASE("An unanswered step without an undo is rolled back only if it is seen to have no effect") {
+    Bench bench;
+    Step& step = bench.at("b");
+    step.undo.clear();
+    const Error lost{ErrorCode::timeout, "no answer", "", "", reasons::uncertain};
+    bench.client.silent["b"] = lost;
+    Outcome expected = Outcome::unknown;
+    SUBCASE("it has no postcondition") {
+        step.after.clear();
+    }
+    SUBCASE("its effect cannot be read") {
+        step.before.clear();
+        bench.client.unread["b"] = lost;
+    }
+    SUBCASE("a part of it took effect") {
+        step.after.emplace_back(SelectorIs{"e", {{"to", "new"}}});
+        expected = Outcome::incomplete;
+    }
+    SUBCASE("it had no effect") {
+        bench.client.broken["b"] = lost;
+        expected = Outcome::rolled_back;
+    }
+    CHECK(bench.forward().outcome == expected);
+    CHECK(bench.client.now["a"] == "old");
+}
+
+TEST_CASE("An unanswered pod deletion may still happen, so it is not rolled back") {
+    struct SlowApi : Services {
+        Result<void> delete_pod(const std::string&, const std::string&) override {
+            return fail(uncertain_error("no answer", ""));
+        }
+    } client;
+    Bench bench;
+    bench.plan.steps.clear();
+    add_step(bench.plan, "delete", "", "", DeletePod{"redis-0", "uid-0"});
+    Journal journal = bench.journal();
+    CHECK(execute(client, journal, bench.watcher, bench.plan, {}).outcome == Outcome::unknown);
+}
+
+TEST_CASE("An abort with nothing to undo succeeds only if the step had no effect") {
+    Bench bench;
+    bench.at("a").undo.clear();
+    CHECK(bench.backward({"a"}).outcome == Outcome::rolled_back);
+    bench.client.now["a"] = "new";
+    CHECK(bench.backward({"a"}).outcome == Outcome::incomplete);
 }
 
 TEST_CASE("A step whose response is lost succeeds if its postconditions hold") {

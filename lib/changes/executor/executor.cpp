@@ -6,6 +6,7 @@
 #include "changes/executor/checked_actions.h"
 #include "changes/executor/conditions.h"
 #include "changes/executor/data_safeguard.h"
+#include "changes/executor/lasting_effect.h"
 #include "changes/executor/promotion.h"
 #include "changes/executor/rerouting.h"
 #include "changes/plan/steps.h"
@@ -75,6 +76,7 @@ class PlanExecution {
         size_t first = 0;
         if (!begun.empty()) {
             begun_ = begun;
+            is_resumed_ = true;
             report_.changed = true;
             if (actions_.detect_supersession()) return superseded();
             if (Result<void> read = committed_before(); !read) return unknown(std::move(read).error());
@@ -111,7 +113,7 @@ class PlanExecution {
             if (step.commits && done.error().reason == reasons::uncertain) return unknown(std::move(done).error());
             if (!report_.committed) {
                 if (Result<void> seen = observe_promotion(); !seen) return unknown(std::move(seen).error());
-                if (!report_.committed) return roll_back(std::move(done).error());
+                if (!report_.committed) return roll_back(std::move(done).error(), stop ? nullptr : &step);
                 i = index_after_commit() - 1;
                 notify(plan_.steps[i], StepStatus::done, reported_time(plan_.steps[i]) + lap(), {});
                 continue;
@@ -153,7 +155,9 @@ class PlanExecution {
             report_.errors.push_back(old_pod_deleted());
             return std::move(report_);
         }
-        Report report = roll_back(std::nullopt);
+        const Step* irreversible = last_step_if_none_has_undo();
+        if (irreversible != nullptr) unanswered_.insert(irreversible->id);
+        Report report = roll_back(std::nullopt, irreversible);
         // The run was killed before its first change, so the state to restore is already in place.
         if (report.outcome == Outcome::refused) report.outcome = Outcome::rolled_back;
         return report;
@@ -171,6 +175,18 @@ class PlanExecution {
     size_t index_after_commit() const {
         const Step* commit = commit_step(plan_);
         return commit == nullptr ? 0 : static_cast<size_t>(commit - plan_.steps.data()) + 1;
+    }
+
+    // With nothing to undo, `abort` succeeds only if the last step had no effect. For a switch, the promotion decides.
+    const Step* last_step_if_none_has_undo() const {
+        if (!plan_.engine.empty()) return nullptr;
+        const Step* last = nullptr;
+        for (const Step& step : plan_.steps) {
+            if (!begun_.contains(step.id)) continue;
+            if (!step.undo.empty()) return nullptr;
+            last = &step;
+        }
+        return last;
     }
 
     Error too_late() const {
@@ -196,10 +212,17 @@ class PlanExecution {
         return {};
     }
 
+    // True if the step's only request was refused, as with NOGOODSLAVE. An action that began and gave up has no reason.
+    bool was_rejected(const Step& step) const {
+        const auto refusal = refused_.find(step.id);
+        return !is_resumed_ && refusal != refused_.end() && !refusal->second.empty();
+    }
+
     // Runs before any undo. A promotion that succeeded after all commits the switch.
     Result<void> observe_promotion() {
         const Step* commit = commit_step(plan_);
         if (commit == nullptr || !begun_.contains(commit->id)) return {};
+        if (plan_.mode == Mode::emergency && was_rejected(*commit)) return {};
         const auto forget_offset = [this] {
             report_.readings.final_offset.reset();
             (void)journal_.keep({{"record", "reading"}});
@@ -449,6 +472,7 @@ class PlanExecution {
             refused_[step.id] = performed.error().reason;
             return performed;
         }
+        if (!performed) unanswered_.insert(step.id);
         if (!performed && may_repeat(step) &&
             await(client_, plan_, step.after, Deadline::after(condition_timeout)).truth == Truth::no) {
             // If the retry fails too, the outcome of the first attempt stays unknown.
@@ -507,8 +531,8 @@ class PlanExecution {
         return false;
     }
 
-    // Undoes the steps that this or an earlier run began, newest first.
-    Report roll_back(std::optional<Error> why) {
+    // Undoes the steps that this or an earlier run began, newest first. `failed`: the step that ended the run, if any.
+    Report roll_back(std::optional<Error> why, const Step* failed) {
         if (report_.changed && actions_.detect_supersession()) return superseded();
         if (why) report_.errors.push_back(*why);
         if (why && only_forward_is_safe()) {
@@ -529,7 +553,21 @@ class PlanExecution {
             if (Result<void> ended = end_abandoned_changes(); !ended) return unknown(std::move(ended).error());
         const Outcome unclean = undo_unanswered_ && !plan_.engine.empty() ? Outcome::unknown : Outcome::incomplete;
         report_.outcome = !clean ? unclean : report_.changed ? Outcome::rolled_back : Outcome::refused;
+        if (clean && failed != nullptr && begun_.contains(failed->id)) report_lasting_effect(*failed);
         return std::move(report_);
+    }
+
+    void report_lasting_effect(const Step& step) {
+        const Truth effect = has_lasting_effect(client_, plan_, step, unanswered_.contains(step.id));
+        if (effect == Truth::yes) {
+            report_.outcome = Outcome::incomplete;
+            report_.errors.push_back({ErrorCode::conflict, fmt::format("step {} has taken effect", step.id),
+                                      "it cannot be undone", Hint("resume"), "NOT_UNDONE"});
+        } else if (effect == Truth::unknown) {
+            report_.outcome = Outcome::unknown;
+            report_.errors.push_back(uncertain_error(fmt::format("the outcome of step {} is unknown", step.id),
+                                                     "its request was not confirmed, and cannot be taken back"));
+        }
     }
 
     // A server that rejected the command also rejects its undo, and cannot confirm that nothing changed. Its command
@@ -598,6 +636,8 @@ class PlanExecution {
     const Millis outage_limit_;
     std::set<std::string> begun_;
     std::map<std::string, std::string> refused_;  // step id → reason of the refusal
+    std::set<std::string> unanswered_;            // steps whose request may have arrived
+    bool is_resumed_ = false;
     bool new_master_died_ = false, undo_unanswered_ = false, settings_reverted_ = false;
     std::optional<Deadline> network_deadline_;
     Report report_;

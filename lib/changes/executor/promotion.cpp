@@ -1,10 +1,10 @@
 #include "changes/executor/promotion.h"
 
 #include "base/interrupt.h"
-#include "base/reasons.h"
 #include "changes/executor/actions.h"
 #include "changes/executor/clients.h"
 #include "changes/executor/conditions.h"
+#include "changes/executor/supersession.h"
 #include "changes/plan/steps.h"
 #include "fleet/fleet.h"
 #include "redis/sentinel_view.h"
@@ -27,7 +27,8 @@ class PromotionCheck {
 
     // Errors: those of a silent node; conflict, if another node was promoted.
     Result<bool> observe() {
-        Result<void> stopped = failover_ != nullptr ? cancel_sentinel_failover() : Result<void>{};
+        Result<void> stopped = failover_ != nullptr ? end_sentinel_failover() : Result<void>{};
+        if (stopped && plan_.mode == Mode::emergency) stopped = rule_out_other_promotions();
         const bool coordinated = failover_ != nullptr && failover_->coordinated;
         // The Sentinel's own FAILOVER may still be on its way to the old master.
         if (stopped && coordinated) stopped = close_promoters(client_, plan_.from);
@@ -52,7 +53,7 @@ class PromotionCheck {
     // The target acknowledges once a second, so a lag of 1 s shows that it still follows. If it is promoted, the old
     // master is one replica short and refuses writes by itself.
     bool relax_fence(const std::function<void()>& before_writes) {
-        if (failover_ == nullptr || failover_->coordinated) return false;
+        if (failover_ == nullptr || failover_->coordinated || plan_.mode == Mode::emergency) return false;
         const std::optional<redis::NodeView> old = old_master();
         if (!old || std::ranges::none_of(old->replicas, [&](const redis::AttachedReplica& line) {
                 return is_address_of(plan_, plan_.to, line.host, line.port) && line.lag_seconds.value_or(2) <= 1;
@@ -78,7 +79,7 @@ class PromotionCheck {
     }
 
     // SENTINEL RESET ends a failover in progress, and keeps the settings (redis src/sentinel.c sentinelResetMaster).
-    Result<void> cancel_sentinel_failover() {
+    Result<void> end_sentinel_failover() {
         const Answer answer = client_.ask_one({failover_->sentinel, {{"SENTINEL", "MASTER", failover_->master}}},
                                               promotion_probe_timeout);
         // A forced failover ends with the process of its Sentinel.
@@ -87,8 +88,27 @@ class PromotionCheck {
         if (master.failover_state == "reconf_slaves" || master.failover_state == "update_config" ||
             is_address_of(plan_, plan_.to, master.host, master.port.value_or(0)))
             return fail(ErrorCode::timeout, fmt::format("Sentinel {} reports a promotion", failover_->sentinel));
-        if (redis::is_failing_over(master))
-            TRY(client_.ask_one({failover_->sentinel, {reset_words(failover_->master)}}, promotion_probe_timeout));
+        if (!redis::is_failing_over(master)) return {};
+        // After a reset, only a live master could tell the Sentinel its replicas again.
+        if (plan_.mode == Mode::emergency) return still_failing_over(failover_->sentinel);
+        TRY(client_.ask_one({failover_->sentinel, {reset_words(failover_->master)}}, promotion_probe_timeout));
+        return {};
+    }
+
+    static Result<void> still_failing_over(const std::string& sentinel) {
+        return fail(ErrorCode::timeout, fmt::format("Sentinel {} is running a failover", sentinel));
+    }
+
+    // Without a master, any Sentinel may promote any replica. An elected one must keep its connections to do so.
+    Result<void> rule_out_other_promotions() {
+        for (const auto& [sentinel, master] : observe_roles(client_, plan_, promotion_probe_timeout).sentinels) {
+            const bool is_elected = redis::is_failing_over(master) && master.failover_state != "wait_start";
+            if (is_elected) return still_failing_over(sentinel);
+        }
+        for (const std::string& node : failover_->others) {
+            Result<void> closed = close_promoters(client_, node);
+            if (!closed && closed.error().code == ErrorCode::timeout) return closed;
+        }
         return {};
     }
 
@@ -101,8 +121,9 @@ class PromotionCheck {
 
 Result<bool> was_promoted(InstanceClient& client, const Plan& plan, const std::function<void()>& before_writes) {
     // REPLICAOF NO ONE is sent by redisctl itself, which knows whether it was.
-    if (plan.from.empty() || plan.mode != Mode::planned || std::holds_alternative<Promote>(commit_step(plan)->action))
-        return false;
+    if (std::holds_alternative<Promote>(commit_step(plan)->action)) return false;
+    const bool hands_over = plan.mode == Mode::planned && !plan.from.empty();
+    if (!hands_over && sentinel_failover_of(plan) == nullptr) return false;
     PromotionCheck check(client, plan);
     const Deadline end = Deadline::after(promotion_wait);
     for (bool relaxed = false;;) {
@@ -111,14 +132,10 @@ Result<bool> was_promoted(InstanceClient& client, const Plan& plan, const std::f
         const bool final = promoted.error().code == ErrorCode::conflict;
         if (!final && !relaxed) relaxed = check.relax_fence(before_writes);
         if (!final && !end.passed() && interrupt::count() == 0 && client.pause(promotion_probe_interval)) continue;
-        const std::string& why = promoted.error().message;
-        return fail(Error{
-            ErrorCode::timeout, fmt::format("it is unknown whether {} was promoted", plan.to),
-            relaxed ? fmt::format(
-                          "{}; until the outcome is known, {} accepts writes only while all its replicas are connected",
-                          why, plan.from)
-                    : fmt::format("{}; until the outcome is known, {} accepts no writes", why, plan.from),
-            Hint("resume"), reasons::uncertain});
+        std::string cause = promoted.error().message;
+        const char* accepted = relaxed ? "writes only while all its replicas are connected" : "no writes";
+        if (hands_over) cause += fmt::format("; until the outcome is known, {} accepts {}", plan.from, accepted);
+        return fail(uncertain_error(fmt::format("it is unknown whether {} was promoted", plan.to), cause));
     }
 }
 

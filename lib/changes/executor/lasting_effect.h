@@ -1,0 +1,14 @@
+// What a failed step leaves behind after the rollback. "Rolled back" is reported only if that is nothing.
+#pragma once
+
+#include "changes/executor/conditions.h"
+#include "changes/executor/instance_client.h"
+#include "changes/plan/plan.h"
+
+namespace redisctl::changes {
+
+// Whether the step has an effect that no undo has removed; unknown if it may have one, now or later.
+// `is_unanswered`: its request may have arrived. Abandoned commands must have been ended before this call.
+Truth has_lasting_effect(InstanceClient& client, const Plan& plan, const Step& step, bool is_unanswered);
+
+}  // namespace redisctl::changes
