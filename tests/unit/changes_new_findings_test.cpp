@@ -62,3 +62,22 @@ TEST_CASE("After a step of a migration only the system with the master is judged
     plan.new_nodes.clear();
     CHECK_FALSE(changes::is_intended(plan, finding("ORPHAN", "old-0")));
 }
+
+TEST_CASE("A lost quorum is new only if it could have been seen before") {
+    const InstanceState after = state("b", {finding("SENTINEL_NO_QUORUM", "")});
+    CHECK(changes::new_critical_findings(state("", {}), after, {}).empty());
+    CHECK(changes::new_critical_findings(state("a", {}), after, {}).size() == 1);
+}
+
+TEST_CASE("A replica's link and data are blamed on a change only if it was connected before") {
+    InstanceState before = state("a", {});
+    NodeState& replica = before.nodes.emplace_back();
+    replica.name = "b";
+    replica.view = redis::NodeView();
+    replica.view->role = redis::Role::replica;
+    const InstanceState after = state("a", {finding("REPLICA_LINK_DOWN", "b"), finding("REPLICA_DATA_DIFFERS", "b")});
+    replica.view->link_up = false;
+    CHECK(changes::new_critical_findings(before, after, {}).empty());
+    replica.view->link_up = true;
+    CHECK(changes::new_critical_findings(before, after, {}).size() == 2);
+}

@@ -16,6 +16,22 @@ bool is_silent_among(const Servers& servers, const std::string& name) {
     return std::ranges::any_of(servers, [&](const auto& one) { return one.name == name && !one.view; });
 }
 
+// Whether the earlier state had the fault under another finding, or kept its rule from running.
+bool was_masked(const InstanceState& before, const Finding& finding) {
+    // The Sentinels' links are judged only while they agree on a master.
+    if (finding.code == "SENTINEL_NO_QUORUM" || finding.code == "SENTINEL_CANNOT_FAIL_OVER")
+        return before.masters.agreed.empty();
+
+    const NodeState* node = before.node(finding.node);
+    if (node == nullptr || !node->is_replica()) return false;
+    // A replica in a resync loop alternates between this finding and REPLICA_SYNCING.
+    if (finding.code == "REPLICA_LINK_DOWN") return !node->is_connected_replica();
+    if (finding.code != "REPLICA_DATA_DIFFERS") return false;
+    // Data is compared only over a live link, and under writes a difference is only a warning.
+    const auto is_suspicion = [&](const Finding& old) { return old.code == finding.code && old.node == finding.node; };
+    return !node->is_connected_replica() || std::ranges::any_of(before.findings, is_suspicion);
+}
+
 }  // namespace
 
 Result<InstanceState> observe_again(Context& context, const InstanceState& before) {
@@ -48,7 +64,7 @@ std::vector<Finding> new_critical_findings(const InstanceState& before, const In
             is_silent_among(before.nodes, finding.node) || is_silent_among(before.sentinels, finding.node) ||
             (before.masters.agreed != after.masters.agreed && is_silent_among(after.sentinels, finding.node));
         return finding.severity != Severity::critical || std::ranges::count(expected, finding.code) > 0 ||
-               is_unrelated || std::ranges::any_of(before.findings, is_same);
+               is_unrelated || was_masked(before, finding) || std::ranges::any_of(before.findings, is_same);
     });
     return found;
 }

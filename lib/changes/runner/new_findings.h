@@ -15,7 +15,8 @@ namespace redisctl::changes {
 // The instance as `status` sees it now. Errors: those of the observation.
 Result<InstanceState> observe_again(Context& context, const InstanceState& before);
 
-// The critical findings of `after` that `before` lacks. A node that did not answer before has no new ones.
+// The critical findings of `after` that `before` lacks. A node that did not answer before has no new ones,
+// and a fault that an outage has masked is not new either.
 std::vector<Finding> new_critical_findings(const InstanceState& before, const InstanceState& after,
                                            const std::vector<std::string_view>& expected);
 
