@@ -1,5 +1,6 @@
 #include "observe/lost_data.h"
 
+#include "model/erased_data.h"
 #include "model/surviving_data.h"
 #include "redis/info_fields.h"
 #include "redis/keyspace.h"
@@ -9,7 +10,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <optional>
 #include <vector>
 
 namespace redisctl::observe {
@@ -28,42 +28,20 @@ bool may_have_emptied(const NodeState& master, const NodeState& replica) {
     return is_recent && started_as_master && view.uptime_seconds < replica.view->uptime_seconds;
 }
 
-// The fields for loaded keys and replicated bytes exist from Redis 7.0 on.
-bool has_erased_replica(const redis::InfoFields& master, const redis::InfoFields& replica) {
-    using redis::count_of;
-    constexpr int64_t empty_rdb_bytes = 512;
-    const bool refused_old_history = count_of(master, "sync_partial_err") > 0;
-    if (!refused_old_history) return false;
-    const bool is_empty = redis::count_keys(master) == 0;
-    const std::optional<int64_t> copied_keys = count_of(replica, "rdb_last_load_keys_loaded");
-    const bool copied_nothing = copied_keys ? *copied_keys == 0 : is_empty;
-    const bool loaded_nothing =
-        redis::flag_of(master, "aof_enabled") == false && count_of(master, "rdb_last_load_keys_loaded") == 0;
-    if (!copied_nothing && !loaded_nothing) return false;
-
-    // A new instance looks the same, but its replica has received nothing from an earlier process.
-    const int64_t sent = copied_nothing ? count_of(master, "master_repl_offset").value_or(0) + empty_rdb_bytes
-                                        : count_of(master, "total_net_repl_output_bytes").value_or(0);
-    const bool received_more = count_of(replica, "total_net_repl_input_bytes") > sent;
-    const bool changed_more =
-        count_of(replica, "rdb_changes_since_last_save") > count_of(master, "rdb_changes_since_last_save");
-    return received_more || (is_empty && changed_more);
-}
-
 void add_lost_data_finding(Context& context, InstanceState& state) {
     const auto master = std::ranges::find_if(state.nodes, &NodeState::is_master);
     const bool can_be_saved = model::find_emptied_master(state).master != nullptr;
     if (master == state.nodes.end() || can_be_saved) return;
-    std::vector<fleet::Call> calls{{&state.nodes[static_cast<size_t>(master - state.nodes.begin())], {{"INFO"}}}};
+    std::vector<fleet::Call> calls{{&*master, {{"INFO", "all"}}}};
     for (size_t i = 0; i < state.nodes.size(); i++)
-        if (may_have_emptied(*master, state.nodes[i])) calls.push_back({&state.nodes[i], {{"INFO"}}});
+        if (may_have_emptied(*master, state.nodes[i])) calls.push_back({&state.nodes[i], {{"INFO", "all"}}});
     if (calls.size() == 1) return;
 
     std::vector<redis::InfoFields> infos;
     for (const fleet::Outcome& outcome : context.ask(calls))
         infos.push_back(outcome.replies ? redis::parse_info(outcome.replies->front().text) : redis::InfoFields());
     const auto was_erased = [&](const redis::InfoFields& replica) {
-        return has_erased_replica(infos.front(), replica);
+        return model::has_erased_replica(infos.front(), replica);
     };
     if (std::none_of(infos.begin() + 1, infos.end(), was_erased)) return;
 
