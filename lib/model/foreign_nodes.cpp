@@ -41,11 +41,26 @@ class Border {
             if (shares_history(i, ours)) continue;
             evidence_[i] = ForeignEvidence{"it shares no replication history with the nodes of this instance", false};
         }
+        admit_attached_replicas();
         return std::move(evidence_);
     }
 
   private:
     bool is_master(size_t i) const { return answers_.nodes[i] && answers_.nodes[i]->role == Role::master; }
+
+    // A replica has its master's history only after the first full resync.
+    void admit_attached_replicas() {
+        for (bool admitted = true; admitted;) {
+            admitted = false;
+            for (size_t i = 0; i < ties_.size(); i++) {
+                std::optional<ForeignEvidence>& evidence = evidence_[i];
+                const std::optional<size_t> master = ties_[i].attached_to;
+                if (!evidence || evidence->certain || !master || evidence_[*master]) continue;
+                evidence.reset();
+                admitted = true;
+            }
+        }
+    }
 
     // A replica that two systems claim is ours if our Sentinels know it. That rule would be fatal for a master.
     bool only_others_monitor(size_t i) const {

@@ -18,6 +18,7 @@ struct Ties {
     bool watched = false;            // our Sentinels have it among the nodes of our master
     std::string other_name;          // under which our Sentinels watch it as another master
     std::set<std::string> watchers;  // the Sentinels that are connected to it
+    std::optional<size_t> attached_to = {};  // the node that it follows, if that node lists it as a replica
 };
 
 struct ForeignEvidence {

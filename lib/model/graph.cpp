@@ -52,6 +52,9 @@ class Resolver {
         if (it == strangers_->end()) return std::nullopt;
         std::vector<size_t> all, same_port;
         for (auto candidate : it->second) {
+            // A node that follows the same address is a sibling, even if it has replicas of its own.
+            const redis::NodeView& other = *state_.nodes[candidate].view;
+            if (other.master_host == view.master_host && other.master_port == view.master_port) continue;
             if (candidate == book_.first_of(i)) continue;
             all.push_back(candidate);
             if (state_.nodes[candidate].view->tcp_port == view.master_port ||

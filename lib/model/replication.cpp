@@ -69,7 +69,11 @@ const AttachedReplica* line_of(const InstanceState& state, std::string_view repl
         without += book.first_of(n) == n && !has_line[n] && other && other->role == Role::replica &&
                    (followed.empty() || followed == state.masters.current);
     }
-    if (strange.size() == 1 && without == 1) return strange.front();
+    // The remaining entry is that of the remaining replica, and never that of a silent node or of another's replica.
+    const NodeState& node = state.nodes[*wanted];
+    const bool may_follow =
+        node.is_replica() && (node.master_node.empty() || node.master_node == state.masters.current);
+    if (may_follow && strange.size() == 1 && without == 1) return strange.front();
     // Behind sidecars the master's entries are indistinguishable, so each replica gets the worst one.
     const auto via_sidecar = [&](const auto* line) { return is_sidecar_line(state.nodes[*master], *line); };
     if (strange.empty() || strange.size() != without || !std::ranges::all_of(strange, via_sidecar)) return nullptr;

@@ -2,6 +2,7 @@
 
 #include "model/join.h"
 #include "rules/findings.h"
+#include "rules/listed_replicas.h"
 
 #include <algorithm>
 #include <array>
@@ -40,6 +41,7 @@ InstanceState evaluate(InstanceState state, const std::vector<model::ProxyAnswer
     // The master comes first, because findings about single nodes are often its consequences.
     find_about_master(findings, state, graph);
     find_about_nodes(findings, state, graph);
+    find_about_listed_replicas(findings, state, graph);
     find_about_surroundings(findings, state);
     state.findings = findings.take();
     if (!state.masters.unselected.empty() || follows_another_system(state, graph))

@@ -38,6 +38,7 @@ class Borders {
 
     void draw() {
         ask();
+        for (size_t i = 0; i < ties_.size(); i++) ties_[i].attached_to = master_that_lists(i);
         // Each system of a migration may have Sentinels of its own.
         if (context_.has_two_systems())
             for (Ties& ties : ties_) {
@@ -117,6 +118,16 @@ class Borders {
             std::ranges::find_if(instance_.nodes, [&](const fleet::Node& node) { return known_as(node, address); });
         if (found == instance_.nodes.end()) return std::nullopt;
         return static_cast<size_t>(found - instance_.nodes.begin());
+    }
+
+    std::optional<size_t> master_that_lists(size_t replica) const {
+        const Result<redis::NodeView>& view = views_.nodes[replica];
+        if (!view || view->role != redis::Role::replica) return std::nullopt;
+        const std::optional<size_t> master = node_at(view->master_host, view->master_port, instance_.nodes[replica]);
+        if (!master || !views_.nodes[*master]) return std::nullopt;
+        for (const redis::AttachedReplica& line : views_.nodes[*master]->replicas)
+            if (node_at(line.host, line.port, instance_.nodes[*master]) == replica) return master;
+        return std::nullopt;
     }
 
     // A master at a remembered address is the old one, restarted, unless it has data and replicas of its own: then

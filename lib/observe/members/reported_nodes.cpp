@@ -4,6 +4,8 @@
 #include "observe/members/foreign_nodes.h"
 #include "observe/members/heard_sentinels.h"
 #include "observe/members/remembered_nodes.h"
+#include "observe/members/silent_addresses.h"
+#include "redis/client_list.h"
 #include "redis/info_fields.h"
 #include "redis/node_view.h"
 #include "redis/sentinel_view.h"
@@ -96,23 +98,6 @@ void drop(fleet::Instance& instance, Views& views, size_t node, size_t is_really
     views.nodes.erase(views.nodes.begin() + static_cast<std::ptrdiff_t>(node));
 }
 
-// The one node that `silent` must be, by what replicas with a working link call their master.
-std::optional<size_t> by_history(const fleet::Instance& instance, const Views& views, size_t silent) {
-    std::set<size_t> masters;
-    for (size_t i = 0; i < instance.nodes.size(); i++) {
-        const Result<redis::NodeView>& replica = views.nodes[i];
-        if (!replica || replica->role != Role::replica || !replica->link_up.value_or(false) || !replica->master_port)
-            continue;
-        if (as_we_see(replica->master_host, replica->master_port, instance.nodes[i]) != instance.nodes[silent].address)
-            continue;
-        for (size_t m = 0; m < instance.nodes.size(); m++)
-            if (views.nodes[m] && m != i && views.nodes[m]->replid == replica->replid &&
-                views.nodes[m]->connected_replicas.value_or(0) > 0)
-                masters.insert(m);
-    }
-    return masters.size() == 1 ? std::optional(*masters.begin()) : std::nullopt;
-}
-
 // Nodes from `first` on were reported; those that turn out to be one that we had are dropped.
 void drop_known(fleet::Instance& instance, Views& views, size_t first) {
     std::map<std::string, size_t> by_run_id;
@@ -125,10 +110,6 @@ void drop_known(fleet::Instance& instance, Views& views, size_t first) {
         else
             drop(instance, views, i, node);
     }
-    for (size_t i = instance.nodes.size(); i-- > first;) {
-        if (views.nodes[i]) continue;
-        if (const std::optional<size_t> node = by_history(instance, views, i)) drop(instance, views, i, *node);
-    }
 }
 
 bool listed_by_master(const fleet::Instance& instance, const Views& views, size_t replica) {
@@ -140,37 +121,44 @@ bool listed_by_master(const fleet::Instance& instance, const Views& views, size_
     return false;
 }
 
-// A replica in a container or behind NAT announces an address that leads to it only from elsewhere, and its master
-// lists that: the silent node there is the replica itself.
-void drop_announced(Context& context, fleet::Instance& instance, Views& views, size_t first) {
+// A master lists a replica under its replica-announce-ip, or else under the source address of the link.
+net::HostPort own_address_in(const std::vector<redis::Value>& replies, const fleet::Node& node,
+                             const redis::NodeView& view) {
+    const redis::InfoFields settings = redis::read_pairs(replies.front(), "CONFIG GET").value_or(redis::InfoFields());
+    redis::AttachedReplica own = redis::as_announced(settings, view);
+    const auto links = redis::read_client_list(replies.back());
+    if (own.host.empty() && links && !links->empty())
+        if (const auto source = net::parse_host_port(links->front().local_address, 0)) own.host = source->host;
+    return as_we_see(own.host, own.port, node);
+}
+
+// Asks only the linked replicas that no node lists under a known address.
+OwnAddresses ask_own_addresses(Context& context, const fleet::Instance& instance, const Views& views) {
     std::vector<size_t> unlisted;
     std::vector<fleet::Call> calls;
-    const bool silent = std::any_of(views.nodes.begin() + static_cast<std::ptrdiff_t>(first), views.nodes.end(),
-                                    [](const Result<redis::NodeView>& view) { return !view; });
-    for (size_t i = 0; silent && i < instance.nodes.size(); i++) {
+    for (size_t i = 0; i < instance.nodes.size(); i++) {
         if (!views.nodes[i] || views.nodes[i]->role != Role::replica || views.nodes[i]->link_up != true) continue;
         if (listed_by_master(instance, views, i)) continue;
         unlisted.push_back(i);
-        calls.push_back({&instance.nodes[i], {{"CONFIG", "GET", "replica-announce-*"}}});
+        calls.push_back(
+            {&instance.nodes[i], {{"CONFIG", "GET", "replica-announce-*"}, {"CLIENT", "LIST", "TYPE", "master"}}});
     }
-    if (calls.empty()) return;
+    OwnAddresses own;
+    if (calls.empty()) return own;
     const std::vector<fleet::Outcome> outcomes = context.ask(calls);
     for (size_t k = 0; k < unlisted.size(); k++) {
-        redis::InfoFields settings;
-        if (outcomes[k].replies)
-            settings = redis::read_pairs(outcomes[k].replies->front(), "CONFIG GET").value_or(redis::InfoFields());
-        const redis::AttachedReplica announced = redis::as_announced(settings, *views.nodes[unlisted[k]]);
-        const bool by_port = announced.host.empty() && unlisted.size() == 1;
-        std::vector<size_t> silent_there;
-        for (size_t i = first; i < instance.nodes.size(); i++) {
-            const net::HostPort& address = instance.nodes[i].address;
-            if (!views.nodes[i] && address.port == announced.port && (by_port || address.host == announced.host))
-                silent_there.push_back(i);
-        }
-        if (silent_there.size() != 1) continue;
-        drop(instance, views, silent_there.front(), unlisted[k]);
-        for (size_t& other : unlisted) other -= other > silent_there.front();
+        const fleet::Node& node = instance.nodes[unlisted[k]];
+        if (outcomes[k].replies) own[node.name] = own_address_in(*outcomes[k].replies, node, *views.nodes[unlisted[k]]);
     }
+    return own;
+}
+
+void drop_silent_aliases(Context& context, fleet::Instance& instance, Views& views, size_t named) {
+    const auto responds = [](const Result<redis::NodeView>& view) { return view.has_value(); };
+    if (std::all_of(views.nodes.begin() + static_cast<std::ptrdiff_t>(named), views.nodes.end(), responds)) return;
+    const OwnAddresses own = ask_own_addresses(context, instance, views);
+    while (const std::optional<ProvenAlias> alias = find_proven_alias(instance.nodes, views, named, own))
+        drop(instance, views, alias->silent, alias->owner);
 }
 
 }  // namespace
@@ -221,8 +209,8 @@ Result<void> ask_reported_nodes(Context& context, std::vector<fleet::Instance>& 
         if (instance.nodes.size() == before) break;
         ask_views(context, instances, views);
         drop_known(instance, views.front(), before);
-        drop_announced(context, instance, views.front(), before);
     }
+    drop_silent_aliases(context, instance, views.front(), named);
     set_strangers_apart(context, instance, views.front(), named);
     // With --sentinel, the Sentinels name the replicas before their master does. That order must not change a verdict.
     for (size_t i = 0; i < instance.nodes.size(); i++)

@@ -14,9 +14,9 @@
 namespace redisctl::observe {
 
 // Asks also what the one instance reports, until nothing new comes up. A server that is known by several addresses
-// stays one node, with the others as its aliases: where it answers its run id tells, where an address leads nowhere
-// from here the replication history does. Errors: not_found when the Sentinels watch several masters and none was
-// named, or none of the name.
+// stays one node, with the others as its aliases. The run ID identifies an address that responds; for the others, see
+// silent_addresses.h. Errors: not_found when the Sentinels watch several masters and none was named, or none of the
+// name.
 Result<void> ask_reported_nodes(Context& context, std::vector<fleet::Instance>& instances, std::vector<Views>& views);
 
 // An address that a server reports is as that server sees it: its loopback is the host by which we reached it.

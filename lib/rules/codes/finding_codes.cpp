@@ -104,6 +104,13 @@ std::vector<FindingCode> instance_finding_codes() {
          "(`migrate status`)",
          {"redisctl role", "redisctl heal"},
          "warning if the link is up and the instance has no master of its own"},
+        {"REPLICA_UNIDENTIFIED",
+         warning,
+         "a node lists a replica at an address that leads to another server, as behind NAT, or to no node of the "
+         "instance",
+         "set `replica-announce-ip` and `replica-announce-port` on the replica, or specify it with `--host`",
+         {"redisctl info replication --node NODE"},
+         "info in Kubernetes"},
         {"OTHER_SYSTEM",
          warning,
          "this host is not monitored by the same Sentinels as the first host specified, so they belong to different "
@@ -175,7 +182,9 @@ std::vector<FindingCode> instance_finding_codes() {
          {"redisctl heal"}},
         {"DATA_LOST",
          warning,
-         "the master restarted empty, and its replicas have copied that; reported for an hour, and while it is empty",
+         "the master restarted empty, and replicas whose statistics show earlier keys have copied that; reported for "
+         "an "
+         "hour, and while it is empty",
          "restore a backup, and enable persistence; `CONFIG RESETSTAT` on the master clears the finding",
          {"redisctl backup list"}},
         {"RESTORE_UNFINISHED",
