@@ -1,5 +1,6 @@
 #include "migrate/joined_instance.h"
 
+#include "fleet/relay_port.h"
 #include "kube/spotahome.h"
 #include "model/addresses.h"
 #include "model/services.h"
@@ -37,7 +38,7 @@ void add_service_aliases(fleet::Instance& instance) {
 void add_relay_aliases(fleet::Instance& instance, const Views& views) {
     const auto uses_relay = [&](size_t i) {
         const Result<redis::NodeView>& view = views.nodes[i];
-        return view && view->role == redis::Role::replica && is_relay_port(view->master_port.value_or(0));
+        return view && view->role == redis::Role::replica && fleet::is_relay_port(view->master_port.value_or(0));
     };
     const auto top_node = [&](bool of_other_system) -> std::optional<size_t> {
         std::optional<size_t> master, follower;

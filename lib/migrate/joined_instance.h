@@ -7,16 +7,9 @@
 #include "session/context.h"
 #include "session/views.h"
 
-#include <cstdint>
 #include <vector>
 
 namespace redisctl::migrate {
-
-// Where the instances cannot reach each other, each finds the other at a relay port nearby: a pod on its own loopback.
-inline constexpr uint16_t relay_port_to_old = 16378, relay_port_to_new = 16379;
-constexpr bool is_relay_port(int64_t port) {
-    return port == relay_port_to_old || port == relay_port_to_new;
-}
 
 // On a Service of the old instance while it selects the new one. The value is its own selector, "key=value,key=value".
 inline constexpr const char* migrated_annotation = "redisctl.io/migrated-from";

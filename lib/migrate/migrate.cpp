@@ -9,6 +9,7 @@
 #include "failover/checks/pre_checks.h"
 #include "failover/engine_choice.h"
 #include "failover/switch_steps.h"
+#include "fleet/relay_port.h"
 #include "kube/reads.h"
 #include "kube/request.h"
 #include "migrate/checks.h"
@@ -140,7 +141,7 @@ class Migration {
         std::unique_ptr<Translation> translation;
         std::optional<Error> untranslated;
         if (options_.relayed) {
-            TRY_ASSIGN(start_.relay_address, relay_address_for(node(sides_.target), relay_port_to_old));
+            TRY_ASSIGN(start_.relay_address, relay_address_for(node(sides_.target), fleet::relay_port_to_old));
         } else if (translated) {
             auto begun = Translation::start(context_, node(sides_.source), node(sides_.target));
             if (begun)
@@ -252,7 +253,7 @@ class Migration {
         input.old_ones_left_out = sides_.relay_address || is_led(state, sides_.source) || promotes_led;
         if (sides_.relay_address) {
             TRY_ASSIGN(input.relay_address,
-                       relay_address_for(node(from), input.back ? relay_port_to_old : relay_port_to_new));
+                       relay_address_for(node(from), input.back ? fleet::relay_port_to_old : fleet::relay_port_to_new));
             if (input.back) input.groups.old_ones = sentinels_to_reset(state, history_, switch_command);
         }
         TRY_ASSIGN(input.routes, routes_to(node(to)));

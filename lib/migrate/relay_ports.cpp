@@ -1,5 +1,6 @@
 #include "migrate/relay_ports.h"
 
+#include "fleet/relay_port.h"
 #include "kube/reads.h"
 #include "kube/request.h"
 #include "migrate/checks.h"
@@ -42,8 +43,8 @@ Result<net::HostPort> relay_address_for(const fleet::Node& node, uint16_t port) 
 Result<std::unique_ptr<RelayPorts>> RelayPorts::open(Context& context, const InstanceState& state, const Sides& sides) {
     const fleet::Node &source = node_named(state, sides.source), &target = node_named(state, sides.target);
     auto relay_ports = std::make_unique<RelayPorts>();
-    TRY(relay_ports->add(context, target, source, relay_port_to_old, needs_translation(state, sides)));
-    TRY(relay_ports->add(context, source, target, relay_port_to_new, false));
+    TRY(relay_ports->add(context, target, source, fleet::relay_port_to_old, needs_translation(state, sides)));
+    TRY(relay_ports->add(context, source, target, fleet::relay_port_to_new, false));
     return relay_ports;
 }
 

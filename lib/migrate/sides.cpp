@@ -1,5 +1,6 @@
 #include "migrate/sides.h"
 
+#include "fleet/relay_port.h"
 #include "migrate/joined_instance.h"
 #include "observe/members/reported_nodes.h"
 #include "redis/node_view.h"
@@ -142,7 +143,7 @@ Result<Sides> sides_of(const InstanceState& state, const Places& places) {
                      "current master",
                      Hint::again("--host", up.back()), "BOTH_REPLICAS"});
     const redis::NodeView& follower = *state.view_of(sides.stage == Stage::moved ? sides.source : sides.target);
-    if (is_relay_port(follower.master_port.value_or(0)))
+    if (fleet::is_relay_port(follower.master_port.value_or(0)))
         sides.relay_address = net::HostPort{follower.master_host, static_cast<uint16_t>(*follower.master_port)};
     return sides;
 }

@@ -35,7 +35,7 @@ TEST_CASE("Every code that a finding can have is explained, and no other") {
     const std::set<std::string> of_roles{"node_findings.cpp",   "master_findings.cpp",   "surroundings_findings.cpp",
                                          "service_verdict.cpp", "sentinel_findings.cpp", "operator.cpp",
                                          "sentinel_links.cpp",  "missing_pods.cpp",      "emergency_findings.cpp",
-                                         "pod_scripts.cpp"};
+                                         "pod_scripts.cpp",     "listed_replicas.cpp"};
     const std::set<std::string> others{"findings.cpp",          "findings_pods.cpp",      "findings_dns.cpp",
                                        "findings_operator.cpp", "findings_risks.cpp",     "answer.cpp",
                                        "left_changes.cpp",      "replica_lag.cpp",        "version.cpp",

@@ -1,5 +1,6 @@
 #include "observe/members/silent_addresses.h"
 
+#include "fleet/relay_port.h"
 #include "observe/members/reported_nodes.h"
 
 #include <algorithm>
@@ -54,8 +55,11 @@ class AliasSearch {
 
     bool serves(size_t master, size_t replica) const {
         if (views_[master]->replid != views_[replica]->replid) return false;
-        return std::ranges::any_of(online_replicas(master),
-                                   [&](const net::HostPort& address) { return has_address(replica, address); });
+        // redisctl's own relay hides the replica's port, so that Sentinels do not discover it.
+        const bool is_relayed = fleet::is_relay_port(master_address(replica).port);
+        return std::ranges::any_of(online_replicas(master), [&](const net::HostPort& entry) {
+            return has_address(replica, entry) || (is_relayed && entry.port == 0);
+        });
     }
 
     // A common history is not enough: every node of a chain has it.
