@@ -38,11 +38,20 @@ Result<std::vector<Toleration>> parse_tolerations(std::string_view text) {
 
 }  // namespace
 
+bool repels(const Taint& taint, const std::vector<Toleration>& tolerations) {
+    return is_autoscaler_taint(taint) || !is_tolerated(taint, tolerations);
+}
+
+Result<std::vector<Toleration>> read_tolerations(Client& client, const std::string& ns, const std::string& pod,
+                                                 Deadline deadline) {
+    return await(client, read_one(client, resource::pods, ns, pod, deadline, parse_tolerations), deadline);
+}
+
 std::string drain_sign(const K8sNode& node, const std::vector<Toleration>& tolerations) {
     if (node.unschedulable) return "cordoned";
     for (const Taint& taint : node.taints) {
         if (taint.effect == "PreferNoSchedule" || taint.key.starts_with("node.kubernetes.io/")) continue;
-        if (is_autoscaler_taint(taint) || !is_tolerated(taint, tolerations)) return "tainted with " + taint.key;
+        if (repels(taint, tolerations)) return "tainted with " + taint.key;
     }
     return {};
 }
@@ -51,8 +60,7 @@ Result<std::string> read_drain_sign(Client& client, const K8sNode& node, const s
                                     Deadline deadline) {
     std::string untolerated = drain_sign(node, {});
     if (untolerated.empty() || node.unschedulable) return untolerated;
-    TRY_ASSIGN(const auto tolerations,
-               await(client, read_one(client, resource::pods, ns, pod, deadline, parse_tolerations), deadline));
+    TRY_ASSIGN(const auto tolerations, read_tolerations(client, ns, pod, deadline));
     return drain_sign(node, tolerations);
 }
 

@@ -18,6 +18,13 @@ struct Toleration {
     bool expires = false;            // tolerationSeconds: the pod is evicted later
 };
 
+// Whether the taint asks a pod with these tolerations to leave, now or later.
+bool repels(const Taint& taint, const std::vector<Toleration>& tolerations);
+
+// Lists of pods leave the tolerations out. Errors: those of the API.
+Result<std::vector<Toleration>> read_tolerations(Client& client, const std::string& ns, const std::string& pod,
+                                                 Deadline deadline);
+
 // "cordoned" or "tainted with KEY"; empty if a pod with these tolerations may stay. A tolerated taint marks a dedicated
 // node, and the taints for a node's conditions come and go, so neither counts.
 std::string drain_sign(const K8sNode& node, const std::vector<Toleration>& tolerations);

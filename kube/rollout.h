@@ -20,6 +20,8 @@ struct Rollout {
     std::string strategy;               // spec.updateStrategy as JSON text
     std::string note;                   // annotation redisctl.io/upgrade; empty: there is none
     bool annotated = false;             // has any annotations
+    bool creates_in_order = true;       // podManagementPolicy OrderedReady
+    int64_t first_ordinal = 0;
 
     // The controller knows its last change, so that update_revision is that of the template.
     bool seen() const { return set.observed_generation >= set.generation; }
@@ -30,6 +32,9 @@ struct Rollout {
 inline constexpr std::string_view upgrade_annotation = "redisctl.io/upgrade";
 // Of a pod: the revision of the template that it was made of.
 inline constexpr std::string_view revision_label = "controller-revision-hash";
+
+// The controller has pods left to replace by itself, or has not seen the last change yet.
+bool has_pending_rollout(const StatefulSet& set);
 
 Result<Rollout> parse_rollout(std::string_view json);
 Reading<Rollout> read_rollout(Client& client, const std::string& ns, const std::string& name, Deadline deadline);

@@ -2,6 +2,7 @@
 #include "kube/json_fields.h"
 #include "kube/list_reader.h"
 #include "kube/objects.h"
+#include "kube/rollout.h"
 
 #include <nlohmann/json.hpp>
 
@@ -67,11 +68,15 @@ bool LabelSelector::selects(const Labels& labels) const {
     return std::ranges::all_of(requirements, [&](const Requirement& one) { return meets(labels, one); });
 }
 
+bool has_pending_rollout(const StatefulSet& set) {
+    if (set.observed_generation < set.generation) return true;
+    // With OnDelete, or below a partition, the newest revision waits for the user.
+    if (set.update_strategy == "OnDelete" || set.current_revision == set.update_revision) return false;
+    return set.updated_replicas < set.replicas - set.partition;
+}
+
 bool StatefulSet::settled() const {
-    // With OnDelete or a partition the newest revision waits for somebody's decision; that is no roll-out under way.
-    const bool rolling =
-        update_strategy != "OnDelete" && current_revision != update_revision && updated_replicas < replicas - partition;
-    return observed_generation >= generation && ready_replicas >= replicas && !rolling;
+    return ready_replicas >= replicas && !has_pending_rollout(*this);
 }
 
 Result<StatefulSet> parse_stateful_set(std::string_view text) {

@@ -4,6 +4,7 @@
 #include "model/home.h"
 #include "model/surviving_data.h"
 #include "model/system.h"
+#include "rules/broken_replicas.h"
 #include "rules/emergency_findings.h"
 
 #include <fmt/core.h>
@@ -53,7 +54,11 @@ void check_replica_elsewhere(const InstanceState& state, const std::string& k8s_
 
 void check_remaining_replicas(const InstanceState& state, const std::string& k8s_node, std::vector<Check>& checks) {
     const int64_t required = state.node(state.masters.agreed)->number("min-replicas-to-write").value_or(0);
-    if (required == 0) return;
+    const auto is_lost_by_drain = [&](const NodeState& node) {
+        if (node.k8s_node != k8s_node) return false;
+        return node.view ? rules::why_not_replicating(node).empty() : !rules::is_stopped(state, node, *node.error());
+    };
+    if (required == 0 || std::ranges::none_of(state.nodes, is_lost_by_drain)) return;
     const int64_t promoted = can_move_master(state, k8s_node) ? 1 : 0;
     const int64_t remaining = count_replicas_elsewhere(state, k8s_node) - promoted;
     Verdicts(checks, check_names::remaining_replicas, {},
@@ -65,7 +70,11 @@ void check_remaining_replicas(const InstanceState& state, const std::string& k8s
 // A failover needs the quorum, and the votes of a majority of all Sentinels that are known, including dead ones.
 void check_remaining_sentinels(const InstanceState& state, const std::string& k8s_node, std::vector<Check>& checks) {
     const std::vector<SentinelState>& sentinels = state.sentinels;
-    if (std::ranges::count(sentinels, k8s_node, &SentinelState::k8s_node) == 0) return;
+    const auto is_lost_by_drain = [&](const SentinelState& sentinel) {
+        if (sentinel.k8s_node != k8s_node) return false;
+        return sentinel.view || !rules::is_stopped(state, sentinel, *sentinel.error());
+    };
+    if (std::ranges::none_of(sentinels, is_lost_by_drain)) return;
     int64_t known = std::ssize(sentinels);
     int64_t quorum = 1;
     int64_t remaining = 0;

@@ -10,6 +10,7 @@
 #include "model/home.h"
 #include "observe/guard_presence.h"
 #include "observe/observe.h"
+#include "rules/broken_replicas.h"
 
 #include <fmt/core.h>
 
@@ -55,6 +56,7 @@ class Evacuation {
 
     Result<void> observe_instance() {
         TRY_ASSIGN(observed_, observe::observe(context_, {observe::Depth::measurements, observe::Scope::one}));
+        rules::disregard_stray_replicas(observed_.instances.front());
         const Result<bool> guard_runs = observe::is_guard_running(*context_.client(), state());
         guard_runs_ = guard_runs.value_or(false);
         checks_ = drain_checks(state(), k8s_node_, guard_runs);
@@ -69,17 +71,17 @@ class Evacuation {
         drained_elsewhere_.clear();
         if (!can_move_master(state(), k8s_node_)) return;
         bool can_take_over = false;
-        for (const fleet::Node& node : state().nodes) {
+        for (const NodeState& node : state().nodes) {
             if (node.k8s_node == k8s_node_) continue;
             if (is_being_drained(node))
                 drained_elsewhere_.push_back(node.name);
-            else
+            else if (node.is_connected_replica())
                 can_take_over = true;
         }
         if (can_take_over) return;
         failover::Verdicts(checks_, "k8s-node", {}, "a replica on a Kubernetes node that is not being drained",
                            "uncordon one of them, or run: " + Hint::again("--override", "k8s-node"))
-            .block("all replicas are on cordoned or tainted nodes");
+            .block("all connected replicas are on cordoned or tainted nodes");
     }
 
     // After `kubectl cordon`, a guard starts the same switch.

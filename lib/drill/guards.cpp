@@ -97,8 +97,8 @@ void guard_steady_state(const GuardFacts& facts, Checks& out) {
                  Hint("memory"))
             .good_if(*facts.free_memory >= needed, failover::bytes(*facts.free_memory));
     if (!facts.system->kubernetes) return;
-    failover::check_rollout(*facts.system, out);
-    failover::check_terminating(*facts.system, out);
+    failover::check_rollout(*facts.system, out, failover::Needs::all_nodes);
+    failover::check_terminating(*facts.system, out, failover::Needs::all_nodes);
     failover::check_permissions(facts.system->kubernetes->reviews, out);
 }
 

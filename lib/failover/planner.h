@@ -44,11 +44,18 @@ struct MovedLabel {
     bool is_reconciled = false;
 };
 
+// A replica that responds, but may not follow the new master. A planned switch does not depend on it.
+struct BrokenReplica {
+    SwitchNode node;
+    bool is_electable = false;  // a Sentinel could still promote it
+};
+
 struct SwitchInput {
     std::string command = "failover", instance, ns, system;
     SwitchNode old, target;
     bool config_stays = true;        // InstanceState::config_stays()
-    std::vector<SwitchNode> others;  // those that answered
+    std::vector<SwitchNode> others;  // those that answered, except `broken`
+    std::vector<BrokenReplica> broken;
     std::vector<MovedService> services;
     std::vector<MovedLabel> labels;
     std::optional<SentinelWatch> watch;

@@ -133,6 +133,8 @@ class SentinelPlanner : SwitchSteps {
         if (!watch_.keep_others_out) return all;
         for (const SwitchNode& other : input_.others)
             if (other.priority != 0) all.push_back({&other, std::to_string(other.priority), "0"});
+        for (const auto& [node, is_electable] : input_.broken)
+            if (is_electable && node.priority != 0) all.push_back({&node, std::to_string(node.priority), "0"});
         if (input_.target.priority == 0)
             all.push_back({&input_.target, std::to_string(input_.target.priority), std::to_string(usual_priority)});
         return all;

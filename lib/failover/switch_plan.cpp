@@ -3,6 +3,7 @@
 #include "changes/plan/engines.h"
 #include "changes/runner/other_choice.h"
 #include "failover/candidates.h"
+#include "failover/checks/pre_checks_parts.h"
 #include "failover/election.h"
 #include "failover/emptied_planner.h"
 #include "failover/engine_choice.h"
@@ -10,8 +11,11 @@
 #include "failover/planner.h"
 #include "failover/switch_input.h"
 #include "model/addresses.h"
+#include "model/candidacy.h"
+#include "model/replication.h"
 #include "redis/history.h"
 #include "redis/keyspace.h"
+#include "rules/broken_replicas.h"
 
 #include <fmt/core.h>
 
@@ -80,6 +84,49 @@ void skip_rewrite_without_config(const InstanceState& state, SwitchInput& input)
     }
 }
 
+// Whether the leading Sentinel could promote the replica, and a temporary priority can prevent that.
+bool needs_priority_zero(const InstanceState& state, const SentinelWatch& watch, const NodeState& replica) {
+    const SentinelState* leader = state.sentinel(watch.leader);
+    const bool refuses_config = replica.view->loading == true && model::at_least(replica.view->version, "7.0") != true;
+    if (leader == nullptr || refuses_config) return false;
+    const model::SentinelDetails& details = *leader->details;
+    const model::AddressBook book(state);
+    const auto is_eligible_entry = [&](const redis::Remembered& entry) {
+        const bool is_own = book.find(entry.host, entry.port.value_or(0), *leader) == state.index_of(replica.name);
+        return is_own && model::why_not_promoted(details.master, entry).empty();
+    };
+    return std::ranges::any_of(details.replicas, is_eligible_entry) || rules::may_be_hidden_from_list(details, replica);
+}
+
+void set_broken_replicas_aside(const InstanceState& state, SwitchInput& input) {
+    std::vector<SwitchNode> working;
+    for (SwitchNode& other : input.others) {
+        const NodeState& replica = *state.node(other.name);
+        const std::string why = why_cannot_follow(replica);
+        if (why.empty()) {
+            working.push_back(std::move(other));
+            continue;
+        }
+        input.notes.push_back(fmt::format("{} {}, so the failover does not depend on it", other.name, why));
+        const bool is_electable = input.watch && needs_priority_zero(state, *input.watch, replica);
+        input.broken.push_back({std::move(other), is_electable});
+    }
+    input.others = std::move(working);
+}
+
+// A successful result must not suggest that every replica works.
+void report_broken_replicas(const InstanceState& state, Plan& plan) {
+    std::vector<std::string> names;
+    for (const NodeState& node : state.nodes) {
+        const bool takes_part = node.name == plan.from || node.name == plan.to;
+        if (!takes_part && !node.remembered && !why_cannot_follow(node).empty()) names.push_back(node.name);
+    }
+    const auto promotion = std::ranges::find_if(plan.steps, &Step::commits);
+    if (names.empty() || promotion == plan.steps.end()) return;
+    promotion->achieved = fmt::format("{} may not replicate from {} yet, because of an earlier fault; see: {}",
+                                      join_or(names, ""), plan.to, Hint("status"));
+}
+
 SwitchInput requested_input(const InstanceState& state, const SwitchRequest& request, const std::string& target) {
     SwitchInput input = switch_input_for(state, target);
     input.command = request.command;
@@ -87,6 +134,7 @@ SwitchInput requested_input(const InstanceState& state, const SwitchRequest& req
     if (input.watch) input.watch->has_reconfig_script = has_reconfig_script(state);
     keep_chains(state, input);
     skip_rewrite_without_config(state, input);
+    if (mode_of(state) == Mode::planned) set_broken_replicas_aside(state, input);
     if (!request.options.move_services) {
         input.services.clear();
         input.labels.clear();
@@ -107,7 +155,9 @@ Plan plan_for_live_master(const InstanceState& state, const SwitchRequest& reque
     SwitchInput input = requested_input(state, request, target);
     const EngineChoice choice = choose_engine(state, request.options, target);
     input.notes.insert(input.notes.end(), choice.notes.begin(), choice.notes.end());
-    return plan_with_engine(choice.engine, input, request.options);
+    Plan plan = plan_with_engine(choice.engine, input, request.options);
+    report_broken_replicas(state, plan);
+    return plan;
 }
 
 bool may_set_priorities(const InstanceState& state) {

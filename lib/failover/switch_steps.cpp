@@ -60,6 +60,10 @@ SwitchSteps::SwitchSteps(const SwitchInput& input, const SwitchOptions& options)
         plan_.others.push_back(other.name);
         plan_.addresses[other.name] = other.addresses;
     }
+    for (const BrokenReplica& broken : input.broken) {
+        plan_.others.push_back(broken.node.name);
+        plan_.addresses[broken.node.name] = broken.node.addresses;
+    }
     if (options.probe) plan_.probe_key = fmt::format("redisctl:probe:{}", input.operation);
     if (input.watch) plan_.sentinels = input.watch->sentinels;
     if (options.timeout != SwitchOptions::default_timeout) return;
@@ -496,6 +500,22 @@ void SwitchSteps::finish() {
     confirm_redirection();
     annotate();
     persist();
+    repoint_broken();
+}
+
+// Last, because a replica refuses REPLICAOF while it loads its data, and the executor waits for that.
+void SwitchSteps::repoint_broken() {
+    const SwitchNode& master = input_.target;
+    for (const BrokenReplica& broken : input_.broken) {
+        const std::string& name = broken.node.name;
+        std::vector<Words> commands{replicaof(master.host, master.port)};
+        if (input_.config_stays && broken.node.has_config_file) commands.push_back({"CONFIG", "REWRITE"});
+        Step& step = add_step(plan_, "repoint-" + name,
+                              fmt::format("Try to point {} at the new master, without waiting for its sync.", name),
+                              name, send_to(name, std::move(commands)));
+        step.already = step.after = {FollowsAddress{name, master.host, master.port}};
+        step.essential = false;
+    }
 }
 
 void SwitchSteps::fence(bool pause) {

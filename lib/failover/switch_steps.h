@@ -108,6 +108,7 @@ class SwitchSteps {
     void open_window(Step& step, bool paused) const;
     // Marks the steps from `first` on as sending new connections to a replica, and limits their time.
     void mark_rerouting(size_t first);
+    void repoint_broken();
     Send repoint_before_close() const;
     std::vector<std::string> names_of_services() const;  // whose selectors move
 };

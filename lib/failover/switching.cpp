@@ -12,8 +12,10 @@
 #include "failover/script_steps.h"
 #include "kube/ownership.h"
 #include "model/home.h"
+#include "observe/measurements.h"
 #include "observe/observe.h"
 #include "observe/sentinels.h"
+#include "rules/broken_replicas.h"
 #include "session/identity.h"
 #include "session/journal_directory.h"
 #include "session/node_container.h"
@@ -101,6 +103,10 @@ class Switch {
         // The parent operation holds the lock.
         if (is_part_ && state.kubernetes) state.kubernetes->lock_holder = std::string();
         failover::find_failed_master(state, options_);
+        // An emergency command must not turn into a planned switch. Without a known master, no login was tried.
+        const bool may_be_planned = !options_.accept_data_loss && progress_.failed_master.empty();
+        if (may_be_planned && state.masters.current.empty() && rules::disregard_stray_replicas(state))
+            TRY(observe::try_logins(context_.fleet(), state, Deadline::after(Millis(6'000))));
         responders_ = failover::mode_of(state) == Mode::emergency ? count_responders(state) : 0;
         TRY(failover::resolve_node_names(context_, state, options_));
         if (failover::mode_of(state) == Mode::planned)

@@ -319,7 +319,7 @@ void check_way_back(const InstanceState& state, const Sides& sides, std::vector<
 Result<std::vector<Check>> switch_checks(const InstanceState& state, const std::string& target,
                                          const failover::SwitchOptions& options, MasterauthChange masterauth_change,
                                          const std::string& way_out) {
-    TRY_ASSIGN(std::vector<Check> checks, failover::pre_checks(state, options, target));
+    TRY_ASSIGN(std::vector<Check> checks, failover::pre_checks(state, options, target, failover::Needs::all_nodes));
     // Working replication is better evidence than the version and pod checks. The migration itself set the target's
     // priority to 0.
     std::erase_if(checks, [&](const Check& check) {

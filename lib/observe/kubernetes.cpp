@@ -2,6 +2,7 @@
 
 #include "changes/lock/lease_lock.h"
 #include "fleet/grouping.h"
+#include "kube/drain_signs.h"
 #include "kube/reads.h"
 #include "kube/resource.h"
 #include "rules/pod_scripts.h"
@@ -60,6 +61,25 @@ std::vector<kube::Access> script_access(const InstanceState& state) {
     return needed;
 }
 
+// A NoExecute taint that all of the instance's pods on the node tolerate marks a dedicated node, and evicts nothing.
+// If a pod cannot be read, the taints stay.
+void drop_tolerated_taints(kube::Client& client, const InstanceState& state, kube::K8sNode& k8s_node,
+                           Deadline deadline) {
+    const auto evicts = [](const kube::Taint& taint) { return taint.effect == "NoExecute"; };
+    if (k8s_node.ready != "True" || std::ranges::none_of(k8s_node.taints, evicts)) return;
+    std::vector<std::vector<kube::Toleration>> by_pod;
+    for (const NodeState& node : state.nodes) {
+        if (node.k8s_node != k8s_node.meta.name) continue;
+        auto tolerations = kube::read_tolerations(client, node.ns, node.pod, deadline);
+        if (!tolerations) return;
+        by_pod.push_back(std::move(*tolerations));
+    }
+    std::erase_if(k8s_node.taints, [&](const kube::Taint& taint) {
+        const auto is_repelled = [&](const auto& tolerations) { return kube::repels(taint, tolerations); };
+        return evicts(taint) && std::ranges::none_of(by_pod, is_repelled);
+    });
+}
+
 // The error of a wait that ended before the response arrived.
 template <class Reading>
 auto taken(Reading& reading, const Result<void>& waited) -> decltype(reading.take()) {
@@ -115,6 +135,8 @@ Result<void> read_kubernetes(kube::Client& client, const std::vector<kube::Pod>&
     found.budgets = taken(*budgets, waited);
     if (found.budgets)
         std::erase_if(*found.budgets, [&](const kube::DisruptionBudget& one) { return !covers(one, state); });
+    for (auto& [name, k8s_node] : found.k8s_nodes)
+        if (k8s_node) drop_tolerated_taints(client, state, *k8s_node, deadline);
     if (needed) {
         TRY_ASSIGN(found.reviews, kube::review_access(client, needed(state), deadline));
         TRY_ASSIGN(found.script_reviews, kube::review_access(client, script_access(state), deadline));

@@ -1,5 +1,7 @@
 #include "upgrade/checks.h"
 
+#include "drain/drain_checks.h"
+#include "failover/checks/check_names.h"
 #include "failover/checks/pre_checks_parts.h"
 #include "model/home.h"
 #include "model/system.h"
@@ -44,12 +46,33 @@ void check_home_pod(const UpgradeQuestion& question, std::vector<Check>& checks)
                       at_home ? "on the chart's initial master pod" : "not on " + home,
                       "the master must be on the chart's initial master pod (restarted pods replicate from that pod)",
                       at_home ? "" : Hint("return-home").text()});
+    // The master cannot return to a broken pod. Its restart attaches it to the master, and then switches back.
+    if (at_home || !question.named || !question.named->was_broken(home)) return;
+    const bool is_repair = question.named->replaces(home);
+    if (is_repair) checks.back().verdict = changes::Verdict::warn;
+    checks.back().hint = is_repair ? "" : Hint("restart", home).text();
+}
+
+// A working pod would get the revision that the rollout may be stuck on. A broken one has nothing to lose.
+void check_rollout_for_named(const NamedRestart& named, const kube::StatefulSet& set, std::vector<Check>& checks) {
+    const failover::Verdicts rollout(
+        checks, failover::check_names::rollout, set.meta.name, "no rollout in progress",
+        Hint::kubectl("rollout status", "statefulset/" + set.meta.name, "-n", set.meta.ns));
+    if (!kube::has_pending_rollout(set)) return rollout.good_if(true, "none");
+    const std::string value = fmt::format("{} of {} pods have the newest revision", set.updated_replicas, set.replicas);
+    if (!named.replaces_only_broken_pods()) return rollout.block(value);
+    rollout.hint("to prevent that, first set the StatefulSet's updateStrategy to OnDelete")
+        .warn(value + "; once all are Ready, Kubernetes replaces the others, the master without a switchover");
 }
 
 void check_sets_settled(const UpgradeQuestion& question, std::vector<Check>& checks) {
     if (question.gates.empty()) return;
     for (const UpgradedSet& set : question.sets) {
         const kube::StatefulSet& one = set.rollout.set;
+        if (question.named) {
+            check_rollout_for_named(*question.named, one, checks);
+            continue;
+        }
         // Under OnDelete, new settings take effect only when the pods are replaced.
         const bool waits_for_us = question.replaces_all && set.rollout.strategy.find("OnDelete") != std::string::npos &&
                                   one.ready_replicas == one.replicas;
@@ -101,7 +124,8 @@ void check_rdb_versions(const UpgradeQuestion& question, std::vector<Check>& che
 }  // namespace
 
 const std::vector<std::string_view>& overridable_upgrade_checks() {
-    static const std::vector<std::string_view> names{findings_check, "rdb-version", backup_check};
+    static const std::vector<std::string_view> names{findings_check, "rdb-version", backup_check,
+                                                     drain::check_names::remaining_replicas};
     return names;
 }
 
@@ -112,6 +136,9 @@ std::vector<Check> upgrade_checks(const UpgradeQuestion& question) {
     for (Check check : question.gates) {
         check.overridable = check.name == findings_check;
         if (check.is_ok()) check.hint.clear();
+        // If the master is restarted, the checks of the switch cover its target.
+        const bool is_about_replicas = check.name != findings_check && check.name != "master";
+        if (question.named && is_about_replicas && refuses(check)) check.verdict = changes::Verdict::warn;
         checks.push_back(std::move(check));
     }
     if (question.gates.empty())
@@ -120,6 +147,7 @@ std::vector<Check> upgrade_checks(const UpgradeQuestion& question) {
                           "all nodes, Sentinels and Services must agree on the master",
                           model::way_to_one_master(question.state.system)});
     check_sets_settled(question, checks);
+    if (question.named) question.named->add_checks(question.state, question.sets, checks);
     check_rdb_versions(question, checks);
     failover::check_lock(question.state, checks);
     std::vector<kube::Review> reviews = question.state.kubernetes->reviews;

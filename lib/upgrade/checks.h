@@ -5,6 +5,7 @@
 #include "kube/access_review.h"
 #include "model/instance_state.h"
 #include "upgrade/gates.h"
+#include "upgrade/named_restart.h"
 #include "upgrade/record.h"
 #include "upgrade/target.h"
 
@@ -24,6 +25,7 @@ struct UpgradeQuestion {
     const std::optional<UpgradeRecord>& record;  // of the upgrade before
     const std::vector<kube::Review>& reviews;
     bool replaces_all = false;  // whatever their revision is: a restart of every pod
+    std::optional<NamedRestart> named = {};
 };
 
 std::vector<changes::Check> upgrade_checks(const UpgradeQuestion& question);

@@ -6,6 +6,7 @@
 #include "guard/guard.h"
 #include "kube/changes.h"
 #include "model/home.h"
+#include "rules/broken_replicas.h"
 #include "rules/sentinel_links.h"
 #include "upgrade/baseline.h"
 #include "upgrade/readiness.h"
@@ -29,10 +30,15 @@ constexpr Millis roll_request{10'000}, verified_in{30'000}, sentinels_reconnect_
 constexpr int64_t fewer_percent = 5;
 
 // Describes a link from or to the pod that is not up; empty if there is none.
-std::string missing_sentinel_link(const InstanceState& state, const std::string& pod) {
+std::string missing_sentinel_link(const RollJob& job, const std::string& pod) {
+    const InstanceState& state = job.seen->state();
+    const auto stays_broken = [&](const std::string& process) {
+        return job.named && job.named->was_broken(process) && state.process(process)->pod != pod;
+    };
     for (const rules::SentinelLink& link : rules::sentinel_links(state)) {
         const SentinelState& from = state.sentinels[link.sentinel];
         const std::string& to = link.to_sentinel ? state.sentinels[link.target].name : state.nodes[link.target].name;
+        if (stays_broken(from.name) || stays_broken(to)) continue;
         const bool involves_pod = from.pod == pod || state.process(to)->pod == pod;
         if (involves_pod && link.state != rules::LinkState::up)
             return fmt::format("{} is not connected to {}", from.name, to);
@@ -109,7 +115,7 @@ class Roll {
             failed = nullptr;
             if (const Result<void> looked = look_again(); !looked) return looked.error().message;
             const UpgradeState now = upgrade_states(context_, job_.seen->instances).front();
-            job_.gates = gates_of_any_time(state(), now, job_.max_lag);
+            job_.gates = final_gates(now);
             if (job_.record)
                 for (changes::Check& gate : gates_since(state(), job_.record->before, now, fewer_percent))
                     job_.gates.push_back(std::move(gate));
@@ -125,6 +131,16 @@ class Roll {
   private:
     const InstanceState& state() const { return job_.seen->state(); }
     kube::Client& client() { return *context_.client(); }
+
+    std::vector<changes::Check> final_gates(UpgradeState now) const {
+        InstanceState judged = state();
+        const auto is_left_out = [&](const std::string& node) {
+            return job_.named && job_.named->is_broken_bystander(node);
+        };
+        std::erase_if(judged.nodes, [&](const NodeState& node) { return is_left_out(node.name); });
+        std::erase_if(now.versions, [&](const auto& entry) { return is_left_out(entry.first); });
+        return gates_of_any_time(judged, now, job_.max_lag);
+    }
 
     // A pod that did not exist when the plan was made may still have the old template.
     Result<void> finish_pods(changes::TaskRun& run) {
@@ -155,6 +171,11 @@ class Roll {
 
     Result<void> look_again() {
         TRY_ASSIGN(job_.seen, observe::roles_of_one(context_));
+        if (job_.named) {
+            InstanceState& seen = job_.seen->state();
+            rules::disregard_stray_replicas(seen);
+            std::erase_if(seen.findings, [&](const Finding& one) { return job_.named->is_unrelated(one); });
+        }
         return read_again(client(), job_.sets);
     }
 
@@ -227,11 +248,14 @@ class Roll {
             if (state().masters.agreed.empty()) return "the master is unknown";
             size_t wanted = 0;
             for (const UpgradedSet& set : job_.sets) wanted += static_cast<size_t>(set.rollout.set.replicas);
-            if (state().nodes.size() < wanted)
+            if (!job_.named && state().nodes.size() < wanted)
                 return fmt::format("only {} of {} pods exist", state().nodes.size(), wanted);
+            for (const auto& [node, uid] : job_.restarted)
+                if (state().node(node) == nullptr) return fmt::format("pod {} does not exist yet", node);
             const std::vector<std::string> left = still_to_come();
             for (const fleet::Node& node : state().nodes) {
                 if (node.name == state().masters.agreed || std::ranges::find(left, node.name) != left.end()) continue;
+                if (job_.named && !job_.named->replaces(node.name)) continue;
                 if (std::string lack = missing_of(state(), job_.sets, {node.name, {}}, job_.max_lag); !lack.empty())
                     return lack;
             }
@@ -270,11 +294,11 @@ class Roll {
     // sentinelCheckSubjectivelyDown), so replacing the next pod at once would cost it the quorum. A link that stays
     // down does not stop the update: it may have been down before.
     Result<void> wait_for_sentinels(changes::TaskRun& run, const std::string& pod) {
-        if (missing_sentinel_link(state(), pod).empty()) return {};
+        if (missing_sentinel_link(job_, pod).empty()) return {};
         Result<void> linked = run.wait_until("the Sentinels have not reconnected", sentinels_reconnect_in, [&] {
             if (interrupt::count() > 0) return std::string();
             if (const Result<void> looked = look_again(); !looked) return looked.error().message;
-            return missing_sentinel_link(state(), pod);
+            return missing_sentinel_link(job_, pod);
         });
         if (linked || linked.error().code != ErrorCode::timeout) return linked;
         context_.messages().note(fmt::format("{}; see: {}", linked.error().cause, Hint("sentinel check")));

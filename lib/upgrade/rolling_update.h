@@ -8,6 +8,7 @@
 #include "model/instance_state.h"
 #include "observe/roles.h"
 #include "session/context.h"
+#include "upgrade/named_restart.h"
 #include "upgrade/record.h"
 #include "upgrade/target.h"
 
@@ -30,6 +31,7 @@ struct RollJob {
     bool is_new = false;
     // A restart: by node the uid of the pod that goes. The StatefulSets stay as they are.
     std::map<std::string, std::string> restarted;
+    std::optional<NamedRestart> named;  // if the user has named the pods
 
     // Filled in by the tasks.
     std::optional<Observation> seen;    // the last look that worked

@@ -9,8 +9,10 @@
 #include "kube/managed_by.h"
 #include "kube/ownership.h"
 #include "kube/resource.h"
+#include "observe/measurements.h"
 #include "observe/observe.h"
 #include "observe/sentinels.h"
+#include "rules/broken_replicas.h"
 #include "session/identity.h"
 #include "session/node_names.h"
 #include "upgrade/baseline.h"
@@ -58,6 +60,9 @@ class ImageChange {
         of_switch.overrides = job_.overrides;
         const auto poll = [&]() -> Result<void> {
             TRY_ASSIGN(state, observe::for_change(context_, failover::access_for(of_switch)));
+            // Without a known master, no login was tried.
+            if (names_pods() && rules::disregard_stray_replicas(state))
+                TRY(observe::try_logins(context_.fleet(), state, Deadline::after(upgrade_review_in)));
             observe::probe_hellos(context_.fleet(), state, Deadline::after(upgrade_review_in));
             change_.examined(state);
             return {};
@@ -94,6 +99,7 @@ class ImageChange {
 
   private:
     bool restarts() const { return options_.way == UpgradeWay::restart; }
+    bool names_pods() const { return restarts() && !(options_.nodes.empty() && context_.globals().nodes.empty()); }
 
     // Adds the command that resumes a stopped restart.
     void name_those_left(std::vector<Error>& errors, const Hint& restart) {
@@ -160,14 +166,24 @@ class ImageChange {
                 job_.sets, [](const UpgradedSet& set) { return set.rollout.find(set.container)->image == set.image; });
             if (!same_template || !is_upgraded(job_.sets, *pod)) job_.nodes.push_back(node.name);
         }
-        // Pods that are not Ready first, then the highest ordinal, the master last.
+        if (names_pods()) job_.named.emplace(state, job_.nodes);
+        sort_work(state);
+        return {};
+    }
+
+    // Broken pods first, then the highest ordinal, the master last. Named broken pods start from the lowest ordinal,
+    // because a StatefulSet recreates no pod above one that is not Ready.
+    void sort_work(const InstanceState& state) {
+        enum Rank : uint8_t { not_ready, not_replicating, working, master };
         const auto rank = [&](const std::string& node) {
-            return node == state.masters.agreed ? 2 : pod_of(state, node)->ready ? 1 : 0;
+            if (node == state.masters.agreed) return master;
+            if (!pod_of(state, node)->ready) return not_ready;
+            return job_.named && job_.named->was_broken(node) ? not_replicating : working;
         };
         std::ranges::stable_sort(job_.nodes, [&](const std::string& a, const std::string& b) {
-            return rank(a) != rank(b) ? rank(a) < rank(b) : natural_less(b, a);
+            if (rank(a) != rank(b)) return rank(a) < rank(b);
+            return job_.named && rank(a) == not_ready ? natural_less(a, b) : natural_less(b, a);
         });
-        return {};
     }
 
     // To restart: those that are named, else all.
@@ -200,11 +216,13 @@ class ImageChange {
         TRY_ASSIGN(const std::vector<kube::Review> reviews,
                    kube::review_access(*context_.client(), accesses(state), Deadline::after(upgrade_review_in)));
         const bool replaces_all = restarts() && job_.nodes.size() == state.nodes.size();
-        head.checks = upgrade_checks({state, job_.sets, gates, record_, reviews, replaces_all});
+        head.checks = upgrade_checks({state, job_.sets, gates, record_, reviews, replaces_all, job_.named});
         if (options_.way == UpgradeWay::forward)
             if (std::optional<Check> backup = rollback_safeguard_.check_tag(state, options_.image))
                 head.checks.push_back(std::move(*backup));
         TRY(failover::apply_overrides(head.checks, own_overrides_, overridable_upgrade_checks()));
+        // The restart shares the check "rollout" with its switch.
+        if (job_.named) TRY(failover::apply_overrides(head.checks, job_.overrides));
         // The master is replaced last, after a switch.
         if (!begun_ && !job_.nodes.empty() && job_.nodes.back() == state.masters.agreed)
             TRY(look_at_switch(state, request, head.checks));
@@ -231,6 +249,11 @@ class ImageChange {
             if (restarts())
                 std::erase_if(examined.findings,
                               [](const Finding& one) { return one.code == "MASTER_NOT_PERSISTENT"; });
+            if (job_.named) {
+                rules::disregard_stray_replicas(examined);
+                std::erase_if(examined.findings,
+                              [&](const Finding& one) { return job_.named->tolerates(examined, one); });
+            }
             return gates_of_any_time(examined, now, job_.max_lag);
         }
         return fail(ErrorCode::conflict, fmt::format("{} no longer exists", state.full_name()));

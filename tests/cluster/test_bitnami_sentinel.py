@@ -86,6 +86,22 @@ class IsMaster(Switching):
             written = writer.stop(f"{self.redis.ip(target)}:6379")
         self.assertEqual((written.lost, written.acked > 1000), (0, True), written)
 
+    def test_a_pod_whose_server_and_sentinel_cannot_start(self):
+        origin = self.master()
+        target, broken = (name for name in NODES if name != origin)
+        kubectl("set", "image", f"pod/{broken}", *self.look, "*=localhost/missing:1")
+
+        def is_down() -> bool:
+            return not any("running" in one["state"] for one in pods(self.redis.namespace)[broken]["status"]["containerStatuses"])
+
+        eventually("its containers have stopped", is_down, 90)
+        self.check_result(self.redis.change("failover", "--promote", target, XDG_STATE_HOME=self.state), 0, "done", True)
+        self.assertEqual(self.redis.leads_to(SERVICE), [target])
+        self.check_result(self.redis.change("restart", broken, XDG_STATE_HOME=self.state), 0, "done", True)
+        self.redis.addresses.clear()
+        self.assertEqual(self.master(), target)
+        self.healthy(target)
+
     def test_the_masters_container_is_killed(self):
         """It comes back in a second with its AOF, and the Sentinels have seen nothing; or they replace it. One master in the end, and the Service leads there."""
         master = self.master()

@@ -150,7 +150,8 @@ class Refused(Chart):
         return redisctl("failover", "-n", self.redis.namespace, "--instance", "my-redis", "--promote", "my-redis-1", "--dry-run").err
 
     def test_while_a_pod_is_being_deleted(self):
-        """It is stopped, so that it cannot end itself for its 6 seconds of grace."""
+        """It is a second master, and is frozen so that it stays for its 6 seconds of grace."""
+        self.redis.ask("my-redis-2", "REPLICAOF", "NO", "ONE")
         os.kill(int(self.redis.process("my-redis-2")), signal.SIGSTOP)
         self.addCleanup(lambda: eventually("there are three again", lambda: sum(map(ready, pods(self.redis.namespace).values())) == 3))
         uid = pods(self.redis.namespace)["my-redis-2"]["metadata"]["uid"]

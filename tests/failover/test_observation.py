@@ -108,8 +108,8 @@ class Observation(Changing):
         for flags in (["--host", instance.master.address], instance.flags()):
             status = self.start("status", *flags, "--timeout", "2s").finish()
             self.assertIn(("NODE_UNREACHABLE", "critical"), [(one["code"], one["severity"]) for one in status.document["findings"]], status)
-            refused = self.change("failover", *flags, "--timeout", "2s", "--yes", code=6, outcome="refused")
-            self.assert_says(refused, "CHECK_FAILED", ".*other-nodes", hint="--override other-nodes")
+            checks = self.plan("failover", *flags, "--timeout", "2s")["checks"]
+            self.assertEqual([check["verdict"] for check in checks if check["name"] == "other-nodes"], ["warn"])
 
     def test_a_dead_sentinel_is_reported_although_it_was_not_named(self):
         instance = self.start_instance(SAVES)

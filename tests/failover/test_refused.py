@@ -94,12 +94,11 @@ class Refused(Changing):
         self.assert_nothing_lost(writer, master)
 
     def test_row_29_another_replica_does_not_answer(self):
-        """Row 29: refused; when that is overridden the switch is made without it: it gets its data through the old master, whose replica it is still."""
+        """Row 29: the master still lists it, so the switch is made without it: it gets its data through the old master, whose replica it is still."""
         master, target, other = nodes = self.system()
         writer = self.writing([master, target])
         other.freeze()
-        self.refused(nodes, "the failover was refused by preflight checks: other-nodes", f"other-nodes.*{other.address}: .*, required: all respond", "--timeout", "1s")
-        change = self.change("failover", "--promote", target.address, "--override", "other-nodes", "--timeout", "1s", "--yes", nodes=nodes)
+        change = self.change("failover", "--promote", target.address, "--timeout", "1s", "--yes", nodes=nodes)
         self.assertEqual((change.result["lostBytes"], change.result["proof"]["nothingLost"]), (0, True), change)
         other.process.send_signal(signal.SIGCONT)
         self.assert_nothing_lost(writer, target)

@@ -146,9 +146,10 @@ class Refused(Ahead):
         self.assertEqual(self.epochs(), epochs)
         self.assert_sentinels_name(nodes[0])
 
-    def test_a_dead_sentinel(self):
+    def test_most_sentinels_are_dead(self):
         nodes = self.system()
-        self.sentinels[2].stop()
+        for sentinel in self.sentinels[1:]:
+            sentinel.stop()
         self.refused(nodes, "sentinel-agreement", "refused|not reached|connect")
 
     def test_a_frozen_sentinel(self):

@@ -1,6 +1,5 @@
 """The old master's machine or pod is not well (protocols.md 7.9, row 56), and two masters behind real Services: who lives is not taken for dead, who is not
 Ready is not chosen, and the Services lead to the one master in the end."""
-import json
 import unittest
 
 from cluster import POD_NAME, SERVICES
@@ -86,9 +85,8 @@ class MachineIsNotReady(Machines):
     def test_a_replica_there_is_not_chosen(self):
         self.cluster.machine_not_ready(SECOND, tunnels=True)
         answer = self.begin("failover", "--dry-run").finish()
-        self.assertEqual(answer.code, 6, answer)
-        self.assertIn("rollout: my-redis: 3 of 3 pods updated, 2 ready", answer.err)
-        plan = json.loads(answer.out.splitlines()[0])
+        self.assertEqual(answer.code, 0, answer)
+        plan = answer.document
         self.assertEqual((plan["to"], [score["node"] for score in plan["candidates"]]), (THIRD, [THIRD, SECOND]), plan["candidates"])
 
     def test_a_replica_there_is_not_chosen_in_an_emergency(self):

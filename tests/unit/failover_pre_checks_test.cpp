@@ -390,7 +390,14 @@ TEST_CASE("The surroundings: who else is at work, and what our user may do") {
                  model::Ability::denied;
          },
          "block: not allowed for default: config|set", "redis-0"},
-        {"other-nodes", [](auto& w) { w.silence("redis-2"); }, "block: redis-2: no connection in time"},
+        {"other-nodes", [](auto& w) { w.node("redis-2").view = fail(ErrorCode::timeout, "hangs"); },
+         "warn: redis-2: hangs"},
+        {"other-nodes",
+         [](auto& w) {
+             w.silence("redis-2");
+             w.view("redis-0").replicas.resize(1);
+         },
+         "block: redis-2: no connection in time"},
         {"other-redisctl", [](auto& w) { w.node("redis-2").connections->operations = {"redisctl:0123456789ab"}; },
          "block: redisctl:0123456789ab"},
         {"other-redisctl", [](auto& w) { w.node("redis-2").connections = fail(denied("CLIENT LIST")); },
@@ -413,6 +420,7 @@ TEST_CASE("Kubernetes: pods, roll-outs, machines, rights") {
          "redis-1"},
         {"pod", [](auto& w) { w.state.pods.clear(); }, "unknown: unknown: it has no pod", "redis-0"},
         {"terminating", [](auto& w) { w.state.kubernetes->terminating = {"redis-3"}; }, "block: redis-3"},
+        {"rollout", [](auto& w) { w.state.kubernetes->workloads->front().ready_replicas = 2; }, "ok: none"},
         {"rollout", [](auto& w) { w.state.kubernetes->workloads->front().generation = 2; },
          "block: redis: its controller has not observed the latest change yet"},
         {"rollout",
@@ -534,7 +542,7 @@ TEST_CASE("What cannot be overridden is not, and says what can") {
               "backlog-size, "
               "other-nodes, drift, k8s-node, sentinels-silent, sentinel-rights, data, replication-errors, features, "
               "users, services, maxmemory, offset-gap, sentinel-agreement, sentinel-quorum, probes, maxclients, "
-              "target-read-only");
+              "rollout, target-read-only, terminating");
         return checks.error();
     };
     CHECK(refused("target-link").message == "check target-link cannot be overridden");

@@ -1,6 +1,7 @@
 #include "changes/runner/new_findings.h"
 
 #include "base/interrupt.h"
+#include "changes/runner/broken_nodes.h"
 #include "observe/roles.h"
 
 #include <fmt/core.h>
@@ -92,6 +93,10 @@ Result<std::vector<Finding>> await_new_findings(Context& context, const Instance
         TRY_ASSIGN(const InstanceState after, observe_again(context, before));
         std::vector<Finding> found = new_critical_findings(before, after, expected);
         std::erase_if(found, [&](const Finding& finding) { return is_intended(plan, finding); });
+        std::erase_if(found, [&](const Finding& finding) {
+            const NodeState* node = before.node(finding.node);
+            return node != nullptr && tolerates_faults_of(plan, *node);
+        });
         if (found.empty() || end.passed()) return found;
         context.messages().progress("waiting for a finding to clear: " + found.front().message);
         if (!context.loop().pause(Deadline::after(poll_interval))) return found;

@@ -4,6 +4,7 @@
 #include "changes/executor/conditions.h"
 #include "changes/executor/divergent_writes.h"
 #include "changes/executor/promotion_safeguard.h"
+#include "changes/runner/broken_nodes.h"
 #include "redis/keyspace.h"
 
 #include <fmt/format.h>
@@ -24,6 +25,8 @@ using StateChanges = std::vector<std::string>;
 
 // Empty if nothing has changed that the plan may depend on.
 std::string describe_node_change(const Plan& plan, const NodeState& node, const Result<redis::NodeView>& now) {
+    const bool is_master_now = now && now->role == redis::Role::master;
+    if (!is_master_now && tolerates_faults_of(plan, node)) return {};
     if (!node.view) return now ? "responds again" : "";
     if (!now) return fmt::format("no longer responds ({})", now.error().message);
     const redis::NodeView& before = *node.view;

@@ -15,6 +15,7 @@ inline constexpr const char* pod = "pod";
 inline constexpr const char* probes = "probes";
 inline constexpr const char* replication_errors = "replication-errors";
 inline constexpr const char* reverse_login = "reverse-login";
+inline constexpr const char* rollout = "rollout";
 inline constexpr const char* sentinel_calm = "sentinel-calm";
 inline constexpr const char* sentinel_candidate = "sentinel-candidate";
 inline constexpr const char* sentinel_peers = "sentinel-peers";

@@ -47,7 +47,7 @@ const std::vector<CheckRow>& check_table() {
         {"other-redisctl", {transient, needs_clients}},
         {"reverse-login", {needs_settings}, {"MASTER_CANNOT_LOG_IN", "LINK_MISCONFIGURED"}},
         {"rollback-login", {needs_settings}, {"REPLICA_CANNOT_LOG_IN", "LINK_MISCONFIGURED"}},
-        {"rollout", {transient}, {"PODS_MISSING", "UPGRADE_UNFINISHED"}},
+        {"rollout", {overridable, transient}, {"PODS_MISSING", "UPGRADE_UNFINISHED"}},
         {"sentinel-calm", {transient}, {"SENTINEL_"}},
         {"sentinel-candidate", {transient}, {"SENTINEL_"}},
         {"sentinels", {needs_clients}, {"SENTINEL_", "NODE_"}},
@@ -55,7 +55,7 @@ const std::vector<CheckRow>& check_table() {
         {"switch", {}, {"REPLICA_", "NODE_", "CANDIDATE_DIFFERS", "MIXED_VERSIONS", "SENTINEL_CANNOT_FAIL_OVER"}},
         {"target-online", {transient}, {"REPLICA_"}},
         {"target-read-only", {overridable}, {"WRITABLE_REPLICA"}},
-        {"terminating", {transient}, {"PODS_MISSING"}},
+        {"terminating", {overridable, transient}, {"PODS_MISSING"}},
         {"tls-replication", {needs_settings}, {"LINK_MISCONFIGURED"}},
     };
     return rows;

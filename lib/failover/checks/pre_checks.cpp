@@ -69,7 +69,7 @@ Result<void> apply_overrides(std::vector<Check>& checks, const std::vector<std::
 }
 
 Result<std::vector<Check>> pre_checks(const InstanceState& state, const SwitchOptions& options,
-                                      const std::string& target) {
+                                      const std::string& target, Needs needs) {
     const NodeState nobody = absent_node();
     const NodeState *master = state.node(state.masters.current), *replica = state.node(target);
     const Pair pair{state,
@@ -77,7 +77,8 @@ Result<std::vector<Check>> pre_checks(const InstanceState& state, const SwitchOp
                     target,
                     master != nullptr ? *master : nobody,
                     replica != nullptr ? *replica : nobody,
-                    choose_engine(state, options, target).engine};
+                    choose_engine(state, options, target).engine,
+                    needs};
     std::vector<Check> checks;
     check_master(pair, checks);
     check_target(pair, checks);

@@ -8,17 +8,21 @@
 #include "failover/switch_options.h"
 #include "model/instance_state.h"
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
 
 namespace redisctl::failover {
 
+// The nodes that must work for a change. A migration and a drill involve all of them.
+enum class Needs : uint8_t { master_and_target, all_nodes };
+
 // All of them, also those that are good: first the master's, then the target's, the pair's, the surroundings'.
 // wish.overrides turns what is overridable into a warning. Errors: usage when it names no check, or one that cannot be
 // overridden.
 Result<std::vector<Check>> pre_checks(const InstanceState& state, const SwitchOptions& options,
-                                      const std::string& target);
+                                      const std::string& target, Needs needs = Needs::master_and_target);
 
 // Applies overrides to checks; same errors. names: those that may be overridden.
 Result<void> apply_overrides(std::vector<Check>& checks, const std::vector<std::string>& overrides,

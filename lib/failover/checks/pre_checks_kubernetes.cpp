@@ -52,7 +52,7 @@ void check_budgets(const InstanceState& state, Checks& out) {
 void check_k8s_node(const InstanceState& state, const std::string& target, Checks& out) {
     const auto i = state.index_of(target);
     const std::string name = i ? state.nodes[*i].k8s_node : std::string();
-    Verdicts machine(out, "k8s-node", target, "Ready, schedulable, no NoExecute taint",
+    Verdicts machine(out, "k8s-node", target, "Ready, schedulable, no untolerated NoExecute taint",
                      name.empty() ? Hint("events", target) : Hint::kubectl("describe node", name));
     const auto found = state.kubernetes->k8s_nodes.find(name);
     if (found == state.kubernetes->k8s_nodes.end())
@@ -62,6 +62,7 @@ void check_k8s_node(const InstanceState& state, const std::string& target, Check
     std::vector<std::string> bad;
     if (node.ready != "True") bad.push_back("not Ready");
     if (node.unschedulable) bad.push_back("cordoned");
+    // The observation has dropped those that the pod tolerates.
     for (const kube::Taint& taint : node.taints)
         if (taint.effect == "NoExecute") bad.push_back(fmt::format("taint {}:NoExecute", taint.key));
     machine.good_if(bad.empty(), fmt::format("{}: {}", name, join_or(bad, "Ready")));
@@ -81,9 +82,13 @@ void check_drift(const Pair& pair, Checks& out) {
                    Hint("return-home"));
     // An annotation can be older than the truth.
     if (away.empty() || is_home(pair.master_name()))
-        drift.good_if(true, "the master is on the chart's initial master pod");
-    else
-        drift.good_if(is_home(pair.target_name), fmt::format("{}", fmt::join(away, "; ")));
+        return drift.good_if(true, "the master is on the chart's initial master pod");
+    const std::string value = join_or(away, "", "; ");
+    const kube::Pod* pod = kube::pod_named(pair.state.pods, home);
+    const NodeState* node = pair.state.node(home);
+    const bool can_return = pod != nullptr && pod->ready && node != nullptr && why_cannot_follow(*node).empty();
+    if (!can_return) return drift.hint("when the initial master pod works again: " + Hint("return-home")).warn(value);
+    drift.good_if(is_home(pair.target_name), value);
 }
 
 // A named targetPort leads nowhere on a pod that calls its port otherwise, although the endpoint is ready.
@@ -142,30 +147,6 @@ void check_credentials(const InstanceState& state, Checks& out) {
                  left ? fmt::format("valid for {}s", *left) : "no expiry reported");
 }
 
-void check_rollout(const InstanceState& state, Checks& out) {
-    Verdicts rollout(
-        out, "rollout", {}, "none running",
-        "wait until the rollout finishes: " + Hint::kubectl("rollout status", "statefulset", "-n", state.ns));
-    const auto& workloads = state.kubernetes->workloads;
-    if (!workloads) return rollout.unknown(workloads.error());
-    std::vector<std::string> moving;
-    for (const kube::StatefulSet& set : *workloads) {
-        if (set.settled()) continue;
-        moving.push_back(set.observed_generation < set.generation
-                             ? fmt::format("{}: its controller has not observed the latest change yet", set.meta.name)
-                             : fmt::format("{}: {} of {} pods updated, {} ready", set.meta.name, set.updated_replicas,
-                                           set.replicas, set.ready_replicas));
-    }
-    rollout.block_if_any(moving, "none");
-}
-
-void check_terminating(const InstanceState& state, Checks& out) {
-    const auto& pods = state.kubernetes->terminating;
-    Verdicts(out, "terminating", {}, "no pod is being deleted",
-             "wait until the pods are gone: " + Hint::kubectl("get pods", "-n", state.ns))
-        .block_if_any(pods, "none", ", ");
-}
-
 void check_lock(const InstanceState& state, Checks& out) {
     Verdicts lock(out, "lock", {}, "free",
                   "another operation is running, or its process was killed less than 30 s ago: " + Hint("history"));
@@ -177,8 +158,8 @@ void check_lock(const InstanceState& state, Checks& out) {
 void check_kubernetes(const Pair& pair, Checks& out) {
     if (pair.state.index_of(pair.master_name())) check_pod(pair.state, pair.master_name(), out);
     check_pod(pair.state, pair.target_name, out);
-    check_terminating(pair.state, out);
-    check_rollout(pair.state, out);
+    check_terminating(pair.state, out, pair.needs);
+    check_rollout(pair.state, out, pair.needs);
     check_k8s_node(pair.state, pair.target_name, out);
     check_budgets(pair.state, out);
     check_services(pair, out);

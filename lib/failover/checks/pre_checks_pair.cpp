@@ -2,6 +2,7 @@
 #include "failover/checks/pre_checks_parts.h"
 #include "failover/switch_steps.h"
 #include "model/replication.h"
+#include "rules/broken_replicas.h"
 #include "rules/comparison.h"
 #include "rules/fixes.h"
 
@@ -173,7 +174,13 @@ void check_capacity(const Pair& pair, Checks& out) {
     const auto wanted = pair.target.number("min-replicas-to-write");
     if (!wanted) return replicas.unknown(why_no_setting(pair.target, "min-replicas-to-write"));
     if (!pair.master.view) return replicas.unknown(pair.master.view.error());
-    const auto attached = std::ranges::count(pair.master.view->replicas, "online", &redis::AttachedReplica::state);
+    const auto stays_behind = [&](const NodeState& node) {
+        if (node.name == pair.target_name || why_cannot_follow(node).empty()) return false;
+        const redis::AttachedReplica* entry = line_of(pair.state, node.name);
+        return entry != nullptr && entry->state == "online" && rules::is_attached_to_master(pair.state, node);
+    };
+    const auto online = std::ranges::count(pair.master.view->replicas, "online", &redis::AttachedReplica::state);
+    const auto attached = online - std::ranges::count_if(pair.state.nodes, stays_behind);
     replicas.good_if(*wanted <= attached, fmt::format("{} required, {} remaining", *wanted, attached));
 }
 

@@ -3,6 +3,7 @@
 
 #include "changes/plan/check.h"
 #include "changes/plan/plan.h"
+#include "failover/checks/pre_checks.h"
 #include "failover/switch_options.h"
 #include "model/instance_state.h"
 
@@ -24,11 +25,17 @@ struct Pair {
     const NodeState& master;
     const NodeState& target;
     std::string engine = {};  // of a planned switch, from choose_engine(); options.engine is the user's request
+    Needs needs = Needs::master_and_target;
 
     const std::string& master_name() const { return state.masters.current; }
 };
 
 NodeState absent_node();
+
+// Why a planned switch cannot count on this replica to follow the new master: "is loading its data"; empty if it can.
+std::string why_cannot_follow(const NodeState& replica);
+// A broken replica may refuse CLIENT LIST. Sentinels and other operations also connect to the master, so its list does.
+bool is_covered_by_master(const InstanceState& state, const NodeState& replica);
 
 using Checks = std::vector<Check>;
 
@@ -77,6 +84,7 @@ void check_target(const Pair& pair, Checks& out);
 void check_pair(const Pair& pair, Checks& out);
 void check_differences(const Pair& pair, Checks& out);
 void check_surroundings(const Pair& pair, Checks& out);
+void check_other_nodes(const Pair& pair, Checks& out);
 void check_kubernetes(const Pair& pair, Checks& out);
 
 // Single ones that an emergency needs too.
@@ -105,7 +113,7 @@ void check_loading(const std::string& check, const std::string& name, const Node
 void check_sync(const std::string& name, const NodeState& node, Checks& out);
 void check_priority(const std::string& name, const NodeState& node, Checks& out);
 void check_lock(const InstanceState& state, Checks& out);
-void check_rollout(const InstanceState& state, Checks& out);
-void check_terminating(const InstanceState& state, Checks& out);
+void check_rollout(const InstanceState& state, Checks& out, Needs needs);
+void check_terminating(const InstanceState& state, Checks& out, Needs needs);
 
 }  // namespace redisctl::failover

@@ -4,6 +4,7 @@
 #include "failover/engine_choice.h"
 #include "model/addresses.h"
 #include "model/replication.h"
+#include "rules/broken_replicas.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -35,6 +36,7 @@ Watchers watchers_of(const InstanceState& state) {
         const std::string& name = node.name;
         if (!node.view) continue;
         if (!node.connections) {
+            if (is_covered_by_master(state, node)) continue;
             watchers.unread = fmt::format("{}: {}", name, shown(node.connections.error()));
             continue;
         }
@@ -50,17 +52,21 @@ std::string named(const model::SentinelDetails& word) {
     return fmt::format("{}:{}", word.master.host, word.master.port.value_or(0));
 }
 
-// One Sentinel is asked to promote, and the others must accept the result.
-void check_agreement(const InstanceState& state, Checks& out) {
+// One Sentinel is asked to promote, and the others must accept the result. A stopped one, as in a broken replica's pod,
+// learns it from the others when it starts. One that only times out may be running a failover of its own.
+void check_agreement(const Pair& pair, Checks& out) {
+    const InstanceState& state = pair.state;
     Verdicts agreement(out, "sentinel-agreement", {}, "all respond, and report the same master and epoch",
                        "see what each Sentinel reports: " + Hint("status"));
     std::set<std::string> names, words, epochs;
     std::vector<std::string> troubles;
+    size_t stopped = 0;
     const model::AddressBook book(state);
     const std::optional<size_t> master = state.index_of(state.masters.current);
     for (const SentinelState& sentinel : state.sentinels) {
         if (!sentinel.details) {
             troubles.push_back(fmt::format("{}: {}", sentinel.name, shown(sentinel.details.error())));
+            if (rules::is_stopped(state, sentinel, sentinel.details.error())) stopped++;
             continue;
         }
         const redis::SentinelMaster& said = sentinel.details->master;
@@ -74,6 +80,9 @@ void check_agreement(const InstanceState& state, Checks& out) {
         troubles.push_back(fmt::format("the Sentinels use different master names: {}", fmt::join(names, " and ")));
     if (epochs.size() > 1)
         troubles.push_back(fmt::format("the Sentinels have different epochs: {}", fmt::join(epochs, ", ")));
+    const bool lacks_only_minority = stopped > 0 && stopped == troubles.size() && 2 * stopped < state.sentinels.size();
+    if (lacks_only_minority && pair.needs == Needs::master_and_target)
+        return agreement.warn(join_or(troubles, "", "; "));
     agreement.block_if_any(troubles, fmt::format("{} report {}", state.sentinels.size(), fmt::join(words, ", ")));
 }
 
@@ -174,6 +183,7 @@ void check_promotable(const Pair& pair, Checks& out) {
             return target && book.find(one.host, one.port.value_or(0), sentinel) == target;
         });
         if (known == replicas.end()) {
+            if (rules::may_be_hidden_from_list(*sentinel.details, pair.target)) continue;
             troubles.push_back(fmt::format("{} has not discovered this replica", sentinel.name));
             continue;
         }
@@ -273,7 +283,7 @@ void check_sentinels(const Pair& pair, Checks& out) {
              "omit --engine: the Sentinels would revert a failover that they did not perform, and may promote another "
              "replica")
         .good_if(engine.empty() || engine.starts_with("sentinel"), engine.empty() ? pair.engine : engine);
-    check_agreement(pair.state, out);
+    check_agreement(pair, out);
     check_quorum(pair.state, out);
     check_calm(pair.state, out);
     check_ghosts(pair.state, out);

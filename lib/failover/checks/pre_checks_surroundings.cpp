@@ -21,20 +21,6 @@ void check_system(const InstanceState& state, Checks& out) {
         .warn_unless(state.traits().home != model::Home::master_component, state.system);
 }
 
-void check_other_nodes(const Pair& pair, Checks& out) {
-    Verdicts others(out, "other-nodes", {}, "all respond",
-                    "an unresponsive node could be a second master: fix or remove it first");
-    std::vector<std::string> silent;
-    bool remembered = true;  // applies to all silent nodes, which may have been removed long ago
-    for (const NodeState& node : pair.state.nodes) {
-        if (node.name == pair.master_name() || node.name == pair.target_name || node.view) continue;
-        silent.push_back(fmt::format("{}: {}", node.name, node.view.error().message));
-        remembered = remembered && node.remembered;
-    }
-    const std::string value = join_or(silent, "all respond", "; ");
-    remembered ? others.warn_unless(silent.empty(), value) : others.good_if(silent.empty(), value);
-}
-
 // The commands depend on the engine. Both nodes also need those that finish a switch which fails midway.
 std::vector<std::string_view> commands_for(const Pair& pair, bool master, Mode mode) {
     if (mode == Mode::emergency) return {"replicaof"};
@@ -98,13 +84,14 @@ void check_commands_of(const std::string& name, const NodeState& node, const std
 }  // namespace
 
 void check_commands(const Pair& pair, Checks& out, Mode mode) {
+    const bool skips_broken_replicas = mode == Mode::planned && pair.needs == Needs::master_and_target;
     for (const NodeState& node : pair.state.nodes) {
         const std::string& name = node.name;
         if (name == pair.target_name)
             check_commands_of(name, node, commands_for(pair, false, mode), out);
         else if (name == pair.master_name() && mode == Mode::planned)
             check_commands_of(name, node, commands_for(pair, true, mode), out);
-        else if (node.view)
+        else if (node.view && (!skips_broken_replicas || why_cannot_follow(node).empty()))
             check_commands_of(name, node, {"replicaof"}, out);
     }
 }
@@ -143,6 +130,7 @@ void check_other_operations(const InstanceState& state, Checks& out) {
     for (const NodeState& node : state.nodes) {
         if (!node.view) continue;
         if (!node.connections) {
+            if (is_covered_by_master(state, node)) continue;
             unread = fmt::format("{}: {}", node.name, shown(node.connections.error()));
             if (node.connections.error().reason == reasons::noperm)
                 repair = fmt::format("ask an administrator to run: ACL SETUSER {} +client|list", node.own_user);

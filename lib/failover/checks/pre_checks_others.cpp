@@ -1,0 +1,118 @@
+// Checks about the nodes and pods that are neither the master nor the target. A switch does not need them, so they
+// refuse it only if one could be a second master, or if Kubernetes may be about to delete the master or the target.
+#include "failover/checks/check_names.h"
+#include "failover/checks/pre_checks_parts.h"
+#include "fleet/grouping.h"
+#include "kube/rollout.h"
+#include "rules/broken_replicas.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+namespace redisctl::failover {
+
+namespace {
+
+bool may_be_second_master(const InstanceState& state, const NodeState& silent) {
+    return !rules::is_stopped(state, silent, silent.view.error()) && !rules::is_attached_to_master(state, silent);
+}
+
+// A pod that is merely starting holds a rollout back only for seconds.
+bool fails_to_start(const kube::Pod& pod) {
+    const auto is_failing = [](const kube::ContainerStatus& container) {
+        const bool crashes = container.restarts > 0 && !container.ready;
+        return crashes || container.waiting_reason.ends_with("Error") || kube::cannot_pull_image(container);
+    };
+    return !pod.start.unscheduled.empty() || std::ranges::any_of(pod.statuses, is_failing) ||
+           std::ranges::any_of(pod.start.init, &kube::PodStart::Init::failed);
+}
+
+// The controller replaces the next pod only when the previous one is Ready.
+bool is_replacing_pods(const InstanceState& state, const kube::StatefulSet& set) {
+    const auto stalls_rollout = [&](const kube::Pod* pod) {
+        return fleet::workload(*pod) == set.meta.name && fails_to_start(*pod);
+    };
+    return kube::has_pending_rollout(set) && std::ranges::none_of(state.pods, stalls_rollout);
+}
+
+std::string describe_rollout(const kube::StatefulSet& set) {
+    if (set.observed_generation < set.generation)
+        return fmt::format("{}: its controller has not observed the latest change yet", set.meta.name);
+    return fmt::format("{}: {} of {} pods updated, {} ready", set.meta.name, set.updated_replicas, set.replicas,
+                       set.ready_replicas);
+}
+
+// Terminating pods are not queried.
+bool may_terminate_as_master(const InstanceState& state, const std::string& pod) {
+    const auto node = std::ranges::find(state.leaving, pod, &fleet::Node::pod);
+    if (node == state.leaving.end()) return true;
+    return !node->not_running && !rules::is_attached_to_master(state, *node);
+}
+
+}  // namespace
+
+std::string why_cannot_follow(const NodeState& replica) {
+    std::string why = rules::why_not_replicating(replica);
+    const model::Ability can = ability(replica, "replicaof");
+    const bool is_refused = can == model::Ability::missing || can == model::Ability::denied;
+    if (why.empty() && is_refused) why = "does not allow REPLICAOF";
+    return why;
+}
+
+bool is_covered_by_master(const InstanceState& state, const NodeState& replica) {
+    const NodeState* master = state.only_master();
+    return master != nullptr && master->connections && !rules::why_not_replicating(replica).empty();
+}
+
+void check_other_nodes(const Pair& pair, Checks& out) {
+    const Verdicts others(out, "other-nodes", {}, "all respond", Hint("status"));
+    std::vector<std::string> silent;
+    bool blocks = false;
+    for (const NodeState& node : pair.state.nodes) {
+        if (node.name == pair.master_name() || node.name == pair.target_name || node.view) continue;
+        silent.push_back(fmt::format("{}: {}", node.name, node.view.error().message));
+        // A node that is only remembered may have been removed long ago.
+        if (node.remembered) continue;
+        if (pair.needs == Needs::all_nodes || may_be_second_master(pair.state, node)) blocks = true;
+    }
+    const std::string value = join_or(silent, "all respond", "; ");
+    if (!blocks) return others.warn_unless(silent.empty(), value);
+    others.hint("an unresponsive node could be a second master: stop it, or make sure that no client writes to it")
+        .block(value);
+}
+
+void check_rollout(const InstanceState& state, Checks& out, Needs needs) {
+    const Verdicts rollout(
+        out, check_names::rollout, {}, "none running",
+        "wait until the rollout finishes: " + Hint::kubectl("rollout status", "statefulset", "-n", state.ns));
+    out.back().overridable = needs == Needs::master_and_target;
+    const auto& workloads = state.kubernetes->workloads;
+    if (!workloads) return rollout.unknown(workloads.error());
+    std::vector<std::string> running;
+    std::vector<std::string> stalled;
+    for (const kube::StatefulSet& set : *workloads) {
+        const bool blocks = needs == Needs::all_nodes ? !set.settled() : is_replacing_pods(state, set);
+        if (blocks)
+            running.push_back(describe_rollout(set));
+        else if (kube::has_pending_rollout(set))
+            stalled.push_back(describe_rollout(set));
+    }
+    if (!running.empty() || stalled.empty()) return rollout.block_if_any(running, "none");
+    rollout.hint("a pod that cannot start holds the rollout back: " + Hint("pods")).warn(join_or(stalled, "", "; "));
+}
+
+void check_terminating(const InstanceState& state, Checks& out, Needs needs) {
+    const Verdicts terminating(out, "terminating", {}, "no pod is being deleted",
+                               "wait until the pods are gone: " + Hint::kubectl("get pods", "-n", state.ns));
+    out.back().overridable = needs == Needs::master_and_target;
+    const std::vector<std::string>& pods = state.kubernetes->terminating;
+    const auto blocks = [&](const std::string& pod) {
+        return needs == Needs::all_nodes || may_terminate_as_master(state, pod);
+    };
+    const std::string value = join_or(pods, "none");
+    if (std::ranges::any_of(pods, blocks)) return terminating.block(value);
+    terminating.warn_unless(pods.empty(), value);
+}
+
+}  // namespace redisctl::failover
