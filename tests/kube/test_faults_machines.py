@@ -126,7 +126,9 @@ class PodIsLeaving(Machines):
     def test_a_terminating_replica_is_no_target(self):
         self.write()
         self.terminate(SECOND)
-        self.refused(self.failover("--promote", THIRD), "terminating", SECOND)
+        change = self.finished(self.failover())
+        self.assertEqual(change.result["to"], THIRD, change)
+        self.assert_nothing_lost(self.writer, self.server(THIRD))
 
 
 class TwoMasters(Machines):
