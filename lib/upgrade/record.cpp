@@ -56,7 +56,7 @@ Result<std::string> save_record(const Environment& environment, const UpgradeRec
     Json sets = Json::object();
     for (const kube::PreviousSet& set : record.sets) sets[set.set] = kube::to_json(set);
     Json json{{"apiVersion", "redisctl/v1"}, {"kind", "UpgradeCheck"}, {"context", record.context}};
-    json["items"] = {std::move(item)};
+    json["items"] = Json::array({std::move(item)});
     json["errors"] = Json::array();
     json["findings"] = Json::array();
     json["upgrade"] = {{"operation", record.operation}, {"statefulSets", std::move(sets)}};
