@@ -136,14 +136,16 @@ class Refused(Chart):
             self.patch("statefulset", "my-redis", {"spec": {"updateStrategy": strategy, "template": {"metadata": {"annotations": {"changed": note}}}}})
 
         self.addCleanup(lambda: eventually("there are three again", lambda: sum(map(ready, pods(self.redis.namespace).values())) == 3))
+        self.addCleanup(self.patch, "statefulset", "my-redis", {"spec": {"minReadySeconds": 0}})
         self.addCleanup(rollout, 0, None)
         rollout(3, "yes")  # none of the pods is to be replaced before somebody decides so
         eventually("the rollout is seen", lambda: get("statefulset", "my-redis", "-n", self.redis.namespace)["status"].get("updateRevision") !=
                    get("statefulset", "my-redis", "-n", self.redis.namespace)["status"].get("currentRevision"))
         self.assertNotIn("rollout", self.refusing())
-        os.kill(int(self.redis.process("my-redis-2")), signal.SIGSTOP)  # it takes its 6 seconds of grace
-        rollout(2, "yes")
-        eventually("it refuses", lambda: "rollout" in self.refusing(), 5, 0.2)
+        # No pod counts as available for an hour, so the rollout waits before it reaches the target.
+        self.patch("statefulset", "my-redis", {"spec": {"minReadySeconds": 3600}})
+        rollout(1, "yes")
+        self.refused("rollout")
 
     def refusing(self) -> str:
         """What stands in the way now."""
