@@ -9,6 +9,7 @@
 #include "commands/flags.h"
 #include "redis/sensitive.h"
 
+#include <CLI/CLI.hpp>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -106,12 +107,36 @@ Result<void> check_redis_cli_flags(const std::vector<Word>& words, const KnownFl
     return {};
 }
 
-// Durations, sizes and numbers are left to read_values().
-void store_flag(const Word& word, const Option::Target& target) {
-    if (const auto* flag = std::get_if<bool*>(&target)) **flag = true;
-    if (!word.value) return;
-    if (const auto* text = std::get_if<std::string*>(&target)) **text = *word.value;
-    if (const auto* list = std::get_if<std::vector<std::string>*>(&target)) (*list)->push_back(*word.value);
+// CLI11 reads "{}", "%%" and "[1,2]" as lists or separators, depending on its version. Behind this prefix, every value
+// arrives as it was typed.
+constexpr char literal_prefix = ':';
+
+void declare(CLI::App& app, const Option& option) {
+    if (auto* flag = std::get_if<bool*>(&option.target)) {
+        app.add_flag(option.names, **flag)->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
+    } else if (auto* text = std::get_if<std::string*>(&option.target)) {
+        app.add_option(option.names,
+                       [target = *text](const CLI::results_t& values) {
+                           *target = values.back().substr(1);
+                           return true;
+                       })
+            ->multi_option_policy(CLI::MultiOptionPolicy::TakeLast)
+            ->allow_extra_args(false);
+    } else if (auto* list = std::get_if<std::vector<std::string>*>(&option.target)) {
+        app.add_option(option.names,
+                       [target = *list](const CLI::results_t& values) {
+                           target->clear();
+                           for (const std::string& value : values) target->push_back(value.substr(1));
+                           return true;
+                       })
+            ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
+            ->allow_extra_args(false);
+    } else {
+        // read_values() fills the target later.
+        app.add_option(option.names, [](const CLI::results_t&) { return true; })
+            ->multi_option_policy(CLI::MultiOptionPolicy::TakeLast)
+            ->allow_extra_args(false);
+    }
 }
 
 Result<void> check_choices(const Option& option) {
@@ -169,11 +194,21 @@ Result<void> place_arguments(std::vector<std::string> arguments, const Spec& spe
 // The flags' values go to their targets.
 Result<void> fill_flags(const std::vector<Word>& words, const std::vector<Option>& options, const KnownFlags& known,
                         const Command& command) {
+    std::vector<std::string> args;
     for (const Word& word : words) {
         if (word.kind != Word::Kind::flag) continue;
-        const Option* option = option_named(options, word.name);
-        if (option == nullptr) return unknown_flag(word.name, known, &command);
-        store_flag(word, option->target);
+        if (!known.has(word.name)) return unknown_flag(word.name, known, &command);
+        args.push_back(word.name);
+        if (word.value) args.push_back(literal_prefix + *word.value);
+    }
+    std::reverse(args.begin(), args.end());  // CLI11 takes them from the back
+    try {
+        CLI::App app;
+        app.set_help_flag();
+        for (const Option& option : options) declare(app, option);
+        app.parse(std::move(args));
+    } catch (const CLI::ParseError& error) {
+        return misuse(error.what(), help_hint(&command));
     }
     for (const Option& option : options) TRY(check_choices(option));
     return {};

@@ -1,4 +1,4 @@
-// argv → which command, with which values.
+// argv → which command, with which values. CLI11 is used in parser.cpp only.
 #pragma once
 
 #include "base/environment.h"

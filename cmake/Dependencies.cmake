@@ -1,5 +1,6 @@
 # Every library comes from the distribution; Debian 12's versions are the floor.
 find_package(PkgConfig REQUIRED)
+find_package(CLI11 2.1 REQUIRED)
 find_package(fmt 9.1 REQUIRED)
 find_package(nlohmann_json 3.11 REQUIRED)
 find_package(CURL 7.88 REQUIRED)
@@ -25,6 +26,6 @@ endif()
 get_target_property(wslay_file wslay IMPORTED_LOCATION_NONE)
 string(REGEX MATCH "[0-9]+\\.[0-9]+\\.[0-9]+$" wslay_VERSION "${wslay_file}")
 
-message(STATUS "redisctl ${PROJECT_VERSION} with fmt ${fmt_VERSION}, nlohmann-json ${nlohmann_json_VERSION}, "
+message(STATUS "redisctl ${PROJECT_VERSION} with CLI11 ${CLI11_VERSION}, fmt ${fmt_VERSION}, nlohmann-json ${nlohmann_json_VERSION}, "
                "libcurl ${CURL_VERSION_STRING}, OpenSSL ${OPENSSL_VERSION}, yaml-cpp ${yaml-cpp_VERSION}, wslay ${wslay_VERSION}, hiredis ${hiredis_VERSION}, libsodium ${libsodium_VERSION}, "
                "zstd ${libzstd_VERSION}, zlib ${zlib_VERSION}, pugixml ${pugixml_VERSION}")

@@ -1,7 +1,7 @@
 # The library `redisctl_code`: all sources but main.cpp. tests/check_includes.py enforces which folder may include which.
 add_library(redisctl_code STATIC)
 add_library(redisctl_libraries INTERFACE)
-target_link_libraries(redisctl_libraries INTERFACE fmt::fmt nlohmann_json::nlohmann_json CURL::libcurl OpenSSL::SSL OpenSSL::Crypto wslay
+target_link_libraries(redisctl_libraries INTERFACE fmt::fmt nlohmann_json::nlohmann_json CLI11::CLI11 CURL::libcurl OpenSSL::SSL OpenSSL::Crypto wslay
                       PkgConfig::hiredis PkgConfig::libsodium PkgConfig::libzstd PkgConfig::zlib PkgConfig::pugixml ${YAML_CPP_TARGET})
 target_link_libraries(redisctl_code PUBLIC redisctl_libraries)
 
