@@ -52,8 +52,9 @@ Result<void> check_instance_label(const std::string& argument, const std::vector
 
     const bool has_destination = has_flag(words, "--dir") || has_flag(words, "--stdout");
     const bool may_be_directory = option_named(spec.options, "--dir") != nullptr && !has_destination;
-    const bool is_path_or_variable = argument.find_first_of("/=") != std::string::npos;
-    if (command.group != Group::change && !may_be_directory && !is_path_or_variable) return {};
+    const bool is_path_or_variable = argument.find_first_of("/=") != std::string::npos || argument.starts_with('.');
+    const bool may_be_node = is_address && command.group == Group::change;
+    if (!may_be_node && !is_path_or_variable) return {};
 
     // A URL or a variable may contain a password.
     const std::string shown = argument.find_first_of("@=") == std::string::npos ? printable(argument) : "…";

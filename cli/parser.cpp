@@ -225,13 +225,9 @@ Result<void> replace_instance_argument(std::vector<Word>& words, size_t at, Invo
     if (name.empty()) return empty_argument("INSTANCE");
     const bool is_system = invocation.named.find(name) != nullptr;
     const bool is_address = !is_system && (name.find(':') != std::string::npos || name.starts_with('/'));
-    const bool has_sentinel = has_flag(words, "--sentinel");
-    if (!is_system && (has_sentinel || has_flag(words, "--host"))) {
-        // The Sentinels can verify the name in "failover mymaster --sentinel s1".
-        if (command.group == Group::change && has_sentinel && !is_address && !has_flag(words, "--master-name"))
-            words.push_back({Word::Kind::flag, "--master-name", name});
-        TRY(check_instance_label(name, words, command, invocation.spec));
-    }
+    const bool is_label = !is_system && (has_flag(words, "--sentinel") || has_flag(words, "--host"));
+    if (is_label) TRY(check_instance_label(name, words, command, invocation.spec));
+    if (is_label && !is_address) invocation.label_argument = name;
     words[at] = {Word::Kind::flag, is_address ? "--host" : "--instance", name};
     invocation.has_address_argument = is_address;
     return {};
@@ -361,6 +357,7 @@ Result<Invocation> parse_command(const Command& command, std::span<const char* c
     const Globals& globals = invocation.flags.globals;
     if (invocation.has_address_argument && globals.hosts.size() == 1)
         record_instance_argument(invocation, net::to_string(globals.hosts.front()));
+    if (!invocation.label_argument.empty()) record_instance_argument(invocation, invocation.label_argument);
     // A node in config.yaml must not make the system unusable for commands that only read.
     const bool is_default_node = command.group != Group::change && std::ranges::count(named.system_flags, "--node") > 0;
     if (!invocation.spec.obeys_node && !globals.nodes.empty() && !is_default_node)

@@ -28,6 +28,7 @@ struct Invocation {
     NamedSystems named;
     std::string unknown_name;  // the word that may be a mistyped name of a system
     bool has_address_argument = false;  // the argument INSTANCE was taken as --host
+    std::string label_argument;  // the argument INSTANCE next to --host or --sentinel, where it only names the instance
     // The last value of each of the command's own options, by Option::names.
     std::map<std::string, std::string> values;
 };

@@ -3,7 +3,6 @@ import re
 import shlex
 
 from changing import Changing, is_master
-from instance import NAME
 
 
 class InstanceArgument(Changing):
@@ -50,10 +49,11 @@ class InstanceArgument(Changing):
         self.answer("switchover", master.address, "--yes", code=0)
         self.assertFalse(is_master(master))
 
-    def test_the_sentinels_verify_a_name(self):
-        instance = self.start_instance()
-        self.answer("failover", "redis-1", *instance.flags(), "--dry-run", code=3)
-        self.answer("failover", NAME, *instance.flags(), "--dry-run", code=0)
+    def test_a_label_names_the_instance_unless_it_is_the_host_of_a_replica(self):
+        _, replica, _ = self.system()
+        hosts = ("--host", f"localhost:{replica.port}")
+        self.answer("failover", "orders", *hosts, "--dry-run", code=0)
+        self.answer("failover", "localhost", *hosts, "--dry-run", code=2)
 
     def test_replication_info_shows_the_selected_node(self):
         master, replica, _ = self.system()

@@ -95,8 +95,8 @@ class CommandTable(Asking):
             self.check_refused(spellings(command)[1], "UNKNOWN=pa55", *self.host, naming="unexpected argument")
             self.check_refused(command, "one", "--instance", "two", naming="'one'")
             if command in changing_commands():
-                self.check_refused(command, "redis-1", *self.host, naming="'redis-1'")
-        self.check_refused("backup rdb", "backups", *self.host, naming="--dir backups")
+                self.check_refused(command, "localhost:1", *self.host, naming="'localhost:1'")
+        self.check_refused("backup rdb", "./backups", *self.host, naming="--dir ./backups")
 
     def test_two_instances_or_an_empty_one(self):
         for command in WITH_TARGET:
