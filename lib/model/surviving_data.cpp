@@ -91,8 +91,9 @@ bool has_data_that_master_lost(const NodeView& replica, const NodeView& master) 
     if (!lacks_most_keys_of(master, replica)) return false;
     const bool is_empty_and_unrelated = key_count(master) == 0 && divergence.replid.empty();
     // A restarted master has no previous history, or that of its RDB. Any other one was promoted on purpose.
+    const bool was_not_promoted = master.replid2.empty() || has_never_replicated(master);
     const bool is_restarted = restarted_since_link_loss(master, replica) &&
-                              (divergence.replid.empty() ? master.replid2.empty() : master.replid2 == replica.replid);
+                              (divergence.replid.empty() ? was_not_promoted : master.replid2 == replica.replid);
     return is_empty_and_unrelated || is_restarted;
 }
 

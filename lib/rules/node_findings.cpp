@@ -264,7 +264,8 @@ void find_about_nodes(Findings& out, const InstanceState& state, const model::Gr
         if (view.role == Role::master) about_writes(out, asked, node, state);
         if (view.role != Role::replica) continue;
         // Repairing such a link would erase the last copy of the data.
-        if (view.link_up != true && out.has("MASTER_EMPTIED")) continue;
+        const bool may_be_last_copy = out.has("MASTER_EMPTIED") || out.has("MASTER_OUTDATED");
+        if (view.link_up != true && may_be_last_copy) continue;
         about_link(out, asked, node, graph.master[i] ? &state.nodes[*graph.master[i]] : nullptr);
         if (cluster) continue;
         if (view.read_only == false)
