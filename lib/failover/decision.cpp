@@ -1,5 +1,6 @@
 #include "failover/decision.h"
 
+#include "base/text.h"
 #include "failover/await_sentinels.h"
 #include "failover/candidates.h"
 #include "failover/checks/emergency_checks.h"
@@ -97,6 +98,11 @@ Result<Decision> with_live_master(const InstanceState& state, const SwitchReques
     const SwitchOptions& options = request.options;
     if (options.failed == state.masters.current)
         return decision::NothingToDo{fmt::format("{} is running as the master again", state.masters.current)};
+    // A master that is gone is no node any more, but on plain hosts it is still an address.
+    const bool is_address = options.failed.find_first_of(":/") != std::string::npos;
+    if (!options.failed.empty() && state.ns.empty() && !is_address && state.node(options.failed) == nullptr)
+        return fail(ErrorCode::not_found, fmt::format("--failed {}: there is no such node", printable(options.failed)),
+                    "a node's name is HOST:PORT", Hint("status"));
     if (!options.failed.empty())
         return decision::NothingToDo{fmt::format("{} has already replaced {}", state.masters.current, options.failed)};
     if (options.promote == state.masters.current || options.emergency_only) return decision::NothingToDo{};

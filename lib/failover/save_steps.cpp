@@ -56,12 +56,18 @@ std::vector<std::string> replicas_to_stop(const InstanceState& state, const std:
 
 Step stop_replication_step(const InstanceState& state, const std::vector<std::string>& replicas) {
     Step step;
-    Send send;
+    Send send, back;
     for (const std::string& name : replicas) {
         send.to.push_back({name, {replicaof(redis::parking_host, redis::parking_port)}});
         step.before.emplace_back(SameProcess{name, state.view_of(name)->run_id});
         step.after.emplace_back(FollowsAddress{name, redis::parking_host, redis::parking_port});
+        // A master that has restarted as a replica never had a link that is worth restoring.
+        if (state.masters.lost_role && name == state.masters.current) continue;
+        const redis::NodeView& view = *state.view_of(name);
+        back.to.push_back({name, {replicaof(view.master_host, view.master_port.value_or(0))}});
+        step.undone.emplace_back(FollowsAddress{name, view.master_host, view.master_port.value_or(0)});
     }
+    if (!back.to.empty()) step.undo = {std::move(back)};
     step.id = "stop-replication";
     step.why = fmt::format("Stop replication on {}, so that no resync replaces data that is still needed.",
                            fmt::join(replicas, ", "));

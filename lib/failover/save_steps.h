@@ -22,7 +22,8 @@ void add_saving_of_replica(Plan& plan, const SwitchNode& replica, const redis::N
 std::vector<std::string> replicas_to_stop(const InstanceState& state, const std::string& target,
                                           const std::vector<std::string>& saved);
 
-// The step "stop-replication", without an undo. It belongs before any other change of a role.
+// The step "stop-replication", which belongs before any other change of a role. The data safeguard withholds its undo
+// if that would erase unsaved data.
 Step stop_replication_step(const InstanceState& state, const std::vector<std::string>& replicas);
 
 }  // namespace redisctl::failover

@@ -36,6 +36,10 @@ model::RankingEvidence ranking_evidence(const HealInput& input) {
     return evidence;
 }
 
+bool is_loading(const NodeState& node) {
+    return node.view && node.view->loading == true;
+}
+
 class MasterChooser {
   public:
     MasterChooser(const InstanceState& state, const HealInput& input)
@@ -66,6 +70,9 @@ class MasterChooser {
 
     void follow(const model::DataRanking& ranking) {
         if (holders_.empty()) return block("survivor", "no replica has data to serve", "one", Hint("status"));
+        // The diagnosis refuses this, and offers an emergency failover.
+        if (const NodeState* master = state_.only_master(); master != nullptr && is_loading(*master))
+            return settle(master->name, "it is the only master");
         if (const NodeState* loading = unranked_loading_node())
             return block("loading", loading->name + " is loading data that may be the newest", "not loading",
                          "wait until it has loaded its data: " + Hint("info", "persistence"));
@@ -82,8 +89,8 @@ class MasterChooser {
     const NodeState* unranked_loading_node() const {
         const NodeState* master = state_.only_master();
         const auto loading = std::ranges::find_if(holders_, [&](const NodeState* node) {
-            const bool is_in_place = master != nullptr && (node == master || node->master_node == master->name);
-            return node->view->loading == true && node->view->sync_in_progress != true && !is_in_place;
+            const bool is_in_place = master != nullptr && node->master_node == master->name;
+            return is_loading(*node) && node->view->sync_in_progress != true && !is_in_place;
         });
         return loading == holders_.end() ? nullptr : *loading;
     }
@@ -141,7 +148,7 @@ class MasterChooser {
     // A replica that is about to resync from its master needs no repair, unless its data is in question.
     bool is_ordinary_resync(const NodeState& replica, const NodeState& kept) const {
         if (!kept.is_master() || replica.master_node != kept.name) return false;
-        if (replica.view->loading == true) return true;
+        if (is_loading(replica)) return true;
         const model::DataRanking ranking = model::rank_data(state_, {&kept, &replica}, evidence_);
         if (!ranking.is_best(kept.name)) return false;
         if (ranking.confidence == Confidence::proven) return true;
@@ -149,6 +156,13 @@ class MasterChooser {
         if (!input_.keep.empty()) return false;
         const bool is_ahead = redis::compare(*replica.view, *kept.view).only_first > 0;
         return !is_ahead || replica.view->sync_in_progress == true;
+    }
+
+    // A writable replica's own writes are in no offset, and a full resync erases them.
+    bool may_lose_local_writes(const NodeState& node, const NodeState& kept) const {
+        if (!node.is_replica() || node.view->read_only != false) return false;
+        const bool stays_as_it_is = kept.is_master() && node.master_node == kept.name;
+        return !stays_as_it_is && &source_of(node) != &kept;
     }
 
     // The writes of other nodes that `kept` lacks: as read from their backlogs, or else estimated from the offsets.
@@ -161,6 +175,10 @@ class MasterChooser {
             if (other == &reference || other->view->run_id == kept.view->run_id) continue;
             // A node without keys has no writes that could be lost, only deletions.
             if (redis::keys_by_database(other->info).empty()) continue;
+            if (may_lose_local_writes(*other, kept)) {
+                lost.push_back({.node = other->name, .versus = kept.name, .reason = "it is a writable replica"});
+                continue;
+            }
             // A linked replica has no writes of its own.
             if (&source_of(*other) != other || is_ordinary_resync(*other, kept)) continue;
             lost.push_back(writes_only_on(*other, reference));

@@ -237,8 +237,7 @@ class Diagnoser {
         const std::string& monitored = state_.masters.monitored;
         block("watchers", "",
               monitored.empty() ? "the Sentinels do not agree" : fmt::format("the Sentinels report {}", monitored),
-              fmt::format("most Sentinels report {}", result_.survivor),
-              "to keep the node with the best data, and notify them: " + Hint::again("--keep", result_.survivor));
+              fmt::format("most Sentinels report {}", result_.survivor), Hint::again("--keep", result_.survivor));
     }
 
     // The Sentinels may reach a master that this machine does not.

@@ -97,16 +97,7 @@ class HealPlanner {
             if (diagnosis_.has_lost_writes(name)) saved_replicas_.push_back(name);
         for (const std::string& name : replicas_to_stop(state_, plan_.to, saved_replicas_))
             (diagnosis_.has_lost_writes(name) ? stopped_ : repointed_early_).push_back(name);
-        if (stopped_.empty()) return;
-        Step& step = plan_.steps.emplace_back(stop_replication_step(state_, stopped_));
-        Send back;
-        for (const std::string& name : stopped_) {
-            const redis::NodeView& view = *state_.view_of(name);
-            back.to.push_back({name, {replicaof(view.master_host, view.master_port.value_or(0))}});
-            step.undone.emplace_back(FollowsAddress{name, view.master_host, view.master_port.value_or(0)});
-        }
-        // The data safeguard withholds this if it would erase unsaved data.
-        step.undo = {std::move(back)};
+        if (!stopped_.empty()) plan_.steps.push_back(stop_replication_step(state_, stopped_));
     }
 
     // The replica as stop_replication() leaves it, which is what the undo of a later step must restore.

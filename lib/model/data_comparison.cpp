@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <set>
 #include <tuple>
 
 namespace redisctl::model {
@@ -55,7 +56,22 @@ bool has_outlasted(const redis::NodeView& master, const redis::NodeView& other) 
     return master.uptime_seconds >= (silence ? silence : other.uptime_seconds);
 }
 
+// Whether the replica lost its link because `master` restarted, and so has all that was replicated.
+bool followed_until_restart(const NodeState& replica, const NodeState& master) {
+    constexpr int64_t longest_restart_seconds = 300;
+    // A replaced pod has a new address.
+    const bool follows_old_address = replica.master_node.empty() && !redis::is_parked(*replica.view);
+    const int64_t oldest_contact = master.view->uptime_seconds.value_or(0) + longest_restart_seconds;
+    const bool follows_it = replica.master_node == master.name || follows_old_address;
+    return follows_it && seconds_since_contact(*replica.view) <= oldest_contact;
+}
+
 }  // namespace
+
+bool has_writes_after_rdb_of(const redis::NodeView& replica, const redis::NodeView& master) {
+    if (master.replid2 != replica.replid || !has_never_replicated(master)) return false;
+    return redis::compare(replica, master).only_first.value_or(0) % replication_ping_bytes != 0;
+}
 
 DataComparison::DataComparison(const InstanceState& state, const RankingEvidence& evidence)
     : state_(state), evidence_(evidence), designated_(designated_master(state)) {}
@@ -109,6 +125,14 @@ bool DataComparison::is_chosen_master(const NodeState& node) const {
     return node.is_master() && (was_promoted_since_start(node) || node.name == designated_ || is_elected);
 }
 
+bool DataComparison::is_routed_to(const NodeState& node) const {
+    if (!designated_.empty()) return node.name == designated_;
+    std::set<std::string> routed;
+    for (const Witness& witness : state_.witnesses)
+        if (witness.source == "service" || witness.source == "sentinel") routed.insert(witness.says);
+    return routed == std::set{node.name};
+}
+
 // Start scripts that follow the current master make that master follow itself.
 bool DataComparison::may_be_former_master(const NodeState& node) const {
     return node.name == designated_ || (designated_.empty() && node.master_node == node.name);
@@ -123,6 +147,7 @@ bool DataComparison::is_working_master_beside(const NodeState& one, const NodeSt
     if (!one.is_master() || !other.is_replica() || other.name == designated_) return false;
     const redis::NodeView& master = *one.view;
     const redis::NodeView& replica = *other.view;
+    if (has_writes_after_rdb_of(replica, master)) return false;
     const bool is_followed = other.master_node == one.name;
     const bool was_in_use = has_outlasted(master, replica) && !is_reloaded(one);
     if (has_more_keys(replica, master)) return is_followed && was_in_use;
@@ -136,18 +161,15 @@ bool DataComparison::is_ahead_of_reloaded(const NodeState& one, const NodeState&
     const redis::NodeView& running = *one.view;
     const redis::NodeView& reloaded = *other.view;
     const bool has_enough_keys = !has_more_keys(reloaded, running);
-    if (one.is_master()) {
-        const bool was_in_use = is_chosen_master(one) || !may_be_former_master(other);
-        return was_in_use && other.name != designated_ && has_outlasted(running, reloaded) && has_enough_keys;
-    }
+    // Unless the clients use this master, the other node may have taken their writes until it restarted.
+    if (one.is_master()) return is_routed_to(one) && has_outlasted(running, reloaded) && has_enough_keys;
 
     const std::optional<int64_t> silence = seconds_since_contact(running);
     // Its last master may have come back empty.
     if (!silence || lacks_most_keys_of(running, reloaded)) return false;
-    if (has_enough_keys) return true;
     if (evidence_.longest_link_age && std::chrono::seconds(*silence) <= *evidence_.longest_link_age) return true;
-    // A link after a master's restart led to another master, whose data may be older.
-    if (other.is_master() || may_be_former_master(other)) return false;
+    if (other.is_master() || may_be_former_master(other)) return has_enough_keys && followed_until_restart(one, other);
+    if (has_enough_keys) return true;
     return reloaded.sync_in_progress != true && *silence + 1 < reloaded.uptime_seconds;
 }
 
@@ -168,7 +190,13 @@ bool DataComparison::has_far_more_keys(const NodeState& one, const NodeState& ot
 // Without a history, the key counts are the only sign of which file is newer. They say nothing against a master whose
 // clients may have deleted keys since.
 bool DataComparison::has_more_keys_after_restart(const NodeState& one, const NodeState& other) const {
-    const bool are_comparable = is_reloaded(other) || (is_reloaded(one) && other.is_replica());
+    // An RDB keeps only the latest replication ID, so two files can have no history in common.
+    const auto is_unlinked = [](const NodeState& node) {
+        return node.is_replica() && !seconds_since_contact(*node.view);
+    };
+    const bool are_unrelated_files =
+        is_unlinked(one) && is_unlinked(other) && redis::compare(*one.view, *other.view).replid.empty();
+    const bool are_comparable = are_unrelated_files || is_reloaded(other) || (is_reloaded(one) && other.is_replica());
     return are_comparable && has_more_keys(*one.view, *other.view);
 }
 
@@ -184,6 +212,8 @@ bool DataComparison::is_as_good_a_replica(const NodeState& one, const NodeState&
         return std::tuple(redis::key_count(view), seconds_since_contact(view).has_value(), is_reloaded(node));
     };
     const bool are_replicas = one.is_replica() && other.is_replica();
+    // A former master may have overwritten keys after the other node's last link.
+    if (may_be_former_master(other) && !is_reloaded(one)) return false;
     return are_replicas && (is_reloaded(one) || is_reloaded(other)) && rank(one) >= rank(other);
 }
 

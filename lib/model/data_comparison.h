@@ -13,6 +13,9 @@ struct Preference {
     const char* why = "";
 };
 
+// The master has restarted from an RDB, and the replica has more of that history than pings can explain.
+bool has_writes_after_rdb_of(const redis::NodeView& replica, const redis::NodeView& master);
+
 // Every node that is passed in must have a view.
 class DataComparison {
   public:
@@ -37,6 +40,7 @@ class DataComparison {
     bool was_last_master(const NodeState& one, const NodeState& other) const;
     bool is_as_good_a_replica(const NodeState& one, const NodeState& other) const;
 
+    bool is_routed_to(const NodeState& node) const;
     bool may_be_former_master(const NodeState& node) const;
 
     const InstanceState& state_;

@@ -142,7 +142,10 @@ const NodeState* better_than_master(const InstanceState& state) {
     RankedNodes nodes = data_holders(state);
     // A higher offset alone may be pings.
     std::erase_if(nodes, [&](const NodeState* node) {
-        return node != master && (node->view->link_up == true || !has_more_keys(*node->view, *master->view));
+        if (node == master) return false;
+        const redis::NodeView& view = *node->view;
+        const bool has_more = has_more_keys(view, *master->view) || has_writes_after_rdb_of(view, *master->view);
+        return view.link_up == true || !has_more;
     });
     if (nodes.size() < 2) return nullptr;
     const DataRanking ranking = rank_data(state, nodes);

@@ -1,5 +1,6 @@
 #include "observe/lost_data.h"
 
+#include "model/data_ranking.h"
 #include "model/erased_data.h"
 #include "model/surviving_data.h"
 #include "redis/info_fields.h"
@@ -30,7 +31,8 @@ bool may_have_emptied(const NodeState& master, const NodeState& replica) {
 
 void add_lost_data_finding(Context& context, InstanceState& state) {
     const auto master = std::ranges::find_if(state.nodes, &NodeState::is_master);
-    const bool can_be_saved = model::find_emptied_master(state).master != nullptr;
+    const bool can_be_saved = model::find_emptied_master(state).master != nullptr ||
+                              model::better_than_master(state) != nullptr || state.masters.claimed.size() > 1;
     if (master == state.nodes.end() || can_be_saved) return;
     std::vector<fleet::Call> calls{{&*master, {{"INFO", "all"}}}};
     for (size_t i = 0; i < state.nodes.size(); i++)

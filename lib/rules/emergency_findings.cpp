@@ -102,9 +102,9 @@ std::string choice_hint(const InstanceState& state, const std::vector<std::strin
     std::string hint = "no node clearly has the best data, so choose one:";
     for (const std::string& node : nodes) {
         std::string facts = counted(redis::key_count(*state.view_of(node)), "key");
-        if (node == state.masters.monitored) facts += ", the Sentinels' master";
-        if (node == model::designated_master(state)) facts += ", promoted by the last failover";
-        hint += fmt::format("\nfor {} ({}): {}", node, facts, command_for(node));
+        if (node == state.masters.monitored) facts += ", and the Sentinels report it";
+        if (node == model::designated_master(state)) facts += ", and the last failover promoted it";
+        hint += fmt::format("\n{} has {}:\n  {}", node, facts, command_for(node));
     }
     return hint;
 }

@@ -60,9 +60,8 @@ void about_no_master(Findings& out, const InstanceState& state, const model::Gra
                    out.command("failover", "--dry-run"));
     if (const std::string dead = find_silent_master(state); !dead.empty())
         return add_silent_master_finding(out, state, dead);
-    if (const NodeState* best = model::best_restarted_master(state); best != nullptr && silent.empty())
-        return add(fmt::format("no node is a master: every write is refused; {} has the best data", best->name),
-                   out.command("heal"));
+    if (const NodeState* best = model::best_restarted_master(state))
+        return add(fmt::format("no reachable node is a master; {} has the best data", best->name), out.command("heal"));
     if (!silent.empty())
         return add(fmt::format("no reachable node is a master; no response from {}", some_of(silent)),
                    out.cure_or("failover"));

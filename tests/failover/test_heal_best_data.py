@@ -93,6 +93,29 @@ class Restarted(Healing):
         self.assertEqual([count_keys(node, "later") for node in nodes], [20, 20])
         self.assert_one_master(nodes, promoted)
 
+    def test_equal_key_counts_do_not_decide_against_a_restarted_master(self):
+        for leave in (("NO", "ONE"), ("127.0.0.1", 1)):
+            with self.separate_case(leave=leave):
+                master, stale = nodes = self.written(*AOF, replicas=1)
+                stale.command("REPLICAOF", *leave)
+                master.command("SET", "one", "newer")
+                master.stop()
+                master.start()
+                self.assertCountEqual(offered_nodes(self.look(nodes=nodes)), [master.address, stale.address])
+
+    def test_status_notices_an_older_rdb_with_as_many_keys(self):
+        master, replica = nodes = self.written(replicas=1)
+        master.command("SAVE")
+        master.command("SET", "one", "newer")
+        replica.wait_linked()
+        master.stop()
+        master.options.append("repl-diskless-sync-delay 600")
+        master.start()
+        findings = self.start("status", nodes=nodes).finish().document["findings"]
+        self.assertIn("MASTER_OUTDATED", [finding["code"] for finding in findings])
+        self.heal("--keep", replica.address, nodes=nodes)
+        self.assertEqual(master.command("GET", "one"), b"newer")
+
     def test_a_node_that_cannot_be_saved_after_the_promotion_keeps_its_data(self):
         old, promoted = nodes = self.stale_only_master()
         old.command("SET", "own", 1)
@@ -151,6 +174,25 @@ class Choices(Healing):
         plan = self.look("--keep", replica.address, nodes=nodes)
         self.assertEqual([check["name"] for check in plan["checks"]], ["witness-alive"], plan)
 
+    def test_the_own_keys_of_a_writable_replica_are_saved(self):
+        _, stray, _ = nodes = self.written("replica-read-only no")
+        follow(stray, stray.port)
+        stray.command("SET", "local", 1)
+        change = self.heal(nodes=nodes, confirmed=True)
+        self.assertIn(b"local", Path(self.saved(change, stray)["file"]).read_bytes())
+
+    def test_the_lock_key_is_no_write_of_an_empty_master(self):
+        [empty] = self.system(replicas=0)
+        nodes = [empty, *self.written(replicas=1)]
+        self.heal(nodes=nodes)
+        self.assert_one_master(nodes, nodes[1])
+
+    def test_a_flushed_second_master_does_not_outdate_the_plan(self):
+        one, other, _ = nodes = self.split(shared=20)
+        other.command("FLUSHALL")
+        self.heal(nodes=nodes)
+        self.assert_one_master(nodes, one)
+
     def test_a_dead_replica_is_no_dead_end(self):
         master, replica, dead = nodes = self.written()
         dead.stop()
@@ -158,6 +200,13 @@ class Choices(Healing):
         [kept] = offered_nodes(self.look(nodes=nodes))
         self.heal("--keep", kept, nodes=nodes, confirmed=True)
         self.assertEqual([node.address for node in (master, replica) if is_master(node)], [kept])
+
+    def test_the_last_running_node_can_be_kept(self):
+        _, last, dead = nodes = self.written()
+        self.kill(nodes)
+        dead.stop()
+        self.heal("--keep", last.address, nodes=nodes, confirmed=True)
+        self.assertEqual((is_master(last), last.command("GET", "one")), (True, b"1"))
 
     def test_an_emergency_failover_saves_a_replica_of_its_target(self):
         master, behind, ahead = nodes = self.written()

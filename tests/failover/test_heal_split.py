@@ -350,13 +350,15 @@ class Stopped(Healing):
 
     def test_a_loser_that_does_not_answer_is_left_alone(self):
         one, other, third = nodes = self.mess()
+        third.wait_linked()
         third.command("CONFIG", "SET", "repl-timeout", 1)
         one.freeze()
         await_link(third, "down")
-        plan = self.look(nodes=nodes)
+        self.assertEqual([check["name"] for check in self.look(nodes=nodes)["checks"]], ["keep"], "its replica has its writes")
+        plan = self.look("--keep", other.address, nodes=nodes)
         self.assertEqual(plan["to"], other.address)
         self.assertIn(f"{one.address} does not respond and will not be changed", plan["notes"])
-        change = self.heal(nodes=nodes, confirmed=True)
+        change = self.heal("--keep", other.address, nodes=nodes, confirmed=True)
         os.kill(one.process.pid, signal.SIGCONT)
         self.assertEqual(one.info()["role"], "master")
         self.assertEqual(third.info()["master_port"], str(other.port))

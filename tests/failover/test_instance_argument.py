@@ -54,6 +54,8 @@ class InstanceArgument(Changing):
         hosts = ("--host", f"localhost:{replica.port}")
         self.answer("failover", "orders", *hosts, "--dry-run", code=0)
         self.answer("failover", "localhost", *hosts, "--dry-run", code=2)
+        self.answer("failover", replica.port, *hosts, "--dry-run", code=2)
+        self.answer("failover", "--failed", "typo", "--accept-data-loss", *hosts, code=3)
 
     def test_replication_info_shows_the_selected_node(self):
         master, replica, _ = self.system()

@@ -371,7 +371,10 @@ class LostRole(Dead):
         status = self.start("status", nodes=nodes).finish()
         self.assertEqual(status.code, 1, status)
         self.assertIn("NO_MASTER", {finding["code"] for finding in status.document["findings"]}, status)
-        self.assertIn("redisctl failover", next(finding["hint"] for finding in status.document["findings"] if finding["code"] == "NO_MASTER"), status)
+        # Its AOF can have a last write that no replica received.
+        has_most_keys = all(nodes[0].command("DBSIZE") > replica.command("DBSIZE") for replica in nodes[1:])
+        hint = next(finding["hint"] for finding in status.document["findings"] if finding["code"] == "NO_MASTER")
+        self.assertIn("redisctl heal" if has_most_keys else "redisctl failover", hint, status)
         asked = self.change("failover", "--yes", nodes=nodes, code=6, outcome="refused")
         self.assert_says(asked, "DATA_LOSS", f"{nodes[0].address} is down|was restarted and is no longer the master", "the old master was restarted", "redisctl failover --accept-data-loss")
         began = time.monotonic()

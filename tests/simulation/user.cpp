@@ -136,9 +136,10 @@ class User {
             return [this, hint] { return run_change(session_.plan_heal(value_of(hint, "--keep"))); };
         // Without a master, a plain failover is refused with a hint that adds --accept-data-loss.
         const bool is_emergency = hint.ends_with("redisctl failover") && model_.masters().empty();
-        if (!is_emergency && !has("--accept-data-loss") && !has("--promote")) return nullptr;
+        if (!is_emergency && !has("--override data") && !has("--accept-data-loss") && !has("--promote")) return nullptr;
         failover::SwitchOptions options;
         options.accept_data_loss = true;
+        if (has("--override data")) options.overrides = {"data"};
         options.promote = value_of(hint, "--promote");
         options.from = value_of(hint, "--from");
         options.failed = value_of(hint, "--failed");

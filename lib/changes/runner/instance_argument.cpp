@@ -11,10 +11,11 @@ namespace redisctl::changes {
 
 namespace {
 
-// The node that a word could mean: by its name, its host, or the first label of its host name.
+// The node that a word could mean: by its name, its port, its host, or the first label of its host name.
 const NodeState* node_called(const InstanceState& state, const std::string& word) {
     const auto node = std::ranges::find_if(state.nodes, [&](const NodeState& one) {
-        return one.name == word || one.address.host == word || one.address.host.starts_with(word + ".");
+        if (one.name == word || std::to_string(one.address.port) == word) return true;
+        return one.address.host == word || one.address.host.starts_with(word + ".");
     });
     return node == state.nodes.end() ? nullptr : &*node;
 }

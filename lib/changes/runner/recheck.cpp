@@ -75,12 +75,19 @@ void add_sentinel_changes(InstanceClient& client, const InstanceState& agreed, S
     }
 }
 
+// A node without keys has no writes to lose. On plain hosts, the lock has just added an expiring key to each master.
+bool is_still_empty(InstanceClient& client, const Plan& plan, const std::string& node) {
+    const int64_t lock_keys = plan.ns.empty() ? 1 : 0;
+    const Result<redis::NodeView> view = look_at_data(client, {node}, recheck_live_timeout).at(node);
+    return view && view->data && redis::key_count(*view) <= lock_keys && redis::keys_without_expiry(*view) == 0;
+}
+
 void add_new_divergent_writes(InstanceClient& client, const Plan& plan, StateChanges& out) {
     for (const Step& step : plan.steps) {
         const auto* save = std::get_if<SaveDivergentWrites>(&step.action);
         if (save == nullptr || hands_over_in(plan, save->node)) continue;
         const Result<DivergentWrites> writes = read_divergent_writes(client, save->node, save->versus, {});
-        if (writes && may_hold_writes(*writes))
+        if (writes && may_hold_writes(*writes) && !is_still_empty(client, plan, save->node))
             out.push_back(fmt::format("{} now has {} that {} lacks", save->node, amount_of(*writes), save->versus));
     }
 }

@@ -6,6 +6,7 @@
 #include "failover/checks/pre_checks.h"
 #include "failover/checks/pre_checks_parts.h"
 #include "redis/keyspace.h"
+#include "rules/broken_replicas.h"
 #include "rules/emergency_findings.h"
 
 #include <fmt/format.h>
@@ -354,12 +355,18 @@ std::vector<Evidence> hear_evidence(const InstanceState& state) {
 std::vector<Check> master_is_gone_checks(const InstanceState& state) {
     Checks checks;
     check_signs_of_life(state, checks);
+    // A partition matters only if the replicas have lost a master that may be running on its other side.
+    const NodeState* master = state.node(state.masters.current);
+    const bool is_stopped = master != nullptr && !master->view && rules::is_stopped(state, *master, *master->error());
+    if (is_stopped || state.has_master() || model::find_silent_master(state) != state.masters.current) return checks;
     const size_t before = checks.size();
     check_majority(state, checks);
-    // Only the emergency failover can override this check.
-    if (checks.size() > before)
-        checks.back().hint +=
-            "; otherwise: " + Hint("failover", rules::replace_master_arguments(state.masters.current));
+    if (checks.size() == before) return checks;
+    // Only the emergency failover has --override.
+    Check& majority = checks.back();
+    majority.overridable = false;
+    majority.hint +=
+        "\nif the other nodes are down: " + Hint("failover", rules::replace_master_arguments(state.masters.current));
     return checks;
 }
 
