@@ -289,10 +289,10 @@ Result<void> know(const InstanceState& state, const std::string& name, std::stri
                 fmt::format("its nodes are {}", fmt::join(names, ", ")), hint);
 }
 
-// What to do about an emergency in which no replica is eligible.
+// What to do if no replica is eligible.
 std::string way_to_a_candidate(const InstanceState& state, const SwitchOptions& options,
                                const std::vector<Score>& scores, Mode mode) {
-    if (mode != Mode::emergency) return {};
+    if (mode != Mode::emergency) return model::better_than_master(state) != nullptr ? Hint("heal").text() : "";
     const bool only_priority = std::ranges::any_of(scores, [&](const Score& score) {
         const NodeView* view = state.view_of(score.node);
         return !score.eligible && score.reasons.size() == 1 && view != nullptr && view->priority == 0;

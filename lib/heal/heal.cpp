@@ -129,6 +129,8 @@ class Heal {
                             foreign.why, Hint("status"));
         if (!request_.keep.empty() && state.node(request_.keep) == nullptr)
             return fail(unknown_node(request_.keep, state.names()));
+        for (const std::string& name : options_.give_up)
+            if (state.node(name) == nullptr) return fail(unknown_node(name, state.names()));
         TRY_ASSIGN(input.divergent_writes, compare_masters(client, state, options_.limits));
         const SystemId system = identify(context_, state);
         // Recent switches name the previous values of temporary settings.

@@ -14,10 +14,10 @@ namespace redisctl::model {
 // What is known of a node besides its own answer. A Sentinel is known by the first eight digits of its id, as it names
 // its connections (redis src/sentinel.c sentinelSetClientName).
 struct Ties {
-    bool named = false;              // by the user
-    bool watched = false;            // our Sentinels have it among the nodes of our master
-    std::string other_name;          // under which our Sentinels watch it as another master
-    std::set<std::string> watchers;  // the Sentinels that are connected to it
+    bool named = false;                      // by the user
+    bool watched = false;                    // our Sentinels have it among the nodes of our master
+    std::string other_name;                  // under which our Sentinels watch it as another master
+    std::set<std::string> watchers;          // the Sentinels that are connected to it
     std::optional<size_t> attached_to = {};  // the node that it follows, if that node lists it as a replica
 };
 

@@ -263,3 +263,4 @@ class Wrong(Healing):
         answer = self.start("heal", "--keep", "nobody", nodes=nodes).finish()
         self.assertEqual(answer.code, 3, answer)
         self.assertIn("no node named nobody", answer.out + answer.err)
+        self.assertEqual(self.start("heal", "--discard", "nobody", nodes=nodes).finish().code, 3)

@@ -51,11 +51,11 @@ std::string upstream_of(const Plan& plan, const redis::NodeView& replica) {
 }
 
 Result<void> safeguard_promotion(const Plan& plan, const std::string& node, const NodeViews& views) {
-    const std::string message = fmt::format("{} was not promoted", node);
     const Result<redis::NodeView>& view = views.at(node);
-    if (!view) return fail(ErrorCode::timeout, message, view.error().message, Hint("status"));
+    if (!view) return fail(view.error());
     if (view->role == redis::Role::master) return {};
 
+    const std::string message = fmt::format("{} was not promoted", node);
     // The heal journals of released versions have no replication ID.
     const std::string& planned = plan.baseline.replid;
     if (!planned.empty() && !redis::extent(*view, planned))
