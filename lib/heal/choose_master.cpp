@@ -135,14 +135,14 @@ class MasterChooser {
     }
 
     // The node at the end of the working links; the node itself if it has none, or if they form a cycle.
-    const NodeState& source_of(const NodeState& node) const {
+    const NodeState* source_of(const NodeState& node) const {
         const NodeState* source = &node;
         for (size_t depth = 0; depth < state_.nodes.size(); depth++) {
             const NodeState* upstream = state_.node(source->master_node);
-            if (source->view->link_up != true || upstream == nullptr || !upstream->view) return *source;
+            if (source->view->link_up != true || upstream == nullptr || !upstream->view) return source;
             source = upstream;
         }
-        return node;
+        return &node;
     }
 
     // A replica that is about to resync from its master needs no repair, unless its data is in question.
@@ -162,14 +162,14 @@ class MasterChooser {
     bool may_lose_local_writes(const NodeState& node, const NodeState& kept) const {
         if (!node.is_replica() || node.view->read_only != false) return false;
         const bool stays_as_it_is = kept.is_master() && node.master_node == kept.name;
-        return !stays_as_it_is && &source_of(node) != &kept;
+        return !stays_as_it_is && source_of(node) != &kept;
     }
 
     // The writes of other nodes that `kept` lacks: as read from their backlogs, or else estimated from the offsets.
     std::vector<DivergentWrites> lost_without(const NodeState& kept) const {
         std::vector<DivergentWrites> lost;
         // A master hands its last writes over to its linked replica.
-        const NodeState& source = source_of(kept);
+        const NodeState& source = *source_of(kept);
         const NodeState& reference = source.is_master() ? source : kept;
         for (const NodeState* other : holders_) {
             if (other == &reference || other->view->run_id == kept.view->run_id) continue;
@@ -180,7 +180,7 @@ class MasterChooser {
                 continue;
             }
             // A linked replica has no writes of its own.
-            if (&source_of(*other) != other || is_ordinary_resync(*other, kept)) continue;
+            if (source_of(*other) != other || is_ordinary_resync(*other, kept)) continue;
             lost.push_back(writes_only_on(*other, reference));
             lost.back().versus = kept.name;
         }
@@ -242,7 +242,7 @@ class MasterChooser {
         result_.why = std::move(why);
         result_.lost = lost_without(node);
         if (node.is_master()) return;
-        if (const NodeState& source = source_of(node); source.is_master()) result_.handed_over_by = source.name;
+        if (const NodeState& source = *source_of(node); source.is_master()) result_.handed_over_by = source.name;
         for (DivergentWrites& unreachable : unreachable_writes(state_, input_)) {
             unreachable.versus = name;
             result_.lost.push_back(std::move(unreachable));

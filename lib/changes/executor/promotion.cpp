@@ -28,7 +28,7 @@ class PromotionCheck {
     // Errors: those of a silent node; conflict, if another node was promoted.
     Result<bool> observe() {
         Result<void> stopped = failover_ != nullptr ? end_sentinel_failover() : Result<void>{};
-        if (stopped && plan_.mode == Mode::emergency) stopped = rule_out_other_promotions();
+        if (stopped && failover_ != nullptr && plan_.mode == Mode::emergency) stopped = rule_out_other_promotions();
         const bool coordinated = failover_ != nullptr && failover_->coordinated;
         // The Sentinel's own FAILOVER may still be on its way to the old master.
         if (stopped && coordinated) stopped = close_promoters(client_, plan_.from);
