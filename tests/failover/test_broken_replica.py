@@ -26,7 +26,8 @@ class BrokenReplica:
 
     def test_stopped(self):
         self.broken.stop()
-        change = self.assert_switched(self.begin())
+        self.assert_says(self.finished(self.begin(), 6, "refused"), "CHECK_FAILED", "checks: other-nodes$", hint="--override other-nodes")
+        change = self.assert_switched(self.begin("--override", "other-nodes"))
         self.assertIn(self.broken.address, " ".join(change.result["achieved"]))
 
     def test_hung(self):
@@ -73,7 +74,7 @@ class WithoutSentinels(BrokenReplica, Changing):
 
     def test_heal_attaches_it_when_it_is_back(self):
         self.broken.stop()
-        self.assert_switched(self.begin())
+        self.assert_switched(self.begin("--override", "other-nodes"))
         self.broken.start()
         eventually("it follows the old master", lambda: self.broken.info()["master_link_status"] == "up")
         self.change("heal", "--apply", "--yes", nodes=self.nodes)
@@ -106,7 +107,7 @@ class WithSentinels(BrokenReplica, Watched):
     def test_stopped_together_with_a_sentinel(self):
         self.broken.stop()
         self.sentinels[2].stop()
-        self.assert_switched(self.begin())
+        self.assert_switched(self.begin("--override", "other-nodes"))
         self.assert_sentinels_name(self.target)
 
     def test_unannounced_replicas(self):

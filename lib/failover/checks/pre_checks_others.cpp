@@ -15,7 +15,9 @@ namespace redisctl::failover {
 namespace {
 
 bool may_be_second_master(const InstanceState& state, const NodeState& silent) {
-    return !rules::is_stopped(state, silent, silent.view.error()) && !rules::is_attached_to_master(state, silent);
+    // On plain hosts, a firewall or a closed tunnel refuses connections too.
+    const bool is_stopped_pod = !silent.pod.empty() && rules::is_stopped(state, silent, silent.view.error());
+    return !is_stopped_pod && !rules::is_attached_to_master(state, silent);
 }
 
 // A pod that is merely starting holds a rollout back only for seconds.
@@ -78,8 +80,7 @@ void check_other_nodes(const Pair& pair, Checks& out) {
     }
     const std::string value = join_or(silent, "all respond", "; ");
     if (!blocks) return others.warn_unless(silent.empty(), value);
-    others.hint("an unresponsive node could be a second master: stop it, or make sure that no client writes to it")
-        .block(value);
+    others.hint("an unresponsive node could be a second master: make sure that no client can write to it").block(value);
 }
 
 void check_rollout(const InstanceState& state, Checks& out, Needs needs) {
