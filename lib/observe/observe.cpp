@@ -224,6 +224,14 @@ bool roles_have_changed(const InstanceState& state) {
     return std::ranges::any_of(state.nodes, has_changed) || std::ranges::any_of(state.sentinels, has_new_epoch);
 }
 
+// A planned failover leaves a silent replica out, so one lost connection must not count as silence.
+bool replica_fell_silent(const InstanceState& state) {
+    const auto fell_silent = [](const NodeState& node) {
+        return !node.view && node.first_view && node.first_view->role == redis::Role::replica;
+    };
+    return std::ranges::any_of(state.nodes, &NodeState::is_master) && std::ranges::any_of(state.nodes, fell_silent);
+}
+
 Error no_sentinel_found(const Context& context, const Observation& seen) {
     std::vector<std::string> names(seen.instances.size());
     std::ranges::transform(seen.instances, names.begin(), &InstanceState::full_name);
@@ -237,11 +245,14 @@ Error no_sentinel_found(const Context& context, const Observation& seen) {
 
 Result<void> deepen_until_stable(Context& context, const Options& options, Observation& seen) {
     constexpr int max_attempts = 3;
+    const auto is_unstable = [&](const InstanceState& state) {
+        return roles_have_changed(state) || (options.depth == Depth::preflight && replica_fell_silent(state));
+    };
     for (int attempt = 1;; attempt++) {
         if (options.scope == Scope::with_sentinels && std::ranges::all_of(seen.instances, has_no_sentinel))
             return fail(no_sentinel_found(context, seen));
         TRY(deepen(context, options, seen));
-        if (attempt == max_attempts || std::ranges::none_of(seen.instances, roles_have_changed)) return {};
+        if (attempt == max_attempts || std::ranges::none_of(seen.instances, is_unstable)) return {};
         TRY_ASSIGN(seen, read_roles_again(context, options, seen));
     }
 }

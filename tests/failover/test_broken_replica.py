@@ -82,7 +82,7 @@ class WithoutSentinels(BrokenReplica, Changing):
 
     def test_points_at_a_dead_address(self):
         self.broken.command("REPLICAOF", "127.0.0.1", free_port())
-        self.assert_switched(self.begin())
+        self.assert_switched(self.begin("--override", "other-nodes"))
         self.assert_one_master(self.nodes, self.target, seconds=20)
 
     def test_a_stray_replica_with_newer_data_is_left_to_heal(self):
