@@ -28,6 +28,8 @@ class Shop(Switching):
 
     def scale(self, count: int) -> None:
         kubectl("scale", "statefulset", "shop-redis-master", "-n", self.shop.namespace, f"--replicas={count}")
+        if count == 0:
+            eventually(f"{MASTER} is gone", lambda: MASTER not in pods(self.shop.namespace))
 
     def change(self, command: str, *arguments):
         return self.shop.change(command, *arguments, XDG_STATE_HOME=self.state)

@@ -6,7 +6,7 @@ import tempfile
 from pathlib import Path
 
 from world import systems
-from world.kubectl import eventually, get, kubectl, pods, ready
+from world.kubectl import delete_namespaces, eventually, get, kubectl, pods, ready
 from world.program import REDISCTL, Answer, AskingCluster, environment, redisctl
 from world.switching import Switched, state_folder
 
@@ -67,7 +67,7 @@ class Disaster:
         self.assertEqual({name: copy.ask(name, "DBSIZE") for name in copy.names}, dict.fromkeys(copy.names, KEYS))
 
     def test_the_namespace_was_deleted(self):
-        kubectl("delete", "namespace", self.system.namespace)
+        delete_namespaces(self.system.namespace, wait=True)
         kubectl("create", "namespace", self.system.namespace)
         self.bring_back(self.system.namespace)
 
@@ -93,7 +93,7 @@ class OfBitnamiWithSentinel(Disaster, AskingCluster):
         """Its Sentinels and replicas find each other, and nobody of the other system."""
         living, copy = self.as_it_is(), self.system.namespace.replace("lost", "drill")
         kubectl("create", "namespace", copy)
-        self.addCleanup(kubectl, "delete", "namespace", copy, "--wait=false")
+        self.addCleanup(delete_namespaces, copy)
         self.bring_back(copy)
         self.assertEqual(self.as_it_is(), living)
         self.ask("status", "--fail-on", "warning", "-n", self.system.namespace)

@@ -16,7 +16,7 @@ import time
 from pathlib import Path
 
 from world import foreign, systems, volumes
-from world.kubectl import eventually, get, kubectl, pods, ready
+from world.kubectl import delete_namespaces, eventually, get, kubectl, pods, ready
 from world.program import REDISCTL, AskingCluster, environment, redisctl
 from world.switching import ReplyError, Writer, change_of, state_folder
 
@@ -42,21 +42,15 @@ class Proofs:
         cls.system = systems.System(cls.__name__.lower(), cls.pods)
         cls.namespace, cls.target = cls.system.namespace, ["-n", cls.system.namespace]
         kubectl("create", "namespace", cls.namespace)
-        cls.addClassCleanup(cls.delete_namespace)
+        cls.addClassCleanup(delete_namespaces, cls.namespace)
         cls.enterClassContext(cls.install(cls.system))
-
-    @classmethod
-    def delete_namespace(cls) -> None:
-        kubectl("delete", "namespace", cls.namespace, "--wait=false", "--ignore-not-found")
-        # Without this, each pod's preStop hook waits for a failover that cannot happen.
-        kubectl("delete", "statefulsets,deployments,pods", "--all", *cls.target, "--grace-period=1", "--wait=false", check=False)
 
     def setUp(self):
         self.state = state_folder("foreign")
         self.settle()
 
     def all_ready(self) -> bool:
-        return sum(ready(pod) and not pod["metadata"].get("deletionTimestamp") for pod in pods(self.namespace).values()) == self.pods
+        return sum(ready(pod) for pod in pods(self.namespace).values()) == self.pods
 
     def settle(self, meanwhile=lambda status: None) -> None:
         """Until the pods are ready and `status` finds nothing. `meanwhile` gets each other answer."""
@@ -193,8 +187,7 @@ class Proofs:
         saved = self.only(self.document("backup all", "Backup", "--with-secrets", *where, timeout=120)["items"])
         restore = ["restore", "all", saved["id"], *where, "--confirm", saved["instance"]]
 
-        self.delete_namespace()
-        eventually("the namespace is gone", lambda: not kubectl("get", "namespace", self.namespace, "--ignore-not-found"), 180, 2)
+        delete_namespaces(self.namespace, wait=True)
         kubectl("create", "namespace", self.namespace)
         refused = redisctl(*restore, XDG_STATE_HOME=self.state)
         lines = re.findall(r"redisctl backup show [^;\n]+", refused.said)

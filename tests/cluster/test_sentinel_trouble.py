@@ -24,6 +24,7 @@ class Trouble(SentinelDeployment):
         gone = set(self.sentinels())
         kubectl("delete", "pod", "-n", self.redis.namespace, "-l", "app=redis-sentinel", "--wait=false")
         eventually("three others run", lambda: len(set(self.sentinels()) - gone) == 3 and all(self.sentinels().values()), 60, 0.5)
+        self.await_sentinel_pods(3)
 
 
 class Master(Trouble):
@@ -115,7 +116,6 @@ class Memory(Trouble):
         self.scale(5)
         eventually("five know each other", lambda: len(self.sentinels()) == 5 and all(self.said(one)["num-other-sentinels"] == "4" for one in self.sentinels().values() if one), 60, 0.5)
         self.scale(3)
-        eventually("three live", lambda: len(pods(self.redis.namespace)) == 6, 30, 0.5)
         alive = self.sentinels()
 
         def forgotten() -> bool:

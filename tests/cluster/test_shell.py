@@ -284,7 +284,7 @@ class Lost(Shell):
             process.wait(timeout=60)
             self.assertIn(process.returncode, (137, 4), process.stderr.read())
         finally:
-            eventually("box-1 is back", lambda: (pod := pods(SHELL.namespace).get("box-1")) and not pod["metadata"].get("deletionTimestamp") and ready(pod), 60)
+            eventually("box-1 is back", lambda: (pod := pods(SHELL.namespace).get("box-1")) and ready(pod), 60)
 
 
 class Refused(Shell):

@@ -7,7 +7,7 @@ import unittest
 
 from onenode.places import ROOT
 from world import people, systems
-from world.kubectl import OWN, eventually, get, kubectl, pods, ready
+from world.kubectl import OWN, delete_namespaces, eventually, get, kubectl, pods, ready
 from world.program import REDISCTL, environment, redisctl
 from world.switching import Switched, state_folder
 from world.systems import System
@@ -46,7 +46,7 @@ def setUpModule():
 
 
 def tearDownModule():
-    kubectl("delete", "namespace", "--timeout=100s", "--ignore-not-found", *[system.namespace for system in ALL])
+    delete_namespaces(*[system.namespace for system in ALL], wait=True)
 
 
 class Upgrading(unittest.TestCase):

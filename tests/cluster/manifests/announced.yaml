@@ -7,7 +7,7 @@ stringData: {auth: @PASSWORD@}
 ---
 apiVersion: v1
 kind: ConfigMap
-metadata: {name: shop-ha, namespace: @NAMESPACE@}
+metadata: {name: shop-ha-configmap, namespace: @NAMESPACE@}
 data:
   init.sh: |
     ip_of() { until perl -MSocket -e 'print inet_ntoa(inet_aton($ARGV[0]) or exit 1)' shop-ha-announce-$1; do sleep 0.5; done; }
@@ -33,6 +33,12 @@ data:
     sentinel failover-timeout mymaster 10000
     sentinel auth-pass mymaster $AUTH
     CONF
+  # It does not pause clients, and races with the Sentinel beside it, which gets SIGTERM at once.
+  prestop.sh: |
+    is_master() { REDISCLI_AUTH=$AUTH redis-cli role | grep -q -x master; }
+    is_master || exit 0
+    redis-cli -p 26379 sentinel failover mymaster | grep -q OK || exit 1
+    for second in $(seq 30); do is_master || break; sleep 1; done
   haproxy.cfg: |
     defaults
       mode tcp
@@ -70,7 +76,7 @@ metadata: {name: shop-ha, namespace: @NAMESPACE@, labels: {release: shop, app: h
 spec:
   clusterIP: None
   selector: {release: shop, app: ha}
-  ports: [{name: server, port: 6379, targetPort: redis}, {name: sentinel, port: 26379, targetPort: sentinel}]
+  ports: [{name: tcp-server, port: 6379, targetPort: redis}, {name: tcp-sentinel, port: 26379, targetPort: sentinel}]
 ---
 apiVersion: v1
 kind: Service
@@ -78,7 +84,7 @@ metadata: {name: shop-ha-announce-0, namespace: @NAMESPACE@, labels: {release: s
 spec:
   publishNotReadyAddresses: true
   selector: {release: shop, app: ha, statefulset.kubernetes.io/pod-name: shop-ha-server-0}
-  ports: [{name: server, port: 6379, targetPort: redis}, {name: sentinel, port: 26379, targetPort: sentinel}]
+  ports: [{name: tcp-server, port: 6379, targetPort: redis}, {name: tcp-sentinel, port: 26379, targetPort: sentinel}]
 ---
 apiVersion: v1
 kind: Service
@@ -86,7 +92,7 @@ metadata: {name: shop-ha-announce-1, namespace: @NAMESPACE@, labels: {release: s
 spec:
   publishNotReadyAddresses: true
   selector: {release: shop, app: ha, statefulset.kubernetes.io/pod-name: shop-ha-server-1}
-  ports: [{name: server, port: 6379, targetPort: redis}, {name: sentinel, port: 26379, targetPort: sentinel}]
+  ports: [{name: tcp-server, port: 6379, targetPort: redis}, {name: tcp-sentinel, port: 26379, targetPort: sentinel}]
 ---
 apiVersion: v1
 kind: Service
@@ -94,14 +100,14 @@ metadata: {name: shop-ha-announce-2, namespace: @NAMESPACE@, labels: {release: s
 spec:
   publishNotReadyAddresses: true
   selector: {release: shop, app: ha, statefulset.kubernetes.io/pod-name: shop-ha-server-2}
-  ports: [{name: server, port: 6379, targetPort: redis}, {name: sentinel, port: 26379, targetPort: sentinel}]
+  ports: [{name: tcp-server, port: 6379, targetPort: redis}, {name: tcp-sentinel, port: 26379, targetPort: sentinel}]
 ---
 apiVersion: v1
 kind: Service
 metadata: {name: shop-ha-haproxy, namespace: @NAMESPACE@, labels: {release: shop, app: ha}}
 spec:
   selector: {release: shop, app: ha-haproxy}
-  ports: [{name: proxy, port: 6379, targetPort: redis}]
+  ports: [{name: tcp-haproxy, port: 6379, targetPort: redis}]
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -120,7 +126,7 @@ spec:
         env: [{name: AUTH, valueFrom: {secretKeyRef: {name: shop-ha, key: auth}}}]
         ports: [{name: redis, containerPort: 6379}]
         volumeMounts: [{name: config, mountPath: /config}]
-      volumes: [{name: config, configMap: {name: shop-ha}}]
+      volumes: [{name: config, configMap: {name: shop-ha-configmap}}]
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -132,25 +138,27 @@ spec:
   template:
     metadata: {labels: {release: shop, app: ha, shop-ha: replica}}
     spec:
-      terminationGracePeriodSeconds: 15
+      automountServiceAccountToken: false
+      terminationGracePeriodSeconds: 60
       initContainers:
       - name: config-init
         image: @IMAGE@
         imagePullPolicy: @PULL@
-        command: [sh, /config/init.sh]
+        command: [sh, /readonly-config/init.sh]
         env: [{name: AUTH, valueFrom: {secretKeyRef: {name: shop-ha, key: auth}}}]
-        volumeMounts: [{name: config, mountPath: /config}, {name: data, mountPath: /data}]
+        volumeMounts: [{name: config, mountPath: /readonly-config, readOnly: true}, {name: data, mountPath: /data}]
       containers:
       - name: redis
         image: @IMAGE@
         imagePullPolicy: @PULL@
         command: [redis-server, /data/redis.conf]
+        lifecycle: {preStop: {exec: {command: [sh, /readonly-config/prestop.sh]}}}
         env: [{name: AUTH, valueFrom: {secretKeyRef: {name: shop-ha, key: auth}}}]
         ports: [{name: redis, containerPort: 6379}]
         startupProbe: {exec: {command: [sh, /health/redis_readiness.sh]}, periodSeconds: 1, timeoutSeconds: 15, failureThreshold: 105}
         livenessProbe: {exec: {command: [sh, /health/redis_liveness.sh]}, initialDelaySeconds: 30, periodSeconds: 15, timeoutSeconds: 15, failureThreshold: 5}
         readinessProbe: {exec: {command: [sh, /health/redis_readiness.sh]}, periodSeconds: 15, timeoutSeconds: 15, failureThreshold: 5}
-        volumeMounts: [{name: data, mountPath: /data}, {name: health, mountPath: /health}]
+        volumeMounts: [{name: data, mountPath: /data}, {name: health, mountPath: /health}, {name: config, mountPath: /readonly-config, readOnly: true}]
       - name: sentinel
         image: @IMAGE@
         imagePullPolicy: @PULL@
@@ -160,7 +168,7 @@ spec:
         livenessProbe: {exec: {command: [sh, /health/sentinel_liveness.sh]}, initialDelaySeconds: 30, periodSeconds: 15, timeoutSeconds: 15, failureThreshold: 5}
         readinessProbe: {exec: {command: [sh, /health/sentinel_liveness.sh]}, periodSeconds: 15, timeoutSeconds: 15, failureThreshold: 5, successThreshold: 3}
         volumeMounts: [{name: data, mountPath: /data}, {name: health, mountPath: /health}]
-      volumes: [{name: config, configMap: {name: shop-ha}}, {name: health, configMap: {name: shop-ha-health-configmap}}]
+      volumes: [{name: config, configMap: {name: shop-ha-configmap}}, {name: health, configMap: {name: shop-ha-health-configmap}}]
   volumeClaimTemplates:
   - metadata: {name: data}
     spec: {storageClassName: folders, accessModes: [ReadWriteOnce], resources: {requests: {storage: 100Mi}}}

@@ -4,10 +4,6 @@
 # The data outlive the container, not the pod: the chart's are on a PersistentVolume.
 # include: bitnami-health.yaml
 apiVersion: v1
-kind: ServiceAccount
-metadata: {name: @FULLNAME@, namespace: @NAMESPACE@, labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@}}
----
-apiVersion: v1
 kind: Secret
 metadata: {name: @FULLNAME@, namespace: @NAMESPACE@, labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@}}
 stringData: {redis-password: @PASSWORD@}
@@ -53,6 +49,18 @@ spec:
   selector: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/component: replica}
   ports: [{name: tcp-redis, port: 6379, targetPort: redis}]
 ---
+apiVersion: v1
+kind: ServiceAccount
+metadata: {name: @FULLNAME@-master, namespace: @NAMESPACE@, labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/managed-by: Helm}}
+automountServiceAccountToken: false
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: @FULLNAME@-master, namespace: @NAMESPACE@, labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@}}
+spec:
+  maxUnavailable: 1
+  selector: {matchLabels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/component: master}}
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -67,8 +75,16 @@ spec:
     metadata:
       labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/component: master, app.kubernetes.io/managed-by: Helm, helm.sh/chart: redis-17.15.2}
     spec:
-      serviceAccountName: @FULLNAME@
-      terminationGracePeriodSeconds: 0
+      serviceAccountName: @FULLNAME@-master
+      automountServiceAccountToken: false
+      terminationGracePeriodSeconds: 30
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+          - weight: 1
+            podAffinityTerm:
+              topologyKey: kubernetes.io/hostname
+              labelSelector: {matchLabels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/component: master}}
       containers:
       - name: redis
         image: @IMAGE@
@@ -94,6 +110,18 @@ spec:
       - {name: health, configMap: {name: @FULLNAME@-health, defaultMode: 0755}}
       - {name: data, emptyDir: {}}
 ---
+apiVersion: v1
+kind: ServiceAccount
+metadata: {name: @FULLNAME@-replica, namespace: @NAMESPACE@, labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/managed-by: Helm}}
+automountServiceAccountToken: false
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: @FULLNAME@-replicas, namespace: @NAMESPACE@, labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@}}
+spec:
+  maxUnavailable: 1
+  selector: {matchLabels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/component: replica}}
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -108,8 +136,16 @@ spec:
     metadata:
       labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/component: replica, app.kubernetes.io/managed-by: Helm, helm.sh/chart: redis-17.15.2}
     spec:
-      serviceAccountName: @FULLNAME@
-      terminationGracePeriodSeconds: 0
+      serviceAccountName: @FULLNAME@-replica
+      automountServiceAccountToken: false
+      terminationGracePeriodSeconds: 30
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+          - weight: 1
+            podAffinityTerm:
+              topologyKey: kubernetes.io/hostname
+              labelSelector: {matchLabels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/component: replica}}
       containers:
       - name: redis
         image: @IMAGE@

@@ -35,6 +35,7 @@ data:
   start-sentinel.sh: |
     domain=@FULLNAME@-headless.@NAMESPACE@.svc.cluster.local
     export REDISCLI_AUTH=$(cat $REDIS_PASSWORD_FILE)
+    trap exit TERM # PID 1 ignores a signal that has no handler
     until redis-cli -h @FULLNAME@-node-0.$domain ping >/dev/null 2>&1; do sleep 0.2; done
     mkdir -p /data/sentinel
     cat >/data/sentinel/sentinel.conf <<CONF
@@ -59,10 +60,13 @@ data:
     redis-cli client pause 22000 write
     redis-cli -p 26379 sentinel failover mymaster
     for second in $(seq 20); do [ "$(master)" = $HOSTNAME ] || break; sleep 1; done
----
-apiVersion: v1
-kind: ServiceAccount
-metadata: {name: @FULLNAME@, namespace: @NAMESPACE@, labels: {app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/managed-by: Helm, app.kubernetes.io/name: redis}}
+  # The master's Sentinel leads the handover, so it has to outlive it.
+  prestop-sentinel.sh: |
+    export REDISCLI_AUTH=$(cat $REDIS_PASSWORD_FILE)
+    for second in $(seq 20); do
+      redis-cli -p 26379 sentinel get-master-addr-by-name mymaster | grep -q "^$HOSTNAME\." || break
+      sleep 1
+    done
 ---
 apiVersion: v1
 kind: Service
@@ -74,7 +78,7 @@ spec:
   clusterIP: None
   publishNotReadyAddresses: true
   selector: {app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/name: redis}
-  ports: [{name: tcp-redis, port: 6379}, {name: tcp-sentinel, port: 26379}]
+  ports: [{name: tcp-redis, port: 6379, targetPort: redis}, {name: tcp-sentinel, port: 26379, targetPort: redis-sentinel}]
 ---
 apiVersion: v1
 kind: Service
@@ -82,6 +86,18 @@ metadata: {name: @FULLNAME@, namespace: @NAMESPACE@}
 spec:
   selector: {app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/name: redis, app.kubernetes.io/component: node}
   ports: [{name: tcp-redis, port: 6379}, {name: tcp-sentinel, port: 26379}]
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata: {name: @FULLNAME@, namespace: @NAMESPACE@, labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/managed-by: Helm}}
+automountServiceAccountToken: false
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: @FULLNAME@-node, namespace: @NAMESPACE@, labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@}}
+spec:
+  maxUnavailable: 1
+  selector: {matchLabels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/component: node}}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -95,7 +111,15 @@ spec:
       labels: {app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/managed-by: Helm, app.kubernetes.io/name: redis, app.kubernetes.io/component: node, helm.sh/chart: redis-23.1.1}
     spec:
       serviceAccountName: @FULLNAME@
+      automountServiceAccountToken: false
       terminationGracePeriodSeconds: 30
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+          - weight: 1
+            podAffinityTerm:
+              topologyKey: kubernetes.io/hostname
+              labelSelector: {matchLabels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/component: node}}
       containers:
       - name: redis
         image: @IMAGE@
@@ -130,6 +154,7 @@ spec:
         imagePullPolicy: @PULL@
         env: [{name: REDIS_PASSWORD_FILE, value: /opt/bitnami/redis/secrets/redis-password}]
         command: [sh, /opt/bitnami/scripts/start-scripts/start-sentinel.sh]
+        lifecycle: {preStop: {exec: {command: [sh, /opt/bitnami/scripts/start-scripts/prestop-sentinel.sh]}}}
         ports: [{name: redis-sentinel, containerPort: 26379}]
         volumeMounts:
         - {name: password, mountPath: /opt/bitnami/redis/secrets}
@@ -152,7 +177,7 @@ spec:
           timeoutSeconds: 1
           failureThreshold: 6
       volumes:
-      - {name: password, secret: {secretName: @FULLNAME@}}
+      - {name: password, secret: {secretName: @FULLNAME@, items: [{key: redis-password, path: redis-password}]}}
       - {name: scripts, configMap: {name: @FULLNAME@-scripts, defaultMode: 0755}}
       - {name: health, configMap: {name: @FULLNAME@-health, defaultMode: 0755}}
       - {name: data, emptyDir: {}}

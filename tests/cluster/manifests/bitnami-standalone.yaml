@@ -10,7 +10,7 @@ kind: Service
 metadata: {name: @FULLNAME@-master, namespace: @NAMESPACE@, labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@}}
 spec:
   selector: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/component: master}
-  ports: [{name: redis, port: 6379, targetPort: redis}]
+  ports: [{name: tcp-redis, port: 6379, targetPort: redis}]
 ---
 apiVersion: v1
 kind: Service
@@ -18,7 +18,19 @@ metadata: {name: @FULLNAME@-headless, namespace: @NAMESPACE@, labels: {app.kuber
 spec:
   clusterIP: None
   selector: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@}
-  ports: [{name: redis, port: 6379, targetPort: redis}]
+  ports: [{name: tcp-redis, port: 6379, targetPort: redis}]
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata: {name: @FULLNAME@-master, namespace: @NAMESPACE@, labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/managed-by: Helm}}
+automountServiceAccountToken: false
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: @FULLNAME@-master, namespace: @NAMESPACE@, labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@}}
+spec:
+  maxUnavailable: 1
+  selector: {matchLabels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/component: master}}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -31,7 +43,16 @@ spec:
     metadata:
       labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/component: master, app.kubernetes.io/managed-by: Helm, helm.sh/chart: redis-17.15.2}
     spec:
-      terminationGracePeriodSeconds: 0
+      serviceAccountName: @FULLNAME@-master
+      automountServiceAccountToken: false
+      terminationGracePeriodSeconds: 30
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+          - weight: 1
+            podAffinityTerm:
+              topologyKey: kubernetes.io/hostname
+              labelSelector: {matchLabels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/component: master}}
       containers:
       - name: redis
         image: @IMAGE@

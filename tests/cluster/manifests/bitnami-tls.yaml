@@ -3,10 +3,6 @@
 # are made at test time, with the chart's names.
 # include: bitnami-health.yaml
 apiVersion: v1
-kind: ServiceAccount
-metadata: {name: @FULLNAME@, namespace: @NAMESPACE@, labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@}}
----
-apiVersion: v1
 kind: Secret
 metadata: {name: @FULLNAME@, namespace: @NAMESPACE@, labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@}}
 stringData: {redis-password: @PASSWORD@}
@@ -17,7 +13,7 @@ metadata: {name: @FULLNAME@-headless, namespace: @NAMESPACE@, labels: {app.kuber
 spec:
   clusterIP: None
   selector: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@}
-  ports: [{name: tcp-redis, port: 6379}]
+  ports: [{name: tcp-redis, port: 6379, targetPort: redis}]
 ---
 apiVersion: v1
 kind: Service
@@ -27,7 +23,19 @@ metadata:
   labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/component: master}
 spec:
   selector: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/component: master}
-  ports: [{name: tcp-redis, port: 6379}]
+  ports: [{name: tcp-redis, port: 6379, targetPort: redis}]
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata: {name: @FULLNAME@-master, namespace: @NAMESPACE@, labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/managed-by: Helm}}
+automountServiceAccountToken: false
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: @FULLNAME@-master, namespace: @NAMESPACE@, labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@}}
+spec:
+  maxUnavailable: 1
+  selector: {matchLabels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/component: master}}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -43,8 +51,16 @@ spec:
     metadata:
       labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/component: master, app.kubernetes.io/managed-by: Helm, helm.sh/chart: redis-17.15.2}
     spec:
-      serviceAccountName: @FULLNAME@
-      terminationGracePeriodSeconds: 0
+      serviceAccountName: @FULLNAME@-master
+      automountServiceAccountToken: false
+      terminationGracePeriodSeconds: 30
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+          - weight: 1
+            podAffinityTerm:
+              topologyKey: kubernetes.io/hostname
+              labelSelector: {matchLabels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/component: master}}
       containers:
       - name: redis
         image: @IMAGE@
@@ -84,6 +100,18 @@ spec:
       - {name: health, configMap: {name: @FULLNAME@-health, defaultMode: 0755}}
       - {name: data, emptyDir: {}}
 ---
+apiVersion: v1
+kind: ServiceAccount
+metadata: {name: @FULLNAME@-replica, namespace: @NAMESPACE@, labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/managed-by: Helm}}
+automountServiceAccountToken: false
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: @FULLNAME@-replicas, namespace: @NAMESPACE@, labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@}}
+spec:
+  maxUnavailable: 1
+  selector: {matchLabels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/component: replica}}
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -98,8 +126,16 @@ spec:
     metadata:
       labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/component: replica, app.kubernetes.io/managed-by: Helm, helm.sh/chart: redis-17.15.2}
     spec:
-      serviceAccountName: @FULLNAME@
-      terminationGracePeriodSeconds: 0
+      serviceAccountName: @FULLNAME@-replica
+      automountServiceAccountToken: false
+      terminationGracePeriodSeconds: 30
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+          - weight: 1
+            podAffinityTerm:
+              topologyKey: kubernetes.io/hostname
+              labelSelector: {matchLabels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/component: replica}}
       containers:
       - name: redis
         image: @IMAGE@

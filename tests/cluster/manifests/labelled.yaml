@@ -25,7 +25,7 @@ spec:
   template:
     metadata: {labels: {app: @NAME@}}
     spec:
-      terminationGracePeriodSeconds: 0
+      terminationGracePeriodSeconds: 30
       containers:
       - name: redis
         image: @IMAGE@

@@ -41,7 +41,7 @@ spec:
   template:
     metadata: {labels: {app: shop, role: replication}}
     spec:
-      terminationGracePeriodSeconds: 15
+      terminationGracePeriodSeconds: 30
       containers:
       - name: shop
         image: @IMAGE@
@@ -69,7 +69,7 @@ spec:
   template:
     metadata: {labels: {app: watch, role: sentinel}}
     spec:
-      terminationGracePeriodSeconds: 1
+      terminationGracePeriodSeconds: 30
       containers:
       - name: watch
         image: @IMAGE@

@@ -56,20 +56,35 @@ data:
       server r2 shop-2.shop-headless.@NAMESPACE@.svc.cluster.local:6379
 ---
 apiVersion: v1
+kind: ConfigMap
+metadata: {name: shop-prestop-script, namespace: @NAMESPACE@}
+data:
+  # The chart's hooks compare the announced host name with the pod's IP to see if the handover is over. So only their fixed delays have an effect.
+  prestop.sh: |
+    export REDISCLI_AUTH=$REDIS_PASSWORD
+    redis-cli role | grep -q -x master || exit 0
+    redis-cli client pause 22000 write
+    redis-cli -p 26379 sentinel failover mymaster
+    sleep 3
+  prestop-sentinel.sh: |
+    export REDISCLI_AUTH=$REDIS_PASSWORD
+    if redis-cli role | grep -q -x master; then sleep 5; else sleep 2; fi
+---
+apiVersion: v1
 kind: Service
 metadata: {name: shop-headless, namespace: @NAMESPACE@}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
   selector: {app.kubernetes.io/instance: shop, app.kubernetes.io/name: redis}
-  ports: [{name: redis, port: 6379, targetPort: redis}, {name: sentinel, port: 26379, targetPort: sentinel}]
+  ports: [{name: tcp-redis, port: 6379, targetPort: redis}, {name: sentinel, port: 26379, targetPort: sentinel}]
 ---
 apiVersion: v1
 kind: Service
 metadata: {name: shop, namespace: @NAMESPACE@}
 spec:
   selector: {app.kubernetes.io/instance: shop, app.kubernetes.io/name: redis}
-  ports: [{name: redis, port: 6379, targetPort: redis}, {name: sentinel, port: 26379, targetPort: sentinel}]
+  ports: [{name: tcp-redis, port: 6379, targetPort: redis}, {name: sentinel, port: 26379, targetPort: sentinel}]
 ---
 apiVersion: v1
 kind: Service
@@ -106,7 +121,8 @@ spec:
   template:
     metadata: {labels: {app.kubernetes.io/instance: shop, app.kubernetes.io/name: redis, app.kubernetes.io/component: sentinel}}
     spec:
-      terminationGracePeriodSeconds: 15
+      automountServiceAccountToken: false
+      terminationGracePeriodSeconds: 30
       initContainers:
       - name: redis-init
         image: @IMAGE@
@@ -119,6 +135,7 @@ spec:
         image: @IMAGE@
         imagePullPolicy: @PULL@
         command: [redis-server, /tmp/redis.conf]
+        lifecycle: {preStop: {exec: {command: [sh, /scripts/prestop.sh]}}}
         env: [{name: REDIS_PASSWORD, valueFrom: {secretKeyRef: {name: shop, key: password}}}]
         ports: [{name: redis, containerPort: 6379}]
         livenessProbe:
@@ -132,11 +149,12 @@ spec:
           periodSeconds: 10
           timeoutSeconds: 5
           failureThreshold: 6
-        volumeMounts: [{name: data, mountPath: /data}, {name: tmp, mountPath: /tmp}]
+        volumeMounts: [{name: data, mountPath: /data}, {name: tmp, mountPath: /tmp}, {name: scripts, mountPath: /scripts, readOnly: true}]
       - name: sentinel
         image: @IMAGE@
         imagePullPolicy: @PULL@
         command: [redis-sentinel, /tmp/sentinel.conf]
+        lifecycle: {preStop: {exec: {command: [sh, /scripts/prestop-sentinel.sh]}}}
         env: [{name: REDIS_PASSWORD, valueFrom: {secretKeyRef: {name: shop, key: password}}}]
         ports: [{name: sentinel, containerPort: 26379}]
         livenessProbe:
@@ -150,7 +168,7 @@ spec:
           periodSeconds: 10
           timeoutSeconds: 5
           failureThreshold: 6
-        volumeMounts: [{name: tmp, mountPath: /tmp}]
+        volumeMounts: [{name: tmp, mountPath: /tmp}, {name: scripts, mountPath: /scripts, readOnly: true}]
       - name: haproxy
         image: @IMAGE@
         imagePullPolicy: @PULL@
@@ -158,7 +176,7 @@ spec:
         env: [{name: REDIS_PASSWORD, valueFrom: {secretKeyRef: {name: shop, key: password}}}]
         ports: [{name: haproxy, containerPort: 6380}]
         volumeMounts: [{name: config, mountPath: /config}]
-      volumes: [{name: config, configMap: {name: shop}}, {name: tmp, emptyDir: {}}]
+      volumes: [{name: config, configMap: {name: shop}}, {name: scripts, configMap: {name: shop-prestop-script}}, {name: tmp, emptyDir: {}}]
   volumeClaimTemplates:
   - metadata: {name: data}
     spec: {storageClassName: folders, accessModes: [ReadWriteOnce], resources: {requests: {storage: 100Mi}}}

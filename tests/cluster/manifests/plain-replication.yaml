@@ -19,7 +19,7 @@ spec:
   template:
     metadata: {labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @NAME@}}
     spec:
-      terminationGracePeriodSeconds: 0
+      terminationGracePeriodSeconds: 30
       containers:
       - name: redis
         image: @IMAGE@

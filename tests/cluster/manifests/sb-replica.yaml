@@ -76,7 +76,7 @@ spec:
       labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/managed-by: Helm, helm.sh/chart: redis-0.4.0}
     spec:
       serviceAccountName: @FULLNAME@
-      terminationGracePeriodSeconds: 0
+      terminationGracePeriodSeconds: 30
       shareProcessNamespace: true # a test stops the server with SIGSTOP, which the first process of a namespace ignores
       initContainers:
       - name: setup-replication
@@ -85,7 +85,7 @@ spec:
         command: [sh, -c]
         args:
         - |
-          cp /config/redis.conf /etc/redis/redis.conf
+          cp /tmp/redis/redis.conf /etc/redis/redis.conf
           if [ "${HOSTNAME##*-}" != 0 ]; then
             echo "replicaof @FULLNAME@-0.@FULLNAME@-headless.@NAMESPACE@.svc.cluster.local 6379" >>/etc/redis/redis.conf
             echo "replica-serve-stale-data yes" >>/etc/redis/redis.conf
@@ -95,7 +95,7 @@ spec:
           echo "masterauth $REDIS_PASSWORD" >>/etc/redis/redis.conf
         env:
         - {name: REDIS_PASSWORD, valueFrom: {secretKeyRef: {name: @FULLNAME@, key: redis-password}}}
-        volumeMounts: [{name: config, mountPath: /config}, {name: redis-config, mountPath: /etc/redis}]
+        volumeMounts: [{name: config, mountPath: /tmp/redis, readOnly: true}, {name: redis-config, mountPath: /etc/redis}]
       containers:
       - name: redis
         image: @IMAGE@
@@ -122,6 +122,6 @@ spec:
           failureThreshold: 3
         volumeMounts: [{name: redis-config, mountPath: /etc/redis, readOnly: true}, {name: data, mountPath: /data}]
       volumes:
-      - {name: config, configMap: {name: @FULLNAME@}}
+      - {name: config, configMap: {name: @FULLNAME@, items: [{key: redis.conf, path: redis.conf}]}}
       - {name: redis-config, emptyDir: {}}
       - {name: data, emptyDir: {}}

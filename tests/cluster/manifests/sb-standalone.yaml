@@ -1,6 +1,10 @@
 # The sb-helm-charts Redis chart, mode=standalone. More than one replica gives that many unrelated masters behind one Service.
 # The data outlive the container, not the pod.
 apiVersion: v1
+kind: ServiceAccount
+metadata: {name: @FULLNAME@, namespace: @NAMESPACE@, labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@}}
+---
+apiVersion: v1
 kind: Secret
 metadata: {name: @FULLNAME@, namespace: @NAMESPACE@, labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@}}
 stringData: {redis-password: @PASSWORD@}
@@ -31,7 +35,8 @@ spec:
     metadata:
       labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/managed-by: Helm, helm.sh/chart: redis-0.4.0}
     spec:
-      terminationGracePeriodSeconds: 0
+      serviceAccountName: @FULLNAME@
+      terminationGracePeriodSeconds: 30
       initContainers:
       - name: config-init
         image: @IMAGE@
@@ -75,5 +80,5 @@ spec:
           periodSeconds: 10
           timeoutSeconds: 5
           failureThreshold: 3
-        volumeMounts: [{name: redis-config, mountPath: /etc/redis}, {name: data, mountPath: /data}]
+        volumeMounts: [{name: redis-config, mountPath: /etc/redis, readOnly: true}, {name: data, mountPath: /data}]
       volumes: [{name: redis-config, emptyDir: {}}, {name: data, emptyDir: {}}]

@@ -25,7 +25,7 @@ spec:
   template:
     metadata: {labels: {app: redis-master}}
     spec:
-      terminationGracePeriodSeconds: 0
+      terminationGracePeriodSeconds: 30
       containers:
       - name: redis
         image: @IMAGE@
@@ -47,7 +47,7 @@ spec:
   template:
     metadata: {labels: {app: redis-slave}}
     spec:
-      terminationGracePeriodSeconds: 0
+      terminationGracePeriodSeconds: 30
       containers:
       - name: redis
         image: @IMAGE@
@@ -71,7 +71,7 @@ spec:
   template:
     metadata: {labels: {app: redis-sentinel}}
     spec:
-      terminationGracePeriodSeconds: 0
+      terminationGracePeriodSeconds: 30
       containers:
       - name: sentinel
         image: @IMAGE@
@@ -79,6 +79,7 @@ spec:
         command: [sh, -c]
         args:
         - |
+          trap exit TERM # PID 1 ignores a signal that has no handler
           # A Sentinel that cannot resolve its master's name at the start ends at once.
           until redis-cli -h redis-master-0.redis-master ping >/dev/null 2>&1; do sleep 0.2; done
           cat >/data/sentinel.conf <<CONF

@@ -20,7 +20,7 @@ spec:
   template:
     metadata: {labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: box}}
     spec:
-      terminationGracePeriodSeconds: 0
+      terminationGracePeriodSeconds: 30
       containers:
       - name: redis
         image: @IMAGE@
@@ -40,7 +40,7 @@ spec:
       - name: aside
         image: @IMAGE@
         imagePullPolicy: @PULL@
-        command: [/bin/sleep, "1000000"]
+        command: [/bin/sh, -c, "trap exit TERM; /bin/sleep 1000000 & wait"]
         env: [{name: PATH, value: /nowhere}]
 ---
 apiVersion: v1
@@ -48,7 +48,7 @@ kind: Pod
 metadata: {name: lone, namespace: @NAMESPACE@, labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: lone}}
 spec:
   restartPolicy: Never
-  terminationGracePeriodSeconds: 0
+  terminationGracePeriodSeconds: 30
   containers:
   - name: redis
     image: @IMAGE@

@@ -13,7 +13,7 @@ apiVersion: v1
 kind: Pod
 metadata: {name: outside, namespace: @ELSEWHERE@, labels: {app: outside}}
 spec:
-  terminationGracePeriodSeconds: 0
+  terminationGracePeriodSeconds: 30
   containers:
   - name: redis
     image: @IMAGE@
@@ -31,7 +31,6 @@ spec:
     image: @IMAGE@
     imagePullPolicy: @PULL@
     replicas: 2
-    terminationGracePeriod: 1
     command: [redis-server, /redis/redis.conf, --protected-mode, "no"]
   sentinel:
     image: @IMAGE@

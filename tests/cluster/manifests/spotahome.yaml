@@ -13,7 +13,6 @@ spec:
     image: @IMAGE@
     imagePullPolicy: @PULL@
     replicas: 3
-    terminationGracePeriod: 1
     command: [redis-server, /redis/redis.conf, --protected-mode, "no", --repl-diskless-sync-delay, "0"]
   sentinel:
     image: @IMAGE@

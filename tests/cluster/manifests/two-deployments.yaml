@@ -18,7 +18,7 @@ spec:
   template:
     metadata: {labels: {app: store, role: @FIRST@, tier: @FIRST@}}
     spec:
-      terminationGracePeriodSeconds: 0
+      terminationGracePeriodSeconds: 30
       containers:
       - name: redis
         image: @IMAGE@
@@ -34,7 +34,7 @@ spec:
   template:
     metadata: {labels: {app: store, role: @SECOND@, tier: @SECOND@}}
     spec:
-      terminationGracePeriodSeconds: 0
+      terminationGracePeriodSeconds: 30
       containers:
       - name: redis
         image: @IMAGE@

@@ -1,6 +1,11 @@
 # The Valkey project's chart with replica.enabled and auth.enabled, as it renders: pod 0 is the master at each start, the others follow it by its name; only
 # they are given a masterauth. https://github.com/valkey-io/valkey-helm, valkey/templates
 apiVersion: v1
+kind: ServiceAccount
+metadata: {name: @FULLNAME@, namespace: @NAMESPACE@, labels: {app.kubernetes.io/name: valkey, app.kubernetes.io/instance: @RELEASE@}}
+automountServiceAccountToken: false
+---
+apiVersion: v1
 kind: Secret
 metadata: {name: @FULLNAME@-auth, namespace: @NAMESPACE@, labels: {app.kubernetes.io/name: valkey, app.kubernetes.io/instance: @RELEASE@}}
 stringData: {default-password: @PASSWORD@}
@@ -79,7 +84,9 @@ spec:
     metadata:
       labels: {app.kubernetes.io/name: valkey, app.kubernetes.io/instance: @RELEASE@}
     spec:
-      terminationGracePeriodSeconds: 0
+      serviceAccountName: @FULLNAME@
+      automountServiceAccountToken: false
+      terminationGracePeriodSeconds: 30
       initContainers:
       - name: @FULLNAME@-init
         image: @IMAGE@
@@ -113,6 +120,6 @@ spec:
         - {name: valkey-acl, mountPath: /etc/valkey}
       volumes:
       - {name: scripts, configMap: {name: @FULLNAME@-init-scripts, defaultMode: 0555}}
-      - {name: valkey-acl, emptyDir: {}}
+      - {name: valkey-acl, emptyDir: {medium: Memory}}
       - {name: valkey-data, emptyDir: {}}
       - {name: valkey-auth-secret, secret: {secretName: @FULLNAME@-auth, defaultMode: 0400}}

@@ -47,8 +47,24 @@ def pods(namespace: str) -> dict:
     return {pod["metadata"]["name"]: pod for pod in get("pods", "-n", namespace)["items"]}
 
 
+def terminating(pod: dict) -> bool:
+    return "deletionTimestamp" in pod["metadata"]
+
+
 def ready(pod: dict) -> bool:
+    """A terminating pod keeps its Ready condition for a while, but does not count."""
+    if terminating(pod):
+        return False
     return any(c["type"] == "Ready" and c["status"] == "True" for c in pod["status"].get("conditions", []))
+
+
+def delete_namespaces(*names: str, wait: bool = False) -> None:
+    """Skips the pods' grace periods, in which a preStop hook would wait for a failover that cannot happen."""
+    kubectl("delete", "namespace", "--wait=false", "--ignore-not-found", *names, check=False)
+    for name in names:
+        kubectl("delete", "pods", "--all", "-n", name, "--grace-period=0", "--force", "--wait=false", check=False)
+    if wait:
+        kubectl("delete", "namespace", "--ignore-not-found", *names)
 
 
 def redis_cli(namespace: str, pod: str, *arguments: str, password: str = None) -> str:

@@ -16,7 +16,7 @@ from onenode import keys
 from onenode.places import ROOT
 
 from . import volumes
-from .kubectl import OWN, eventually, kubectl, pods, ready
+from .kubectl import OWN, delete_namespaces, eventually, kubectl, pods, ready
 
 # The suite names the module. On a cluster that others use too the names must not meet theirs either.
 SUFFIX = os.environ.get("REDISCTL_TEST_SUFFIX", "") + ("" if OWN else "-" + secrets.token_hex(3))
@@ -179,7 +179,7 @@ def take_down() -> None:
 
 def end(*systems: System) -> None:
     """Who needs one again gets a new one: a test that moves a system, and breaks off, could not begin with the old one."""
-    kubectl("delete", "namespace", "--wait=false", "--ignore-not-found", *[system.namespace for system in systems], check=False)
+    delete_namespaces(*[system.namespace for system in systems])
     _begun[:] = [system for system in _begun if system not in systems]
 
 

@@ -100,3 +100,8 @@ class SentinelDeployment(Switching):
 
     def scale(self, count: int) -> None:
         kubectl("scale", "deployment", "redis-sentinel", "-n", self.redis.namespace, f"--replicas={count}")
+        self.await_sentinel_pods(count)
+
+    def await_sentinel_pods(self, count: int) -> None:
+        """Until surplus pods have terminated, too."""
+        eventually(f"there are {count} Sentinel pods", lambda: sum(name.startswith("redis-sentinel-") for name in pods(self.redis.namespace)) == count)
