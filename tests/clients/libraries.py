@@ -7,8 +7,8 @@ import unittest
 from pathlib import Path
 
 from failures import SetupError
-from onenode import conda, programs
-from onenode.cache import kept
+from testbed import conda, programs
+from testbed.cache import kept
 
 APPS = Path(__file__).resolve().parent / "apps"
 VERSIONS = {"redis-py": "8.2.1", "celery": "5.7.0", "go-redis": "9.24.1", "lettuce": "7.9.0.RELEASE", "ioredis": "6.2.0"}

@@ -4,7 +4,7 @@ import os
 import subprocess
 
 import test_toolkit
-from onenode.places import CONTAINERD_SOCKET
+from testbed.places import CONTAINERD_SOCKET
 from test_toolkit import NAMESPACE
 from world.in_cluster import MANIFESTS
 from world.kubectl import kubectl

@@ -11,7 +11,7 @@ from collections.abc import Callable
 
 import test_drill
 import test_operator
-from onenode.places import SOURCE
+from testbed.places import SOURCE
 from world import systems, watched
 from world.charts import leading_to
 from world.kubectl import eventually, pods

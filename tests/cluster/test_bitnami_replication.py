@@ -6,7 +6,7 @@ import signal
 import time
 from pathlib import Path
 
-from onenode.places import ROOT
+from testbed.places import ROOT
 from world import charts, looking, people, systems
 from world.charts import SHOP_PODS, SHOP_SERVICE, Switching
 from world.kubectl import eventually, get, kubectl, pods, ready

@@ -2,7 +2,7 @@
 import socket
 import subprocess
 
-from onenode.places import NODE_IP
+from testbed.places import NODE_IP
 from world import systems
 from world.charts import Chart
 from world.kubectl import eventually, kubectl

@@ -5,8 +5,8 @@ import signal
 import subprocess
 from pathlib import Path
 
-from onenode.ground import lock, named
-from onenode.places import ROOT, SOURCE, Broken
+from testbed.ground import lock, named
+from testbed.places import ROOT, SOURCE, Broken
 from world import systems
 from world.charts import Switching, leading_to
 from world.in_cluster import MANIFESTS, mounted

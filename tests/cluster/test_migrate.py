@@ -3,7 +3,7 @@ import json
 import signal
 import subprocess
 
-from onenode.places import NODE_IP, SOURCE
+from testbed.places import NODE_IP, SOURCE
 from world import systems
 from world.kubectl import eventually, kubectl
 from world.migrating import LATE, Migrating, Side

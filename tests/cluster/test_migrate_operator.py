@@ -6,7 +6,7 @@ import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from onenode.places import SOURCE
+from testbed.places import SOURCE
 from world import systems
 from world.kubectl import OWN, eventually, get, kubectl, pods
 from world.migrating import Migrating, Side

@@ -14,7 +14,7 @@ import time
 import unittest
 from typing import NamedTuple
 
-from onenode.places import LOG, SOURCE
+from testbed.places import LOG, SOURCE
 from world import looking, systems
 from world.charts import Switching
 from world.kubectl import OWN, eventually, kubectl, pods, ready

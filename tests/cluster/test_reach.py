@@ -2,7 +2,7 @@
 import json
 import subprocess
 
-from onenode.places import SOURCE
+from testbed.places import SOURCE
 from world import systems
 from world.kubectl import eventually, get, kubectl
 from world.program import AskingCluster, redisctl

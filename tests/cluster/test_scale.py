@@ -2,7 +2,7 @@
 import subprocess
 import unittest
 
-from onenode.places import SOURCE
+from testbed.places import SOURCE
 from world.kubectl import OWN
 from world.program import AskingCluster, measured
 

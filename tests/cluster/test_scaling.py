@@ -2,7 +2,7 @@
 import subprocess
 import unittest
 
-from onenode.places import SOURCE
+from testbed.places import SOURCE
 from world import systems
 from world.charts import Switching
 from world.kubectl import OWN, eventually, get, kubectl, pods, ready

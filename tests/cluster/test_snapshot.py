@@ -8,8 +8,8 @@ import socket
 import subprocess
 import tempfile
 
-from onenode.extras import DRIVER
-from onenode.places import ROOT, VOLUMES
+from testbed.extras import DRIVER
+from testbed.places import ROOT, VOLUMES
 from world import people, systems, volumes
 from world.charts import Switching, leading_to
 from world.kubectl import KUBECONFIG, eventually, get, kubectl, pods, ready

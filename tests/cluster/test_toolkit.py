@@ -4,7 +4,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from onenode.places import NODE_IP, ROOT
+from testbed.places import NODE_IP, ROOT
 from world import people, systems
 from world.charts import PODS, Chart
 from world.in_cluster import MANIFESTS, mounted

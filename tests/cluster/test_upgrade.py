@@ -5,7 +5,7 @@ import signal
 import time
 import unittest
 
-from onenode.places import ROOT
+from testbed.places import ROOT
 from world import people, systems
 from world.kubectl import OWN, delete_namespaces, eventually, get, kubectl, pods, ready
 from world.program import REDISCTL, environment, redisctl

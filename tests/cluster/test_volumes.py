@@ -3,7 +3,7 @@ import json
 import shutil
 import unittest
 
-from onenode.places import VOLUMES
+from testbed.places import VOLUMES
 from world import systems, volumes
 from world.kubectl import eventually, get, kubectl, pods
 

@@ -6,7 +6,7 @@ import unittest
 
 from api_server import Fake, listing
 from objects import pod
-from onenode.programs import built
+from testbed.programs import built
 from packing import BUILD, SOURCE, folder, tool
 from program import environment
 

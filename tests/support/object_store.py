@@ -16,9 +16,9 @@ from pathlib import Path
 from failures import setting_up
 from servers import end_with_parent, eventually, free_port
 
-from onenode import conda  # found through servers
-from onenode.cache import kept
-from onenode.places import CannotRun
+from testbed import conda  # found through servers
+from testbed.cache import kept
+from testbed.places import CannotRun
 
 PACKAGES = ("seaweedfs=4.18", "rclone=1.73.3")
 BUCKET, KEY_ID, SECRET_KEY = "backups", "AKIDOFTHETEST", "pa55/of+the:store"

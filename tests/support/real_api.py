@@ -13,7 +13,7 @@ from pathlib import Path
 from failures import setting_up
 from servers import end_with_parent, eventually, free_port
 
-from onenode.programs import built  # noqa: E402, found by servers
+from testbed.programs import built  # noqa: E402, found by servers
 
 
 class RealApi:

@@ -14,9 +14,9 @@ import unittest
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parent.parent / "cluster"))
-from onenode import debian  # noqa: E402
-from onenode.cache import kept  # noqa: E402
-from onenode.places import CannotRun  # noqa: E402
+from testbed import debian  # noqa: E402
+from testbed.cache import kept  # noqa: E402
+from testbed.places import CannotRun  # noqa: E402
 
 # What Debian's installer adds to the smallest root, as far as a newcomer meets it here.
 STANDARD = "bash-completion,ca-certificates,man-db"

@@ -12,7 +12,7 @@ from pathlib import Path
 from scheduler import CORES
 
 sys.path.append(str(Path(__file__).resolve().parent.parent / "cluster"))
-from onenode.places import CACHE, ROOT  # noqa: E402
+from testbed.places import CACHE, ROOT  # noqa: E402
 
 BUILD = ROOT / "build" / "lint"
 

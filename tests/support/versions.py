@@ -15,9 +15,9 @@ from pathlib import Path
 
 # The cluster layer makes its images out of the same packages, from the same mirror, and keeps them in the same way.
 sys.path.append(str(Path(__file__).resolve().parent.parent / "cluster"))
-from onenode import conda, debian  # noqa: E402
-from onenode.cache import kept  # noqa: E402
-from onenode.places import Broken, CannotRun  # noqa: E402
+from testbed import conda, debian  # noqa: E402
+from testbed.cache import kept  # noqa: E402
+from testbed.places import Broken, CannotRun  # noqa: E402
 
 # version → Debian's suite and the program in it
 FROM_DEBIAN = {

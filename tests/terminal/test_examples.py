@@ -15,9 +15,9 @@ from servers import Server
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.append(str(ROOT / "tests" / "cluster"))
-from onenode import conda  # noqa: E402
-from onenode.cache import kept  # noqa: E402
-from onenode.places import CannotRun  # noqa: E402
+from testbed import conda  # noqa: E402
+from testbed.cache import kept  # noqa: E402
+from testbed.places import CannotRun  # noqa: E402
 
 WORKFLOW, PLUGINS = ROOT / "docs/examples/github-actions.yaml", ROOT / "docs/examples/k9s-plugins.yaml"
 

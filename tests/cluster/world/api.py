@@ -11,7 +11,7 @@ import shutil
 import subprocess
 import urllib.parse
 
-from onenode.components import GO_RUNTIME
+from testbed.components import GO_RUNTIME
 
 # By the names that kubectl takes, without what tells one from many.
 PLACES = {

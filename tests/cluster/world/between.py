@@ -11,7 +11,7 @@ import threading
 import time
 from urllib.parse import urlsplit
 
-from onenode import keys
+from testbed import keys
 
 from .people import administrator, written_for
 from .systems import FOLDER

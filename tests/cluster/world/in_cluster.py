@@ -3,7 +3,7 @@ import json
 import platform
 from pathlib import Path
 
-from onenode.places import ROOT
+from testbed.places import ROOT
 
 from . import systems
 from .kubectl import kubectl

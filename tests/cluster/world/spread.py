@@ -5,7 +5,7 @@ Only `nodeName` and the Node objects are imitated. Pods, evictions, budgets and 
 import json
 import re
 
-from onenode.places import NODE
+from testbed.places import NODE
 
 from . import api
 from .between import Between, Exchange

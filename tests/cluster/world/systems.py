@@ -12,8 +12,8 @@ from pathlib import Path
 
 from failures import setting_up
 from fixtures import render
-from onenode import keys
-from onenode.places import ROOT
+from testbed import keys
+from testbed.places import ROOT
 
 from . import volumes
 from .kubectl import OWN, delete_namespaces, eventually, kubectl, pods, ready

@@ -3,7 +3,7 @@ import json
 import subprocess
 import unittest
 
-from onenode.places import SOURCE, VOLUMES
+from testbed.places import SOURCE, VOLUMES
 
 from .kubectl import OWN, get, kubectl
 
