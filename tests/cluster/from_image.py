@@ -1,10 +1,10 @@
 """The documented CronJob and guard, run from the real container image. tests/packages/image builds it, and runs this module."""
 import json
 import os
-import subprocess
+from pathlib import Path
 
 import test_toolkit
-from testbed.places import CONTAINERD_SOCKET
+from testbed.worker import Worker
 from test_toolkit import NAMESPACE
 from world.in_cluster import MANIFESTS
 from world.kubectl import kubectl
@@ -14,8 +14,7 @@ WANTED = ("test_the_cronjob", "test_the_guard_replaces_a_dead_master_with_no_mor
 
 
 def setUpModule() -> None:
-    archive = os.environ["REDISCTL_TEST_IMAGE_ARCHIVE"]
-    subprocess.run(["ctr", "--address", CONTAINERD_SOCKET, "--namespace", "k8s.io", "images", "import", archive], check=True)
+    Worker().import_image(Path(os.environ["REDISCTL_TEST_IMAGE_ARCHIVE"]))
 
 
 def container_of(made: dict) -> dict:

@@ -1,1 +1,1 @@
-"""A real one-node Kubernetes for the tests: how it is built, started, used and taken away again."""
+"""A real Kubernetes for the tests: how it is built, started, used and taken away again."""

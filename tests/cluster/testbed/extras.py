@@ -3,8 +3,9 @@ import json
 import subprocess
 
 from .components import await_, kubectl, start
-from .ground import inside, named, runs
+from .ground import inside, runs
 from .places import BIN, FAKE_POD_RANGE, HOME, KUBECONFIG, NODE, NODE_IP, PKI, RUN, VOLUMES, Broken
+from .worker import Worker
 
 NAMESPACE = "scale"
 BEHIND = "scale-behind"  # where the real Redis is, so that who looks at `scale` sees only the fake ones
@@ -22,7 +23,7 @@ def scale(count: int) -> None:
     configuration.write_text((BIN / "kwok-stages.yaml").read_text() + "\n---\n" + json.dumps(forward))
     start("kwok", BIN / "kwok", "--kubeconfig", KUBECONFIG, "--config", configuration, "--manage-nodes-with-label-selector", "type=kwok",
           "--cidr", FAKE_POD_RANGE, "--node-ip", NODE_IP, "--node-port", "10247", "--server-address", f"{NODE_IP}:10247",
-          "--tls-cert-file", PKI / "kubelet.crt", "--tls-private-key-file", PKI / "kubelet.key")
+          "--tls-cert-file", PKI / f"{NODE}.crt", "--tls-private-key-file", PKI / f"{NODE}.key")
     namespaces = [{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}} for name in (NAMESPACE, BEHIND)]
     nodes = [fake_node(i) for i in range(-(-count // PODS_A_NODE))]
     apply(namespaces + nodes + [real_redis(), fake_redis(count)])
@@ -46,9 +47,9 @@ def snapshots() -> None:
     define("volumesnapshots.yaml")
     apply(storage_classes())
     socket = RUN / "csi.sock"
-    # In the kubelet's mount namespace: what is mounted elsewhere no pod would see.
-    driver = start("csi-folders", BIN / "csi-folders", "-folder", VOLUMES, "-endpoint", socket, "-registry", HOME / "kubelet" / "plugins_registry", "-node", NODE,
-                   wrap=["nsenter", f"--mount=/proc/{named('containerd')}/ns/mnt", "--"])
+    worker = Worker()
+    driver = worker.start("csi-folders", *worker.in_mounts(), BIN / "csi-folders", "-folder", VOLUMES, "-endpoint", socket,
+                          "-registry", worker.home / "kubelet" / "plugins_registry", "-node", NODE)
     registered = ["get", "csinode", NODE, "-o", "jsonpath={.spec.drivers[*].name}"]
     await_(60, "the CSI driver", lambda: DRIVER in kubectl(*registered).stdout.split(), driver)
     # Asked again after at most two seconds, not five minutes: nobody here has an API server to spare.

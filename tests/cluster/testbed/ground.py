@@ -13,7 +13,7 @@ import time
 from pathlib import Path
 from typing import TextIO
 
-from .places import HOME, LOG, NETNS, NETNS_FILE, NODE_IP, PKI, RUN, KUBECONFIG, VOLUMES, Broken, CannotRun
+from .places import HOME, LOG, NETNS, NETNS_FILE, NODE_IP, PKI, RUN, KUBECONFIG, VOLUMES, WORKERS, Broken, CannotRun
 
 CGROUPS = Path("/sys/fs/cgroup")
 CGROUP_NAME = HOME / "cgroup"
@@ -60,13 +60,13 @@ def hierarchies() -> list:
     return found
 
 
-def inside(*command) -> list:
+def inside(*command, network: Path = NETNS_FILE) -> list:
     # Not `ip netns exec`: that mounts /sys anew and hides the cgroups.
-    return ["nsenter", f"--net={NETNS_FILE}", "--", *map(str, command)]
+    return ["nsenter", f"--net={network}", "--", *map(str, command)]
 
 
-def prepare() -> str:
-    """Makes the network namespace, with the node's address in it, and the cgroups. Returns the cgroup's name."""
+def prepare() -> None:
+    """Makes the network namespace, with the node's address in it, and the cgroups."""
     for folder in (LOG, RUN):
         folder.mkdir(parents=True, exist_ok=True)
     subprocess.run(["ip", "netns", "add", NETNS], check=True)
@@ -84,7 +84,6 @@ def prepare() -> str:
     done = subprocess.run(inside("sh", "-c", network.format(ip=NODE_IP)), capture_output=True, text=True)
     if done.returncode != 0:
         raise CannotRun(f"the network of the cluster could not be made ({done.stderr.strip()})")
-    return cgroup
 
 
 def set_share(cgroup: Path, processes: int) -> None:
@@ -108,8 +107,8 @@ def share_processors(group: str, pid: int, real_time: bool = False) -> None:
             (top / group / "cgroup.procs").write_text(str(pid))
 
 
-def ours() -> list:
-    """The ids of all processes in our namespace or cgroup, except the ones that this one runs under."""
+def ours(within: str = "") -> list:
+    """The ids of all processes in our namespace or cgroup, except the ones that this one runs under. `within` narrows them to one cgroup."""
     try:
         namespace = f"net:[{NETNS_FILE.stat().st_ino}]"
     except FileNotFoundError:
@@ -119,12 +118,13 @@ def ours() -> list:
     while pid > 0:
         spared.add(pid)
         pid = parent(pid)
-    return [p for p in map(int, filter(str.isdigit, os.listdir("/proc"))) if p not in spared and is_ours(p, namespace, cgroup)]
+    found = [p for p in map(int, filter(str.isdigit, os.listdir("/proc"))) if p not in spared and is_ours(p, namespace, cgroup)]
+    return [p for p in found if not within or is_ours(p, None, f"/{within}/")]
 
 
-def runs(program: str) -> int | None:
+def runs(program: str, within: str = "") -> int | None:
     """The process of ours that runs this program."""
-    for pid in ours():
+    for pid in ours(within):
         with contextlib.suppress(OSError):
             if Path(f"/proc/{pid}/comm").read_text().strip() == program:
                 return pid
@@ -153,10 +153,10 @@ def is_ours(pid: int, namespace, cgroup) -> bool:
         return False  # it ended while we looked
 
 
-def end_all() -> None:
+def end_all(within: str = "") -> None:
     """Kills all that is ours, again until nothing is left: a container may be born while its shim is dying."""
     deadline = time.monotonic() + 20
-    while pids := ours():
+    while pids := ours(within):
         if time.monotonic() > deadline:
             raise Broken(f"these processes of the cluster do not end: {pids}")
         for pid in pids:
@@ -177,7 +177,7 @@ def clear() -> None:
         # Its name may be left without the mount behind it, by a machine that went down; then deleting is unlinking.
         subprocess.run(["ip", "netns", "del", NETNS], capture_output=True)
         NETNS_FILE.unlink(missing_ok=True)
-    for folder in (RUN, PKI, VOLUMES, HOME / "etcd", HOME / "kubelet", HOME / "containerd", HOME / "cni", HOME / "ipam"):
+    for folder in (RUN, PKI, VOLUMES, WORKERS, HOME / "etcd"):
         shutil.rmtree(folder, ignore_errors=True)
     for file in (KUBECONFIG, CGROUP_NAME):
         file.unlink(missing_ok=True)

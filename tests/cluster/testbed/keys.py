@@ -4,7 +4,7 @@ import json
 import subprocess
 from pathlib import Path
 
-from .places import API, FIRST_SERVICE_IP, KUBECONFIG, NODE, NODE_IP, PKI
+from .places import API, FIRST_SERVICE_IP, KUBECONFIG, NODE_IP, PKI
 
 CURVE = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"]
 SERVER_NAMES = ["kubernetes", "kubernetes.default", "kubernetes.default.svc", "localhost"]
@@ -16,7 +16,6 @@ def make() -> None:
     authority(PKI, "cluster-ca")
     names = ",".join([f"DNS:{n}" for n in SERVER_NAMES] + [f"IP:{ip}" for ip in ("127.0.0.1", NODE_IP, FIRST_SERVICE_IP)])
     certificate(PKI, "apiserver", "/CN=kube-apiserver", f"extendedKeyUsage=serverAuth\nsubjectAltName={names}")
-    certificate(PKI, "kubelet", f"/CN={NODE}/O=system:nodes", f"extendedKeyUsage=serverAuth\nsubjectAltName=DNS:{NODE},IP:{NODE_IP}")
     certificate(PKI, "admin", "/O=system:masters/CN=admin", "extendedKeyUsage=clientAuth")
     # In the older of the two forms (not genpkey's): the API server takes the public half from it too.
     openssl("ecparam", "-name", "prime256v1", "-genkey", "-noout", "-out", PKI / "sa.key")

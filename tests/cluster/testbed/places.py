@@ -22,14 +22,14 @@ RUN = HOME / "run"
 PKI = HOME / "pki"
 VOLUMES = HOME / "volumes"
 KUBECONFIG = HOME / "kubeconfig"
-CONTAINERD_SOCKET = RUN / "containerd.sock"
+WORKERS = HOME / "workers"
 
 # One name per home, so that two clusters with different homes never meet.
 NETNS = "redisctl-tests" if HOME.name == "redisctl-tests-cluster" else HOME.name
 NETNS_FILE = Path("/run/netns") / NETNS
 
-NODE = "node"
-NODE_IP = "10.240.0.1"
+NODE = "node"  # the name of a cluster's only worker
+NODE_IP = "10.240.0.1"  # of the control plane, and of that worker
 POD_RANGE = "10.241.0.0/16"
 SERVICE_RANGE = "10.242.0.0/16"
 FIRST_SERVICE_IP = "10.242.0.1"
