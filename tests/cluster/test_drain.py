@@ -1,4 +1,4 @@
-"""What drains, crash loops and printed manifests need a real Kubernetes for. Its one node cannot show a master that moves to another node."""
+"""What drains, crash loops and printed manifests need a real Kubernetes for. test_worker_drain.py drains a worker."""
 import json
 import os
 import signal

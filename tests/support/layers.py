@@ -1,5 +1,6 @@
 """Turns the names that tests/all accepts into jobs for the queue."""
 import json
+import math
 import os
 import re
 import subprocess
@@ -56,8 +57,11 @@ class Layer:
         flags = re.findall(r"^(\w+) = True\b", source.read_text(), re.MULTILINE) if source.exists() else []
         # The suffix keeps the Kubernetes namespaces of concurrent modules apart.
         environment = self.environment() | {"REDISCTL_TEST_SUFFIX": module.removeprefix("test").replace("_", "-")}
+        three_workers = "THREE_WORKERS" in flags
+        alone = "ALONE" in flags or three_workers  # a worker's fault hits every module
+        limit = math.inf if "NO_TIME_LIMIT" in flags else self.limit_seconds
         return Job(f"{self.folder.name}/{group}", [*self.wrapper, *WORKER], tests, environment, self.folder,
-                   limit_seconds=self.limit_seconds, pool=self.pool, alone="ALONE" in flags, background="BACKGROUND" in flags)
+                   limit_seconds=limit, pool=self.pool, alone=alone, background="BACKGROUND" in flags, three_workers=three_workers)
 
 
 GIVEN_CLUSTER = os.environ.get("REDISCTL_TEST_KUBECONFIG")
@@ -74,7 +78,8 @@ LAYERS = {
     "terminal": Layer(TESTS / "terminal", ("kube",)),
     "packages": Layer(TESTS / "packages", ("redis", "kube", "cluster"), whole_modules=True, limit_seconds=5400),
     # With more modules at once, probes time out, and port-forwards get too slow for a hand-over.
-    "cluster": Layer(TESTS / "cluster", whole_modules=True, wrapper=IN_CLUSTER, pool=Pool("cluster", 3), limit_seconds=1800),
+    "cluster": Layer(TESTS / "cluster", whole_modules=True, wrapper=IN_CLUSTER, pool=Pool("cluster", 3), limit_seconds=1800,
+                     only_when_named=("test_worker_matrix",)),
 }
 # Both configure build/lint.
 LINTERS = Pool("linters", 1)

@@ -23,6 +23,8 @@ SKIPPED = 125  # the exit code if no test could run on this machine
 # A shorter job is not worth a line in tiers/durations.txt.
 LONG_JOB_SECONDS = 10
 STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+# The delays leave time for a command before a failed worker is NotReady, and for another before its pods are Terminating.
+THREE_WORKERS = ("--workers", "3", "--not-ready-after", "20", "--evict-after", "30")
 
 
 def report(outcome: Outcome, progress: str) -> None:
@@ -72,6 +74,10 @@ def cluster_for(jobs: list[Job]) -> Iterator[Result | None]:
     if not jobs:
         yield None
         return
+    flags = THREE_WORKERS if jobs[0].three_workers else ()
+    if layers.GIVEN_CLUSTER and flags:
+        yield Result("", "skipped", "only the workers of the tests' own cluster may be drained or broken")
+        return
     if layers.GIVEN_CLUSTER:
         yield None if shutil.which("kubectl") else Result("", "skipped", "REDISCTL_TEST_KUBECONFIG is set, but kubectl is not installed")
         return
@@ -79,7 +85,7 @@ def cluster_for(jobs: list[Job]) -> Iterator[Result | None]:
         # The cluster's network has no route to a package mirror.
         subprocess.call([sys.executable, "-c", "import object_store; object_store.program('weed')"], cwd=layers.SUPPORT)
     cluster = layers.TESTS / "cluster" / "cluster"
-    started = subprocess.run([cluster, "up"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace")
+    started = subprocess.run([cluster, "up", *flags], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace")
     if started.returncode != 0:
         yield Result("", "skipped" if started.returncode == SKIPPED else "failed", results.shortened(started.stdout))
         return
@@ -101,6 +107,12 @@ def exit_once(received: int, _frame: object) -> None:
 def run_jobs(jobs: list[Job]) -> list[Result]:
     for number in STOP_SIGNALS:
         signal.signal(number, exit_once)
+    first = run_stage([job for job in jobs if not job.three_workers])
+    return first + run_stage([job for job in jobs if job.three_workers])
+
+
+def run_stage(jobs: list[Job]) -> list[Result]:
+    """Runs jobs that need the same cluster, or none."""
     in_cluster = [job for job in jobs if job.name.startswith("cluster/")]
     with cluster_for(in_cluster) as obstacle:
         if obstacle is None:

@@ -45,6 +45,7 @@ class Job:
     pool: Pool | None = None
     alone: bool = False  # only background jobs run beside it
     background: bool = False  # it only needs processor time, and takes what the other jobs leave
+    three_workers: bool = False  # it needs the cluster whose workers can fail
 
 
 @dataclass

@@ -38,11 +38,12 @@ def path_of(kind: str, name: str, namespace: str) -> str:
     return f"/{PLACES[singular]}/namespaces/{namespace}/{singular}s" + (f"/{name}" if name else "")
 
 
-def request(kubeconfig: str, method: str, path: str, patch: list | None = None) -> tuple[int, dict]:
+def request(kubeconfig: str, method: str, path: str, body: list | dict | None = None) -> tuple[int, dict]:
     connection = http.client.HTTPConnection("127.0.0.1", proxy(kubeconfig), timeout=60)
     try:
-        if patch:
-            connection.request(method, path, json.dumps(patch), {"Content-Type": "application/json-patch+json"})
+        if body:
+            content_type = "application/json-patch+json" if method == "PATCH" else "application/json"
+            connection.request(method, path, json.dumps(body), {"Content-Type": content_type})
         else:
             connection.request(method, path)
         answer = connection.getresponse()

@@ -1,0 +1,62 @@
+"""A client that writes a new key ten times a second, and logs each attempt as a line of JSON. writers.py runs it on a worker.
+
+Like most libraries, it reconnects after a timeout or a closed connection, but not after an error reply. A Sentinel client also
+reconnects after READONLY, as redis-py does.
+"""
+import itertools
+import json
+import re
+import socket
+import sys
+import time
+from typing import NamedTuple
+
+from resp import Client, ReplyError
+
+INTERVAL_SECONDS = 0.1
+TIMEOUT_SECONDS = 2
+
+
+class Target(NamedTuple):
+    service_ip: str
+    password: str | None
+    asks_sentinels: bool
+
+    def connect(self) -> Client:
+        host = self.service_ip
+        if self.asks_sentinels:
+            with Client(socket.create_connection((host, 26379), TIMEOUT_SECONDS)) as sentinel:
+                master = sentinel.command("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster")
+            if not master:
+                raise ConnectionError("the Sentinel monitors no master")
+            host = master[0].decode()
+        client = Client(socket.create_connection((host, 6379), TIMEOUT_SECONDS))
+        if self.password:
+            client.command("AUTH", self.password)
+        return client
+
+
+def write_forever(target: Target, prefix: str) -> None:
+    client, server = None, ""
+    for number in itertools.count():
+        # Redis does not compress a string this short, so the key can be found in RDB files.
+        key, failure = f"<{prefix}:{number}>", ""
+        try:
+            if not client:
+                connected = target.connect()
+                server = re.search(r"run_id:(\w+)", connected.command("INFO", "server").decode())[1]
+                client = connected
+            client.command("SET", key, 1)
+        except ReplyError as error:
+            failure = error.word
+            if target.asks_sentinels and failure == "READONLY":
+                client = None
+        except OSError as error:
+            failure = type(error).__name__
+            client = None
+        print(json.dumps([time.monotonic(), key, server, failure]), flush=True)
+        time.sleep(INTERVAL_SECONDS)
+
+
+if __name__ == "__main__":
+    write_forever(Target(*json.loads(sys.argv[1])), sys.argv[2])

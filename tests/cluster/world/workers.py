@@ -1,0 +1,56 @@
+"""The workers of a module that sets `THREE_WORKERS = True`, and their faults."""
+import contextlib
+import subprocess
+import sys
+from collections.abc import Iterator
+
+from testbed.places import SOURCE
+
+from . import api
+from .kubectl import KUBECONFIG, eventually, kubectl, ready
+
+NAMES = ("n1", "n2", "n3")
+CLUSTER = [sys.executable, str(SOURCE / "cluster")]
+
+
+def on(worker: str, *command: object) -> list[str]:
+    """The command line that runs `command` on the worker."""
+    return [*CLUSTER, "on", worker, *map(str, command)]
+
+
+def node(worker: str) -> dict:
+    return api.request(KUBECONFIG, "GET", f"/api/v1/nodes/{worker}")[1]
+
+
+def wait_until_not_ready(worker: str) -> None:
+    eventually(f"{worker} is NotReady", lambda: not ready(node(worker)), 120)
+
+
+def wait_until_schedulable(worker: str) -> None:
+    def is_schedulable() -> bool:
+        found = node(worker)
+        return ready(found) and not found["spec"].get("taints")
+
+    eventually(f"{worker} is Ready and has no taint", is_schedulable, 120)
+
+
+@contextlib.contextmanager
+def fault(kind: str, worker: str) -> Iterator[None]:
+    """`kind` is power-off, partition, cut-control or stop-kubelet. The worker is back when the block has ended."""
+    try:
+        subprocess.run([*CLUSTER, kind, worker], check=True)
+        yield
+    finally:
+        subprocess.run([*CLUSTER, "recover", worker], check=True)
+        wait_until_schedulable(worker)
+
+
+@contextlib.contextmanager
+def cordoned(*names: str) -> Iterator[None]:
+    kubectl("cordon", *names)
+    try:
+        yield
+    finally:
+        kubectl("uncordon", *names)
+        for name in names:
+            wait_until_schedulable(name)

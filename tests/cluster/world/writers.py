@@ -1,0 +1,92 @@
+"""One application.py on each worker, and the writes that were acknowledged to them."""
+import itertools
+import json
+import re
+import subprocess
+import sys
+import time
+from typing import NamedTuple
+
+from failures import setting_up
+from resp import ReplyError
+
+from . import application, workers
+from .kubectl import eventually
+from .placed import Placed
+from .systems import FOLDER
+
+KEY = re.compile(rb"<n\d:\d+:\d+>")
+
+
+class Write(NamedTuple):
+    at: float  # time.monotonic()
+    key: str
+    server: str  # its run ID
+    failure: str  # empty if it was acknowledged
+
+
+def keys_in(data: bytes) -> set[str]:
+    return {key.decode() for key in KEY.findall(data)}
+
+
+class Writers:
+    def __init__(self, redis: Placed):
+        self.redis = redis
+        self.target = application.Target(redis.service(redis.kind.service)["spec"]["clusterIP"], redis.password, redis.kind.clients_ask_sentinels)
+        self.logs = {worker: FOLDER / f"{redis.namespace}-{worker}.jsonl" for worker in workers.NAMES}
+        self.processes: list[subprocess.Popen] = []
+
+    def __enter__(self) -> "Writers":
+        try:
+            for worker in workers.NAMES:
+                self.start(worker)
+            with setting_up():
+                self.wait_until_writing()
+        except BaseException:
+            self.stop()
+            raise
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.stop()
+
+    def start(self, worker: str) -> None:
+        """Call it again for a worker that was powered off."""
+        command = workers.on(worker, sys.executable, application.__file__, json.dumps(self.target), f"{worker}:{len(self.processes)}")
+        with self.logs[worker].open("a") as log:
+            self.processes.append(subprocess.Popen(command, stdout=log))
+
+    def stop(self) -> None:
+        for process in self.processes:
+            process.kill()
+            process.wait()
+
+    def attempts(self, worker: str) -> list[Write]:
+        complete_lines = self.logs[worker].read_text().split("\n")[:-1]
+        return [Write(*json.loads(line)) for line in complete_lines]
+
+    def acknowledged(self, *names: str) -> list[Write]:
+        """On the named workers, or on all."""
+        return [write for worker in names or workers.NAMES for write in self.attempts(worker) if not write.failure]
+
+    def have_written(self, since: float, *names: str) -> bool:
+        return all(any(write.at > since for write in self.acknowledged(worker)) for worker in names or workers.NAMES)
+
+    def wait_until_writing(self, *names: str) -> None:
+        since = time.monotonic()
+        eventually(f"the clients of {self.redis.namespace} write", lambda: self.have_written(since, *names))
+
+    def new_client_can_write(self) -> bool:
+        try:
+            with self.target.connect() as client:
+                client.command("DEL", "no-such-key")
+        except (OSError, ReplyError):
+            return False
+        return True
+
+    def longest_gap(self, worker: str) -> float:
+        return max(later.at - earlier.at for earlier, later in itertools.pairwise(self.acknowledged(worker)))
+
+    def missing_on(self, pod: str) -> set[str]:
+        acknowledged = {write.key for write in self.acknowledged()}
+        return acknowledged - keys_in(b"".join(self.redis.ask(pod, "KEYS", "*")))
