@@ -1,0 +1,1 @@
+"""A worker fails under several systems, and a user follows only the hints that redisctl prints."""
