@@ -92,6 +92,7 @@ struct ContainerStatus {
     std::string name, waiting_reason;  // CrashLoopBackOff, ImagePullBackOff, ContainerCreating …
     bool ready = false, running = false;
     int64_t restarts = 0;
+    std::string ended_by = {};  // the reason of its latest termination: OOMKilled, Error, Completed
 };
 
 bool cannot_pull_image(const ContainerStatus& status);
@@ -124,6 +125,9 @@ struct Pod {
     std::vector<ContainerStatus> statuses;
     PodStart start;
     std::vector<std::string> other_ips = {};  // of a dual-stack pod
+    // When the control plane withdrew the readiness that the kubelet had reported, as it does for the pods of a
+    // NotReady Kubernetes node. RFC 3339; empty if it has not.
+    std::string readiness_withdrawn = {};
 };
 
 // nullptr if no pod has that name.
@@ -184,6 +188,7 @@ struct StatefulSet {
     int64_t partition = 0;           // pods below this ordinal wait for somebody's decision
     bool has_volume_claims = false;  // volumeClaimTemplates: its data outlive a pod
     LabelSelector selector = {};
+    bool creates_in_order = true;  // podManagementPolicy OrderedReady
 
     // The controller has seen the last change, and every pod has the newest revision and is ready.
     bool settled() const;
@@ -205,6 +210,7 @@ struct K8sNode {
     std::string ready;           // condition Ready: True | False | Unknown; empty when there is none
     bool unschedulable = false;  // cordoned
     std::vector<Taint> taints;
+    std::string ready_changed = {};  // RFC 3339
 };
 
 // The error object of the API, for anything that is not 2xx.

@@ -11,16 +11,15 @@ namespace redisctl::kube {
 namespace {
 
 constexpr std::string_view closing_protocol = "v5.channel.k8s.io";
-constexpr unsigned char input_channel = 0, output_channel = 1, error_channel = 2, status_channel = 3,
-                        resize_channel = 4, close_channel = 255;
-
 // As kubectl: often enough that no load balancer takes a shell in which nobody types for dead.
 constexpr Millis between_pings{5'000};
 constexpr int lost_after = 12;
 // The server closes right behind the status.
 constexpr Millis to_close{1'000};
 
-ChannelRequest request_for(const ExecQuestion& question) {
+}  // namespace
+
+ChannelRequest exec_request(const ExecQuestion& question) {
     std::string path = path_of(resource::pods, question.ns, question.pod) +
                        fmt::format("/exec?container={}&stdout=true", url_escaped(question.container));
     if (question.input) path += "&stdin=true";
@@ -32,13 +31,11 @@ ChannelRequest request_for(const ExecQuestion& question) {
             fmt::format("the connection to pod {}", question.pod)};
 }
 
-}  // namespace
-
 PodExec::PodExec(Client& client, ExecQuestion question, Deadline connect_deadline)
     : client_(client),
       question_(std::move(question)),
       connect_deadline_(connect_deadline),
-      socket_(client, request_for(question_), connect_deadline) {
+      socket_(client, exec_request(question_), connect_deadline) {
     socket_.set_owner(this);
     client_.loop().add(*this);
 }
@@ -53,7 +50,7 @@ bool PodExec::closes_input() const {
 
 void PodExec::write(std::string_view input) {
     if (connected())
-        socket_.send(input_channel, input);
+        socket_.send(exec_channel::input, input);
     else
         waiting_ += input;
     client_.loop().wake(*this);
@@ -61,13 +58,13 @@ void PodExec::write(std::string_view input) {
 
 void PodExec::close_input() {
     input_ended_ = true;
-    if (connected() && closes_input()) socket_.send(close_channel, std::string_view("\0", 1));
+    if (connected() && closes_input()) socket_.send(exec_channel::close, std::string_view("\0", 1));
     client_.loop().wake(*this);
 }
 
 void PodExec::resize(unsigned short columns, unsigned short rows) {
     size_ = {columns, rows};
-    if (connected()) socket_.send(resize_channel, fmt::format(R"({{"Width":{},"Height":{}}})", columns, rows));
+    if (connected()) socket_.send(exec_channel::resize, fmt::format(R"({{"Width":{},"Height":{}}})", columns, rows));
     client_.loop().wake(*this);
 }
 
@@ -130,14 +127,14 @@ void PodExec::pump() {
 Result<void> PodExec::take_messages() {
     while (const std::optional<ChannelSocket::Message> message = socket_.receive()) {
         const auto& [channel, payload] = *message;
-        if (channel == output_channel) {
+        if (channel == exec_channel::output) {
             out_ += payload;
-        } else if (channel == error_channel) {
+        } else if (channel == exec_channel::error) {
             err_ += payload;
-        } else if (channel == status_channel) {
+        } else if (channel == exec_channel::status) {
             status_ += payload;
             if (!payload.empty()) close_by_ = Deadline::after(to_close);
-        } else if (channel != close_channel) {
+        } else if (channel != exec_channel::close) {
             return fail(ErrorCode::protocol,
                         fmt::format("the server sent data on channel {}, which is not open", channel));
         }

@@ -25,6 +25,12 @@ struct ExecQuestion {
     bool terminal = false;  // output and error output are one then
 };
 
+namespace exec_channel {
+inline constexpr unsigned char input = 0, output = 1, error = 2, status = 3, resize = 4, close = 255;
+}
+
+ChannelRequest exec_request(const ExecQuestion& question);
+
 // Runs on the loop from its making.
 class PodExec final : public net::Task {
   public:

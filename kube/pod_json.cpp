@@ -87,8 +87,26 @@ Volume volume(const json& in) {
 
 ContainerStatus container_status(const json& in) {
     const json& state = member(in, "state");
-    return {text_at(in, "name"), text_at(member(state, "waiting"), "reason"), flag_at(in, "ready"),
-            member(state, "running").is_object(), integer_at(in, "restartCount")};
+    ContainerStatus status{text_at(in, "name"), text_at(member(state, "waiting"), "reason"), flag_at(in, "ready"),
+                           member(state, "running").is_object(), integer_at(in, "restartCount")};
+    status.ended_by = text_at(member(state, "terminated"), "reason");
+    if (status.ended_by.empty()) status.ended_by = text_at(member(member(in, "lastState"), "terminated"), "reason");
+    return status;
+}
+
+// The node controller changes only the condition Ready (kubernetes pkg/controller/util/node MarkPodsNotReady). The
+// kubelet also changes ContainersReady, or gives a reason.
+std::string readiness_withdrawn_at(const json& status) {
+    std::string since;
+    bool are_containers_ready = false;
+    for (const json& condition : list_at(status, "conditions")) {
+        const std::string type = text_at(condition, "type");
+        const bool holds = text_at(condition, "status") == "True";
+        if (type == "ContainersReady") are_containers_ready = holds;
+        if (type == "Ready" && !holds && text_at(condition, "reason").empty())
+            since = text_at(condition, "lastTransitionTime");
+    }
+    return are_containers_ready ? since : std::string();
 }
 
 PodStart::Init init_status(const json& in) {
@@ -113,6 +131,7 @@ Pod pod(const json& in) {
     out.machine_ip = text_at(status, "hostIP");
     out.node = text_at(spec, "nodeName");
     out.subdomain = text_at(spec, "subdomain");
+    out.readiness_withdrawn = readiness_withdrawn_at(status);
     for (const json& condition : list_at(status, "conditions")) {
         const std::string type = text_at(condition, "type"), is = text_at(condition, "status");
         if (type == "Ready") out.ready = is == "True";

@@ -56,7 +56,6 @@ Result<Rollout> parse_rollout(std::string_view text) {
             container.ports.push_back({text_at(port, "name"), port_at(port, "containerPort").value_or(0)});
     }
     out.strategy = dumped(member(spec, "updateStrategy"));
-    out.creates_in_order = text_at(spec, "podManagementPolicy") != "Parallel";
     out.first_ordinal = integer_at(member(spec, "ordinals"), "start");
     const json& annotations = member(member(object, "metadata"), "annotations");
     out.annotated = annotations.is_object();

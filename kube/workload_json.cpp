@@ -47,6 +47,7 @@ StatefulSet stateful_set(const json& object) {
     out.partition = integer_at(member(member(spec, "updateStrategy"), "rollingUpdate"), "partition");
     out.has_volume_claims = !list_at(spec, "volumeClaimTemplates").empty();
     out.selector = label_selector(member(spec, "selector"));
+    out.creates_in_order = text_at(spec, "podManagementPolicy") != "Parallel";
     return out;
 }
 
@@ -97,8 +98,11 @@ Result<K8sNode> parse_k8s_node(std::string_view text) {
     K8sNode out;
     out.meta = meta_of(object);
     out.unschedulable = flag_at(spec, "unschedulable");
-    for (const json& condition : list_at(member(object, "status"), "conditions"))
-        if (text_at(condition, "type") == "Ready") out.ready = text_at(condition, "status");
+    for (const json& condition : list_at(member(object, "status"), "conditions")) {
+        if (text_at(condition, "type") != "Ready") continue;
+        out.ready = text_at(condition, "status");
+        out.ready_changed = text_at(condition, "lastTransitionTime");
+    }
     for (const json& taint : list_at(spec, "taints"))
         out.taints.push_back({text_at(taint, "key"), text_at(taint, "value"), text_at(taint, "effect")});
     return out;

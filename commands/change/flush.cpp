@@ -123,7 +123,7 @@ Result<ExitCode> run(Context& context, const FlushOptions& options) {
     if (options.all == options.database.has_value())
         return fail(ErrorCode::usage,
                     options.all ? "--all and --db cannot be used together" : "either --db or --all is required",
-                    "flush deletes the keys of either one database or all databases", Hint("flush", "--db", "0"));
+                    "flush deletes the keys of either one database or all databases", Hint("flush", "--db", "N"));
     FlushPlan plan;
     DocumentConsole console(context, [&] { return plan_text(context, plan); });
     changes::Change change(context, "flush", console);

@@ -2,9 +2,12 @@
 
 #include "base/text.h"
 #include "model/lag.h"
+#include "model/workers.h"
 #include "redis/statistics.h"
 #include "report/node_columns.h"
 #include "rules/causes.h"
+#include "rules/pod_causes.h"
+#include "rules/worker_findings.h"
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>
@@ -28,7 +31,10 @@ std::string sentence(const InstanceState& state) {
         linked += node.is_replica() && node.view->link_up.value_or(false);
     }
     if (state.nodes.empty()) return "only Sentinels were found or selected";
-    if (silent == state.nodes.size()) {
+    if (silent == state.nodes.size() && std::ranges::none_of(state.findings, rules::is_worker_finding)) {
+        for (const NodeState& node : state.nodes)
+            if (const std::string cause = rules::kubernetes_cause(state, node); !cause.empty())
+                return cause + ", and no node answered";
         for (const NodeState& node : state.nodes)
             if (!model::is_gone(*node.error())) return fmt::format("{}: {}", node.name, model::shown(*node.error()));
         return "no node answered";
@@ -161,6 +167,26 @@ std::optional<int64_t> total_restarts(const InstanceState& state) {
     return total;
 }
 
+// A line for each failed worker, so that the instances on it do not look like separate incidents.
+std::string failed_workers_heading(const std::vector<InstanceState>& states) {
+    std::map<std::string, const fleet::Node*> best_known;
+    std::map<std::string, std::set<std::string>> instances;
+    for (const InstanceState& state : states)
+        for (const ProcessState* process : state.processes()) {
+            if (!process->worker.has_failed()) continue;
+            instances[process->k8s_node].insert(state.full_name());
+            const fleet::Node*& known = best_known[process->k8s_node];
+            if (known == nullptr || process->worker.is_not_ready) known = process;
+        }
+    std::vector<std::string> lines;
+    lines.reserve(instances.size());
+    for (const auto& [worker, names] : instances)
+        lines.push_back(fmt::format("{}: it runs pods of {} ({})", model::describe_worker(*best_known.at(worker)),
+                                    counted(std::ssize(names), "instance"),
+                                    some_of(std::vector(names.begin(), names.end()))));
+    return fmt::to_string(fmt::join(lines, "\n"));
+}
+
 // An instance that does not answer may have any problem.
 constexpr std::array by_urgency{model::Health::critical, model::Health::unknown, model::Health::degraded,
                                 model::Health::healthy};
@@ -175,7 +201,7 @@ output::Table overview_table(const std::vector<InstanceState>& states, const std
                              [](const InstanceState* one) { return std::ranges::find(by_urgency, one->health); });
     const bool lost =
         std::ranges::any_of(states, [](const InstanceState& one) { return seconds_without_master(one).has_value(); });
-    output::Table table{"",
+    output::Table table{failed_workers_heading(states),
                         {{"INSTANCE"},
                          {"HEALTH"},
                          {"SINCE", lost ? output::Show::always : output::Show::wide_only},

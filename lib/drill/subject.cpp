@@ -43,8 +43,7 @@ Result<Subject> find_subject(Context& context, const std::optional<Options>& opt
     const auto needed = [&](const InstanceState&) {
         return options ? access_needed(*options, subject.master) : std::vector<kube::Access>();
     };
-    TRY(observe::read_kubernetes(*context.client(), seen.found.inventory.pods->servers, needed, subject.state,
-                                 Deadline::after(surveyed_in)));
+    TRY(observe::read_kubernetes(*context.client(), needed, subject.state, Deadline::after(surveyed_in)));
     return subject;
 }
 

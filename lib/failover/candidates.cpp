@@ -109,6 +109,7 @@ class Scores {
     // Services do not route to a pod that is not Ready, and soon drop those on a Kubernetes node that is not.
     bool reachable(size_t i) const {
         const NodeState& place = state_.nodes[i];
+        if (place.worker.has_failed()) return false;
         for (const kube::Pod* pod : state_.pods)
             if (pod->meta.name == place.pod && !pod->ready) return false;
         if (!state_.kubernetes) return true;
@@ -128,6 +129,7 @@ class Scores {
         if (listed(options_.avoid, place.name)) list.emplace_back("excluded by --avoid");
         if (!place.k8s_node.empty() && listed(options_.avoid, "k8s-node/" + place.k8s_node))
             list.push_back(fmt::format("its Kubernetes node {} is excluded by --avoid", place.k8s_node));
+        if (node.terminating) list.emplace_back("its pod is being deleted");
         if (!node.view) {
             list.push_back(node.view.error().message);
             return list;
@@ -363,9 +365,16 @@ model::SurvivingHistory history_of(const InstanceState& state) {
     model::RankedNodes replicas = model::data_holders(state);
     std::erase_if(replicas, [&](const NodeState* node) {
         const bool has_copied_empty_master = is_emptied && node->view->replid == master->replid;
-        return !node->is_replica() || node->name == state.masters.current || has_copied_empty_master;
+        return !node->is_replica() || node->terminating || node->name == state.masters.current ||
+               has_copied_empty_master;
     });
     return model::surviving_history(state, replicas);
+}
+
+std::string best_restarted_replica(const InstanceState& state) {
+    const std::vector<std::string> choices = history_of(state).choices;
+    if (choices.size() != 1 || model::has_replication_history(*state.view_of(choices.front()))) return {};
+    return choices.front();
 }
 
 bool has_no_data(const InstanceState& state) {

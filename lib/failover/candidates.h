@@ -47,6 +47,9 @@ bool is_master_emptied(const InstanceState& state);
 // The history that a replica must have to be promoted: a working master's own, else that of the best surviving data.
 model::SurvivingHistory history_of(const InstanceState& state);
 
+// The recommended one among replicas that have restarted from an AOF, and so have no offsets. Empty in any other case.
+std::string best_restarted_replica(const InstanceState& state);
+
 // No node that answers has a key, or is loading any.
 bool has_no_data(const InstanceState& state);
 

@@ -8,8 +8,11 @@
 #include "failover/script_steps.h"
 #include "failover/stale_names.h"
 #include "model/masters.h"
+#include "model/routes.h"
+#include "model/services.h"
 #include "model/surviving_data.h"
 #include "model/system.h"
+#include "model/workers.h"
 #include "rules/emergency_findings.h"
 
 #include <fmt/core.h>
@@ -44,6 +47,20 @@ bool sentinels_have_replaced(const std::string& failed_master, const InstanceSta
     return has_other_master && mode_of(state) == Mode::planned && watched_by_sentinels(state);
 }
 
+std::optional<Decision> recover_first(ReplicaRecovery recovery, const SwitchProgress& progress) {
+    if (!progress.may_recover || std::ranges::includes(progress.recovery_steps, recovery.steps)) return std::nullopt;
+    return decision::RecoverReplicas{std::move(recovery)};
+}
+
+// Once its pod is gone, only the name that the replicas follow, or a Service's selector, shows which pod it was.
+bool names_failed_master(const InstanceState& state, const std::string& name) {
+    const std::string& master = state.masters.current;
+    if (name == master) return true;
+    if (state.ns.empty() || state.node(master) != nullptr || state.view_of(name) != nullptr) return false;
+    const auto selects_it = [&](const kube::Service* service) { return model::pinned_pod(*service) == name; };
+    return master.starts_with(name + ".") || std::ranges::any_of(model::master_services(state), selects_it);
+}
+
 Refuse refuse_bootstrap(const InstanceState& state) {
     return refuse_switch(
         "BOOTSTRAP", fmt::format("{} is in bootstrap mode: its master is external", state.name),
@@ -52,7 +69,11 @@ Refuse refuse_bootstrap(const InstanceState& state) {
 }
 
 // A restarted replica runs until its probe has failed several times, which is long enough to promote it.
-Decision without_running_replica(const SwitchOptions& options, const SwitchProgress& progress) {
+Decision without_running_replica(const InstanceState& state, const SwitchOptions& options,
+                                 const SwitchProgress& progress) {
+    if (options.accept_data_loss)
+        if (std::optional<Decision> recover = recover_first(recovery_without_master(state), progress))
+            return std::move(*recover);
     constexpr Millis longest_back_off{330'000};  // the kubelet's five minutes, and the start of the container
     constexpr const char* cause =
         "the kubelet keeps killing the replicas, because their liveness probe pings the master";
@@ -72,7 +93,8 @@ Decision without_master(const InstanceState& state, const SwitchOptions& options
     if (is_being_replaced && !options.only_plan && may_retry(progress, Retry::Reason::election, election_limit))
         return Retry{Retry::Reason::election, fmt::format("the Sentinels are replacing {}; waiting up to {} s",
                                                           progress.failed_master, election_limit.count() / 1'000)};
-    if (no_node_read(state) && has_replica_killed_by_probe(state)) return without_running_replica(options, progress);
+    if (no_node_read(state) && has_replica_killed_by_probe(state))
+        return without_running_replica(state, options, progress);
     if (const std::optional<Error> unread = no_node_read(state)) return Refuse{*unread};
     std::string hint = model::way_to_one_master(state.system);
     if (const NodeState* denying = denying_node(state)) hint = denying->error()->hint;
@@ -96,14 +118,16 @@ Result<Decision> without_candidate(const InstanceState& state, Error why) {
 Result<Decision> with_live_master(const InstanceState& state, const SwitchRequest& request,
                                   const SwitchProgress& progress) {
     const SwitchOptions& options = request.options;
-    if (options.failed == state.masters.current)
+    // Such a master has failed for its clients, but can still hand over without a loss.
+    const bool is_stranded = model::is_stranded_master(*state.node(state.masters.current));
+    if (options.failed == state.masters.current && !is_stranded)
         return decision::NothingToDo{fmt::format("{} is running as the master again", state.masters.current)};
     // A master that is gone is no node any more, but on plain hosts it is still an address.
     const bool is_address = options.failed.find_first_of(":/") != std::string::npos;
     if (!options.failed.empty() && state.ns.empty() && !is_address && state.node(options.failed) == nullptr)
         return fail(ErrorCode::not_found, fmt::format("--failed {}: there is no such node", printable(options.failed)),
                     "a node's name is HOST:PORT", Hint("status"));
-    if (!options.failed.empty())
+    if (!options.failed.empty() && options.failed != state.masters.current)
         return decision::NothingToDo{fmt::format("{} has already replaced {}", state.masters.current, options.failed)};
     if (options.promote == state.masters.current || options.emergency_only) return decision::NothingToDo{};
     // Two people who start a failover at the same time want one switch.
@@ -112,6 +136,10 @@ Result<Decision> with_live_master(const InstanceState& state, const SwitchReques
                              fmt::format("the master is {}, not {}", state.masters.current, progress.first_master),
                              "another failover happened while this command was running", Hint("status"));
     TRY_ASSIGN(CheckedChoice checked, choose_passing(state, options));
+    const bool is_mistyped = !checked.choice.node && checked.choice.node.error().code == ErrorCode::not_found;
+    if (is_stranded && !is_mistyped)
+        if (std::optional<Decision> recover = recover_first(recovery_for_stranded_master(state), progress))
+            return std::move(*recover);
     if (!checked.choice.node) return without_candidate(state, checked.choice.node.error());
 
     const bool may_converge = !options.only_plan && Settling::is_only_obstacle(checked.checks);
@@ -188,7 +216,7 @@ Result<Decision> with_failed_master(const InstanceState& state, const SwitchRequ
     const SwitchOptions& options = request.options;
     constexpr const char* condition = "is unreachable, is loading its data, or is no longer a master";
     const Hint replace("failover", rules::replace_master_arguments(state.masters.current));
-    if (!options.failed.empty() && options.failed != state.masters.current)
+    if (!options.failed.empty() && !names_failed_master(state, options.failed))
         return refuse_switch("OTHER_MASTER",
                              fmt::format("the failed master is {}, not {}", state.masters.current, options.failed), "",
                              replace);
@@ -204,6 +232,10 @@ Result<Decision> with_failed_master(const InstanceState& state, const SwitchRequ
             fmt::format("{} was restarted and is no longer the master, and other nodes may have more data",
                         state.masters.current),
             "", Hint("failover", "--dry-run"));
+    // A stopped replica may have the most data.
+    if (options.accept_data_loss)
+        if (std::optional<Decision> recover = recover_first(recovery_without_master(state), progress))
+            return std::move(*recover);
     if (std::optional<Decision> wait = wait_before_emergency(state, options, progress)) return std::move(*wait);
 
     Choice choice = choose(state, options, Mode::emergency);

@@ -4,10 +4,12 @@
 #include "base/result.h"
 #include "base/time.h"
 #include "failover/election.h"
+#include "failover/replica_recovery.h"
 #include "failover/switch_plan.h"
 #include "model/instance_state.h"
 
 #include <map>
+#include <set>
 #include <string>
 #include <variant>
 
@@ -45,6 +47,11 @@ struct AwaitSentinels {
     Awaited awaited;
 };
 
+// Run it, and observe again.
+struct RecoverReplicas {
+    ReplicaRecovery recovery;
+};
+
 struct Execute {
     Plan plan;  // its checks may still refuse it
 };
@@ -52,7 +59,7 @@ struct Execute {
 }  // namespace decision
 
 using Decision = std::variant<decision::NothingToDo, decision::Refuse, decision::AlreadyReplaced, decision::Retry,
-                              decision::AwaitSentinels, decision::Execute>;
+                              decision::AwaitSentinels, decision::RecoverReplicas, decision::Execute>;
 
 // What the command has seen and done so far.
 struct SwitchProgress {
@@ -60,6 +67,8 @@ struct SwitchProgress {
     std::string first_master = {};  // the first one that was observed, live or failed
     std::string failed_master = {};
     std::map<decision::Retry::Reason, Millis> first_retry = {};  // `elapsed` at that time
+    std::set<std::string> recovery_steps = {};  // those of the recoveries so far, none of which is repeated
+    bool may_recover = true;
 };
 
 // Sets masters.current where the roles alone do not show it: the master lost its role, came back empty under a new

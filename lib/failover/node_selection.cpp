@@ -20,8 +20,7 @@ bool hosts_a_node(const InstanceState& state, const std::string& k8s_node) {
 }
 
 bool is_node_name(const InstanceState& state, const std::string& name) {
-    const bool is_terminating = std::ranges::count(state.leaving, name, &fleet::Node::name) > 0;
-    return state.index_of(name).has_value() || name == state.masters.current || is_terminating;
+    return state.index_of(name).has_value() || name == state.masters.current;
 }
 
 Error no_such_node(const InstanceState& state, std::string_view flag, const std::string& name) {

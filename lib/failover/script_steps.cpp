@@ -88,6 +88,7 @@ ScriptPatches script_patches(const InstanceState& state, const std::string& mast
     for (const DependentProbe& probe : probes) {
         if (probe.is_suspended) continue;
         if (!probe.obstacle.empty() || !is_permitted(probe.script)) {
+            patches.can_suspend_all = false;
             patches.notes.push_back(fmt::format("the {} probe of {} cannot be suspended, and fails while {} is away",
                                                 probe.kind, master, printable(probe.host)));
             continue;
@@ -126,22 +127,29 @@ ScriptPatches script_patches(const InstanceState& state, const std::string& mast
     return patches;
 }
 
+Millis ScriptPatches::settles_in() const {
+    return Millis(probe_timeout_ms + kubelet_update_ms);
+}
+
+bool is_killed_by_probe(const InstanceState& state, const NodeState& node) {
+    const kube::Pod* pod = kube::pod_named(state.pods, node.pod);
+    if (pod == nullptr || node.name == state.masters.current || node.view) return false;
+    if (node.terminating || node.worker.has_failed() || !model::is_gone(*node.error())) return false;
+    // The kubelet counts a restart only when the new container runs.
+    const bool was_restarted = node.restarts > 0 || (pod->phase == "Running" && !pod->ready);
+    const std::vector<DependentProbe> probes = rules::dependent_probes(state, *pod);
+    return was_restarted && std::ranges::count(probes, "liveness", &DependentProbe::kind) > 0;
+}
+
 bool has_replica_killed_by_probe(const InstanceState& state) {
-    const auto was_restarted = [](const kube::ContainerStatus& status) { return status.restarts > 0; };
-    return std::ranges::any_of(state.names(), [&](const std::string& name) {
-        const kube::Pod* pod = pod_of_node(state, name);
-        if (pod == nullptr || name == state.masters.current || state.view_of(name) != nullptr) return false;
-        const std::vector<DependentProbe> probes = rules::dependent_probes(state, *pod);
-        return std::ranges::any_of(pod->statuses, was_restarted) &&
-               std::ranges::count(probes, "liveness", &DependentProbe::kind) > 0;
-    });
+    return std::ranges::any_of(state.nodes, [&](const NodeState& node) { return is_killed_by_probe(state, node); });
 }
 
 void add_probe_suspension(Plan& plan, const ScriptPatches& patches) {
     for (PatchScripts patch : patches.suspend) {
         // While the old master is away, a probe that is already running can still have the pod killed.
         const bool is_emergency = plan.mode == Mode::emergency;
-        if (is_emergency) patch.settle_ms = patches.probe_timeout_ms + kubelet_update_ms;
+        if (is_emergency) patch.settle_ms = patches.settles_in().count();
         Step& step = add_script_step(plan, "suspend-probes",
                                      "Suspend the liveness and readiness checks that ping the initial master, so that "
                                      "the kubelet does not kill the new master.",

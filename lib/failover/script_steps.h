@@ -19,6 +19,10 @@ struct ScriptPatches {
     int64_t probe_timeout_ms = 0;
     std::vector<Condition> unchanged;  // what must still hold when an emergency failover has waited for the probes
     std::vector<std::string> notes;
+    bool can_suspend_all = true;
+
+    // Until the pods have the suspended scripts, and each probe that began earlier has ended.
+    Millis settles_in() const;
 };
 
 // What is to be patched if this node is the master. Patches that are not permitted are left out; check_probes()
@@ -26,6 +30,7 @@ struct ScriptPatches {
 ScriptPatches script_patches(const InstanceState& state, const std::string& master);
 
 // Whether a node does not respond that the kubelet keeps killing, for a probe that pings the missing master.
+bool is_killed_by_probe(const InstanceState& state, const NodeState& node);
 bool has_replica_killed_by_probe(const InstanceState& state);
 
 // Call it after Plan::mode is set.

@@ -284,6 +284,7 @@ SwitchInput switch_input_for(const InstanceState& state, const std::string& targ
     if (const redis::NodeView* view = state.view_of(target_name)) input.baseline.replid = view->replid;
     if (target) input.watch = watch_of(state, *target);
     input.old_lost_role = state.masters.lost_role;
+    input.old_worker_has_failed = old && state.nodes[*old].worker.has_failed();
     input.has_operator = state.traits().has_operator();
     // Sentinels send the others to the address that they know.
     if (target && !input.watch) follow_by_name(state, input.old, input.target);
@@ -301,7 +302,7 @@ SwitchInput switch_input_for(const InstanceState& state, const std::string& targ
             input.baseline.replid = view->replid;
         input.labels = labels_to_move(state, *old, *target);
     }
-    // Also if the old master's pod is gone or terminating, because its replacement has the same name.
+    // Also if the old master's pod is gone, because its replacement has the same name.
     if (target) input.services = services_to_move(state, input.target.pod, input.notes);
     if (!input.services.empty()) input.misrouted = model::replicas_behind_master_services(state);
     for (const kube::Service& service : state.services)

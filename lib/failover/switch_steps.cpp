@@ -267,7 +267,8 @@ void SwitchSteps::delete_old_pod() {
         plan_.notes.push_back(fmt::format(
             "the old master{} may only be frozen or partitioned: connected clients could still write to it, and those "
             "writes would be lost{}",
-            old.name.empty() ? "" : " " + old.name, old.pod.empty() ? "" : "; to prevent that, use --delete-old-pod"));
+            old.name.empty() ? "" : " " + old.name,
+            old.pod.empty() || input_.old_worker_has_failed ? "" : "; to prevent that, use --delete-old-pod"));
         return;
     }
     detach_replicas();
@@ -277,7 +278,8 @@ void SwitchSteps::delete_old_pod() {
         .already = {PodGone{old.pod, old.uid}};
     Step& gone = add_step(plan_, "old-pod-gone", "Wait until the old master's pod is gone.", old.name, Wait{});
     gone.after = {PodGone{old.pod, old.uid}};
-    gone.timeout_ms = 60'000;
+    // The grace period is one second. The lock is held meanwhile, and the outage goes on.
+    gone.timeout_ms = 20'000;
 }
 
 void SwitchSteps::detach_replicas() {

@@ -9,6 +9,7 @@
 #include "failover/decision.h"
 #include "failover/election.h"
 #include "failover/node_selection.h"
+#include "failover/recovery_tasks.h"
 #include "failover/script_steps.h"
 #include "kube/ownership.h"
 #include "model/home.h"
@@ -46,10 +47,12 @@ class Switch {
     Switch(Context& context, const std::string& command, SwitchOptions options, changes::ChangeObserver& observer,
            changes::TaskRun* parent)
         : context_(context),
+          observer_(observer),
           is_part_(parent != nullptr),
           change_(context, command, observer, parent),
           request_{std::move(options), command, change_.id()} {
         options_.only_plan = change_.is_dry_run();
+        progress_.may_recover = !is_part_;  // a rollout stops and starts pods itself
         if (options_.accept_data_loss && context.globals().without_kubernetes())
             context.answer_within(emergency_timeout);
         request_.file_prefix = fmt::format("{}/{}", changes::journal_directory(context.environment()), change_.id());
@@ -69,6 +72,14 @@ class Switch {
                 return replaced_by_sentinels({state.masters.current, progress_.elapsed});
             if (const auto* refuse = std::get_if<decision::Refuse>(&next)) return change_.refuse(refuse->why);
             if (auto* execute = std::get_if<decision::Execute>(&next)) return run_plan(state, std::move(execute->plan));
+            if (const auto* recover = std::get_if<decision::RecoverReplicas>(&next)) {
+                const failover::ReplicaRecovery& recovery = recover->recovery;
+                TRY_ASSIGN(changes::Ended ended, recover_replicas(context_, change_, observer_, state, recovery));
+                if (!ended || ended->report.outcome != changes::Outcome::done) return ended;
+                progress_.recovery_steps.insert(recovery.steps.begin(), recovery.steps.end());
+                responders_ = 0;
+                continue;
+            }
             if (const auto* retry = std::get_if<decision::Retry>(&next)) {
                 TRY(pause_before(*retry));
                 continue;
@@ -116,6 +127,10 @@ class Switch {
         if (options_.to_home) options_.promote = model::home_pod(state, state.system);
         options_.through_services = context_.route() == "direct";
         options_.one_host = context_.globals().hosts.size() == 1 && context_.globals().sentinels.empty();
+        // The user could not choose among replicas that were stopped. The data of the others is saved.
+        const bool has_recovered = !progress_.recovery_steps.empty() && !failover::has_replica_killed_by_probe(state);
+        if (has_recovered && options_.promote.empty() && failover::mode_of(state) == Mode::emergency)
+            options_.promote = failover::best_restarted_replica(state);
         record_progress(one);
         return std::move(state);
     }
@@ -250,6 +265,7 @@ class Switch {
     }
 
     Context& context_;
+    changes::ChangeObserver& observer_;
     const bool is_part_;
     changes::Change change_;
     changes::OperationResult& result_ = change_.result();

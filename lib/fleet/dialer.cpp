@@ -1,5 +1,6 @@
 #include "fleet/dialer.h"
 
+#include "kube/exec_tunnel.h"
 #include "kube/port_forward.h"
 #include "net/curl_stream.h"
 #include "net/tls_stream.h"
@@ -45,6 +46,24 @@ bool Dialer::forwards(const Node& node) const {
     return !is_direct(client_of(node), via_);
 }
 
+Millis Dialer::connect_timeout(const Node& node) const {
+    const bool expects_no_kubelet = node.worker.is_not_ready && !node.jump && may_jump();
+    return Millis(forwards(node) && !expects_no_kubelet ? 5'000 : 2'000);
+}
+
+void Dialer::remember_unreachable_kubelet(const Node& node) {
+    std::erase_if(detours_, [](const auto& entry) { return entry.second.expires.passed(); });
+    detours_.insert_or_assign(node_key(node), Detour{node.jump, Deadline::after(Millis(30'000))});
+}
+
+void Dialer::recall_unreachable_kubelet(Node& node) const {
+    if (detours_.empty()) return;
+    const auto detour = detours_.find(node_key(node));
+    if (detour == detours_.end() || detour->second.expires.passed()) return;
+    node.worker.is_kubelet_unreachable = true;
+    node.jump = detour->second.jump;
+}
+
 std::unique_ptr<net::Stream> Dialer::dial(const Node& node, const std::optional<net::TlsOptions>& tls,
                                           Deadline connect_deadline) {
     std::unique_ptr<net::Stream> tunnel;
@@ -66,6 +85,9 @@ std::unique_ptr<net::Stream> Dialer::dial(const Node& node, const std::optional<
         }
         if (its_tls) return std::make_unique<DirectTls>(loop_, options, *tls);
         tunnel = std::make_unique<net::CurlStream>(loop_, options);
+    } else if (node.jump) {
+        const kube::ExecQuestion jump{node.ns, node.jump->pod, node.jump->container, {}};
+        tunnel = std::make_unique<kube::ExecTunnel>(*client_of(node), jump, node.address, connect_deadline);
     } else {
         tunnel = std::make_unique<kube::PortForward>(*client_of(node), node.ns, node.pod, node.address.port,
                                                      connect_deadline);

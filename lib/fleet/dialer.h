@@ -7,6 +7,7 @@
 #include "net/loop.h"
 #include "net/stream.h"
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string_view>
@@ -33,12 +34,26 @@ class Dialer {
     bool forwards(const Node& node) const;
     // How long a connection may take to come about. A port-forward needs the API server, the kubelet and the container
     // runtime: where one of them is busy, all of it takes seconds, and says nothing of the node.
-    Millis connect_timeout(const Node& node) const { return Millis(forwards(node) ? 5'000 : 2'000); }
+    Millis connect_timeout(const Node& node) const;
+
+    // Whether a jump pod may replace a port-forward. An explicit --via allows only its own route.
+    bool may_jump() const { return via_ == Via::automatic && !direct_; }
+    // Spares the next observations the wait for this node's kubelet, which is tried again after half a minute.
+    void remember_unreachable_kubelet(const Node& node);
+    void forget_unreachable_kubelet(const Node& node) { detours_.erase(node_key(node)); }
+    // Sets what is remembered in a node that has just been listed.
+    void recall_unreachable_kubelet(Node& node) const;
 
     std::unique_ptr<net::Stream> dial(const Node& node, const std::optional<net::TlsOptions>& tls,
                                       Deadline connect_deadline);
 
   private:
+    struct Detour {
+        std::optional<JumpPod> jump;
+        Deadline expires;
+    };
+
+    std::map<std::string, Detour> detours_;  // by node_key()
     net::Loop& loop_;
     kube::Client *client_, *others_;
     Via via_;

@@ -17,7 +17,7 @@ namespace redisctl::fleet {
 
 namespace {
 
-Error unfinished(const Result<void>& run, const Link* link, const Node& node) {
+Error unfinished(const Result<void>& run, const Link* link, const Node& node, bool is_tunneled) {
     if (run.error().code == ErrorCode::interrupted) return run.error();
     const std::string address = net::to_string(node.address);
     const auto timed_out = [](std::string message, std::string cause) {
@@ -26,7 +26,11 @@ Error unfinished(const Result<void>& run, const Link* link, const Node& node) {
     if (!link)
         return timed_out(fmt::format("{} was not queried before the timeout", address),
                          "querying the other nodes took too long");
-    if (!link->connected()) return timed_out(fmt::format("could not connect to {} before the timeout", address), {});
+    if (!link->connected()) {
+        Error error = timed_out(fmt::format("could not connect to {} before the timeout", address), {});
+        error.in_tunnel = is_tunneled;
+        return error;
+    }
     if (link->awaits_password())
         return timed_out(fmt::format("the password of {} was not read before the timeout", address),
                          "the API server has not returned the Secret: it is slow, or is throttling requests (429)");
@@ -41,6 +45,11 @@ bool ask_follow_up(const Call& call, const Outcome& outcome, Link& link) {
     if (requests.empty() || !link.usable()) return false;
     link.ask(requests, false);
     return true;
+}
+
+// An open connection through a jump pod must not pass for a working port-forward.
+std::string route_key(const Node& node) {
+    return node.jump ? node_key(node) + " via " + node.jump->pod : node_key(node);
 }
 
 bool turned_away(const Outcome& outcome) {
@@ -105,7 +114,7 @@ std::unique_ptr<Subscription> Fleet::subscribe(const Node& node) {
 
 std::unique_ptr<Link> Fleet::link_for(const Call& call, Deadline deadline) {
     if (keep_ && !call.login && !call.alone) {
-        std::vector<std::unique_ptr<Link>>& idle = idle_[node_key(*call.node)];
+        std::vector<std::unique_ptr<Link>>& idle = idle_[route_key(*call.node)];
         while (!idle.empty()) {
             std::unique_ptr<Link> link = std::move(idle.back());
             idle.pop_back();
@@ -147,7 +156,7 @@ void Fleet::put_away(const Call& call, std::unique_ptr<Link> link) {
     if (call.login || call.alone)
         link->say_goodbye();
     else
-        idle_[node_key(*call.node)].push_back(std::move(link));
+        idle_[route_key(*call.node)].push_back(std::move(link));
 }
 
 std::vector<Outcome> Fleet::exec(std::span<const Call> calls, Deadline deadline) {
@@ -161,7 +170,7 @@ std::vector<Outcome> Fleet::exec(std::span<const Call> calls, Deadline deadline)
             const std::string key = node_key(*calls[i].node);
             if (!with_next.contains(key) && !keyring_.try_next(*calls[i].node)) continue;
             with_next.insert(key);
-            idle_.erase(key);
+            idle_.erase(route_key(*calls[i].node));
             again.push_back(calls[i]);
             places.push_back(i);
         }
@@ -224,10 +233,12 @@ std::vector<Outcome> Fleet::exec_once(std::span<const Call> calls, Deadline dead
     for (size_t i = 0; i < calls.size(); i++) {
         if (!outcomes[i]) {
             const Link* link = links[i].get();
+            const bool is_tunneled = dialer_.forwards(*calls[i].node);
             const bool late = link != nullptr && link->done();
-            outcomes[i] =
-                late ? Outcome{links[i]->take(), link->took(), link->sent()}
-                     : Outcome{fail(unfinished(run, link, *calls[i].node)), {}, link != nullptr && link->sent()};
+            outcomes[i] = late ? Outcome{links[i]->take(), link->took(), link->sent()}
+                               : Outcome{fail(unfinished(run, link, *calls[i].node, is_tunneled)),
+                                         {},
+                                         link != nullptr && link->sent()};
             outcomes[i] = conclude(*calls[i].node, link, kills[i], std::move(*outcomes[i]));
         }
         if (auto& replies = outcomes[i]->replies; !replies && calls[i].node->kind == NodeKind::sentinel)

@@ -123,7 +123,7 @@ void drop_idle_endpoints(Instance& instance, const kube::Service& service) {
 
 bool may_be_helper(const kube::Pod& pod) {
     const std::string application = kube::label(pod.meta, "app.kubernetes.io/name") + kube::label(pod.meta, "app");
-    return counts(pod) && !pod.containers.empty() &&
+    return counts(pod) && !pod.meta.terminating && !pod.containers.empty() &&
            (application.find("redis") != std::string::npos || application.find("valkey") != std::string::npos ||
             runs_program(pod.containers.front(), names_proxy));
 }

@@ -53,6 +53,9 @@ Node make_node(const kube::Pod& pod, const Process& process, std::string name) {
     node.acl_user = acl_user_of(process);
     node.labels = pod.meta.labels;
     node.not_running = why_not_running(pod, process);
+    node.terminating = pod.meta.terminating;
+    if (!pod.readiness_withdrawn.empty())
+        node.worker = {.is_not_ready = true, .is_presumed = true, .since = pod.readiness_withdrawn};
     return node;
 }
 
@@ -73,16 +76,23 @@ void add_nodes(Instance& instance, const Member& member) {
     }
 }
 
-void add_leaving(std::vector<Instance>& instances, const Member& member) {
-    const auto is_sibling = [&](const kube::Pod* pod) { return workload(*pod) == workload(*member.pod); };
-    for (const auto& process : member.processes)
-        for (auto& instance : instances) {
-            if (instance.ns != member.pod->meta.ns) continue;
-            if (process.kind == NodeKind::redis)
-                instance.leaving.push_back(make_node(*member.pod, process, member.pod->meta.name));
-            else if (std::ranges::any_of(instance.pods, is_sibling))
-                instance.leaving_sentinels++;
-        }
+bool is_sentinel_process(const Process& process) {
+    return process.kind == NodeKind::sentinel;
+}
+
+// A terminating Sentinel has no data to protect, and must not count toward a quorum.
+std::vector<Process> member_processes(const kube::Pod& pod) {
+    std::vector<Process> members = processes(pod);
+    if (pod.meta.terminating) std::erase_if(members, is_sentinel_process);
+    return members;
+}
+
+void count_terminating_sentinels(std::vector<Instance>& instances, const kube::Pod& terminating) {
+    const auto is_sibling = [&](const kube::Pod* pod) { return workload(*pod) == workload(terminating); };
+    const auto count = static_cast<size_t>(std::ranges::count_if(processes(terminating), is_sentinel_process));
+    for (Instance& instance : instances)
+        if (instance.ns == terminating.meta.ns && std::ranges::any_of(instance.pods, is_sibling))
+            instance.leaving_sentinels += count;
 }
 
 void sort_nodes(std::vector<Node>& nodes) {
@@ -190,7 +200,7 @@ void narrow_to(Instance& instance, const std::set<std::string>& selected) {
 Inventory make_inventory(Listed listed) {
     Inventory inventory;
     inventory.pods->servers = std::move(listed.pods);
-    std::erase_if(inventory.pods->servers, [](const kube::Pod& pod) { return !counts(pod) && !pod.meta.terminating; });
+    std::erase_if(inventory.pods->servers, [](const kube::Pod& pod) { return !counts(pod); });
     const auto others = std::ranges::stable_partition(inventory.pods->servers,
                                                       [](const kube::Pod& pod) { return !processes(pod).empty(); });
     std::copy_if(std::make_move_iterator(others.begin()), std::make_move_iterator(others.end()),
@@ -199,7 +209,8 @@ Inventory make_inventory(Listed listed) {
 
     std::vector<Member> members;
     for (const auto& pod : inventory.pods->servers)
-        if (counts(pod)) members.push_back({&pod, processes(pod)});
+        if (std::vector<Process> found = member_processes(pod); !found.empty())
+            members.push_back({&pod, std::move(found)});
     for (auto& group : group_members(std::move(members), listed.services)) {
         auto& instance = inventory.instances.emplace_back();
         instance.ns = group.ns;
@@ -217,7 +228,7 @@ Inventory make_inventory(Listed listed) {
     add_helpers(inventory.instances, inventory.pods->others, listed);
     for (Instance& instance : inventory.instances) sort_services(instance);
     for (const auto& pod : inventory.pods->servers)
-        if (!counts(pod)) add_leaving(inventory.instances, {&pod, processes(pod)});
+        if (pod.meta.terminating) count_terminating_sentinels(inventory.instances, pod);
     return inventory;
 }
 

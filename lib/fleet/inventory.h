@@ -26,10 +26,10 @@ struct Listed {
     bool services_known = true;
 };
 
-// A pod belongs when a container runs Redis or Sentinel (process.h) and the pod counts: finished, Helm test and
-// terminating ones do not. Instances are the groups of grouping.h. Their Services: those that select one of their pods,
-// and those that would but for a role (a master's Service while nobody is labelled master), unless they select pods of
-// another instance. A group of Sentinels alone stays an instance without nodes until join_sentinels.
+// A pod belongs when a container runs Redis or Sentinel (process.h) and the pod counts: finished pods, Helm tests and
+// terminating Sentinels do not. Instances are the groups of grouping.h. Their Services: those that select one of their
+// pods, and those that would but for a role (a master's Service while nobody is labelled master), unless they select
+// pods of another instance. A group of Sentinels alone stays an instance without nodes until join_sentinels.
 Inventory make_inventory(Listed listed);
 
 // Moves a group of lone Sentinels into an instance and removes the group. Both are given by their full names; nothing

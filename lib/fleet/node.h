@@ -38,6 +38,21 @@ struct SecretRef {
     bool operator==(const SecretRef&) const = default;
 };
 
+// What is known about the Kubernetes node that a pod runs on. Neither fault shows that the pod has stopped.
+struct WorkerState {
+    bool is_not_ready = false;
+    bool is_presumed = false;  // only the pod's status shows it, because the Node object was not read
+    std::string since;         // RFC 3339; may be empty
+    bool is_kubelet_unreachable = false;
+
+    bool has_failed() const { return is_not_ready || is_kubelet_unreachable; }
+};
+
+// The container through which a pod is reached while its own kubelet is not (kube/exec_tunnel.h).
+struct JumpPod {
+    std::string pod, container;
+};
+
 struct Node {
     std::string name;  // the pod's name; H:P without Kubernetes; a pod with Redis and Sentinel is two nodes, the second
                        // "<pod>/sentinel"
@@ -59,6 +74,10 @@ struct Node {
     bool remembered = false;
     bool named = false;            // by --host
     bool of_other_system = false;  // other_system.h
+    // Its pod is being deleted. The server may still run, on a failed worker indefinitely, but is never promoted.
+    bool terminating = false;
+    WorkerState worker = {};
+    std::optional<JumpPod> jump = {};
 };
 
 // Tells nodes apart across namespaces, and a pod from its successor at another address.
@@ -85,7 +104,7 @@ struct Proxy {
 
 // The pods of one listing, shared by all instances that point to them.
 struct ListedPods {
-    std::vector<kube::Pod> servers;  // with Redis or Sentinel; also terminating ones, which belong to no instance
+    std::vector<kube::Pod> servers;  // with Redis or Sentinel; terminating Sentinels belong to no instance
     std::vector<kube::Pod> others;
 };
 
@@ -96,8 +115,6 @@ struct InstanceResources {
     std::vector<kube::EndpointSlice> slices;
     std::shared_ptr<const ListedPods> listed_pods;  // owns `pods` and `helpers`
     std::vector<const kube::Pod*> pods;
-    std::vector<Node> leaving;   // Redis in pods of the namespace that are being deleted: no nodes, yet whom others
-                                 // follow and who may still serve
     std::vector<Node> unselected;           // its servers that the label selector excludes; they are never asked
     size_t leaving_sentinels = 0;           // in pods of its workloads that are being deleted
     std::vector<const kube::Pod*> helpers;  // its pods without Redis or Sentinel (helpers.h)

@@ -48,6 +48,8 @@ std::optional<Error> why_not_running(const kube::Pod& pod, const Process& proces
                                                              : fmt::format(" ({})", printable(one.waiting))),
                                    Hint::kubectl("logs", "-c", one.name));
     }
+    if (pod.meta.terminating && (pod.phase == "Succeeded" || pod.phase == "Failed"))
+        return not_running(pod, "is being deleted, and its containers have stopped");
     if (pod.phase != "Running") {
         auto reason = waiting_reason(pod, own);
         auto phase = pod.phase.empty() ? std::string("in an unknown phase") : pod.phase;
@@ -55,6 +57,9 @@ std::optional<Error> why_not_running(const kube::Pod& pod, const Process& proces
     }
     const Hint logs = Hint::kubectl("logs", "-c", container.name, "--previous");
     if (own != nullptr && !own->running) {
+        if (own->ended_by == "OOMKilled")
+            return not_running(pod, fmt::format("ran out of memory: container {} was OOMKilled, and has had {}",
+                                                container.name, counted(own->restarts, "restart")));
         if (own->waiting_reason == "CrashLoopBackOff")
             return not_running(pod,
                                fmt::format("keeps crashing: container {} is in CrashLoopBackOff after {} restarts",

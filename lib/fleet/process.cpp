@@ -165,7 +165,8 @@ const kube::VolumeMount* mount_of(const kube::Container& container, std::string_
 }
 
 bool counts(const kube::Pod& pod) {
-    if (pod.meta.terminating || pod.phase == "Succeeded") return false;
+    // A server that has shut down for its pod's deletion is still the one that its replicas follow.
+    if (pod.phase == "Succeeded" && !pod.meta.terminating) return false;
     if (pod.meta.annotations.count("helm.sh/hook") != 0) return false;
     if (pod.meta.labels.count(kube::temporary_label) != 0) return false;
     if (pod.phase != "Failed") return true;

@@ -21,7 +21,7 @@ struct Process {
 // image).
 std::vector<Process> processes(const kube::Pod& pod);
 
-// Does the pod count at all? No: terminating, finished, a Helm test, one that redisctl made for a moment
+// Does the pod count at all? No: finished, a Helm test, one that redisctl made for a moment
 // (restore/pod_spec.h), or a failed one that its controller has replaced.
 bool counts(const kube::Pod& pod);
 

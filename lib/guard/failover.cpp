@@ -2,6 +2,7 @@
 
 #include "base/reasons.h"
 #include "changes/lock/lease_lock.h"
+#include "changes/plan/replaceable.h"
 #include "changes/runner/resume.h"
 #include "failover/access_needed.h"
 #include "failover/candidates.h"
@@ -36,13 +37,6 @@ failover::SwitchOptions unattended_options() {
     failover::SwitchOptions options;
     options.accept_data_loss = options.delete_old_pod = options.emergency_only = true;
     return options;
-}
-
-// Replicas that have restarted from an AOF cannot be ranked, and no user is there to choose. Empty in any other case.
-std::string best_restarted_replica(const InstanceState& state) {
-    const std::vector<std::string> choices = failover::history_of(state).choices;
-    if (choices.size() != 1 || model::has_replication_history(*state.view_of(choices.front()))) return {};
-    return choices.front();
 }
 
 // The guard prints only the steps; the plan is in the journal.
@@ -95,10 +89,15 @@ std::optional<changes::LockNote> GuardFailover::find_unfinished() {
     const auto ours = [&](const Plan& plan) {
         return (plan.command == own_command || plan.command == "heal") && plan.ns == ns_ && plan.instance == instance_;
     };
-    for (changes::Recorded& journal : changes::read_open_journals(context_.environment()))
-        if (!journal.running && !journal.unreadable && ours(journal.plan))
-            return changes::LockNote{journal.operation, std::move(journal.plan)};
     const auto lease = changes::LeaseLock::peek(*context_.client(), ns_, instance_, Deadline::after(api_timeout));
+    for (changes::Recorded& journal : changes::read_open_journals(context_.environment())) {
+        if (journal.running || journal.unreadable || !ours(journal.plan)) continue;
+        // A repair from another machine clears the plan on the Lease, but cannot close this journal.
+        const bool was_replaced = changes::has_stopped_at_deletion(journal) && lease && lease->note.empty();
+        if (!was_replaced) return changes::LockNote{journal.operation, std::move(journal.plan)};
+        if (auto file = changes::Journal::reopen(context_.environment(), journal.path, journal.operation))
+            (void)file->end({{"outcome", "incomplete"}});
+    }
     auto noted = changes::read_lock_note(lease ? lease->note : "");
     if (!noted || !*noted || !ours((*noted)->plan)) return std::nullopt;
     return std::move(*noted);
@@ -118,7 +117,7 @@ Result<changes::Continue> GuardFailover::resume_direction(const Plan& plan) {
         ErrorCode::conflict, fmt::format("{} has not been replaced yet: its pod is still terminating", deleted->pod),
         "its kubelet has not confirmed that the process has exited, so the process may still accept writes",
         "make sure that the pod's Kubernetes node is powered off, then run: " +
-            Hint::kubectl("delete pod", "-n", ns_, deleted->pod, "--force"),
+            Hint("failover", "--accept-data-loss", "--failed", plan.from),
         "NOT_GONE"});
 }
 
@@ -175,7 +174,7 @@ std::optional<GuardFailover::Change> GuardFailover::on_poll(const InstanceState&
         failover::SwitchOptions options = unattended_options();
         options.linked_since = outage_start() - link_margin;
         options.linked_at = linked_at_;
-        options.promote = best_restarted_replica(state);
+        options.promote = failover::best_restarted_replica(state);  // no user is there to choose
         change = change_of(switch_master(context_, own_command, std::move(options), observer));
     }
     last_error_ = change.error;

@@ -2,6 +2,7 @@
 
 #include "failover/checks/emergency_checks.h"
 #include "model/instance_state.h"
+#include "model/workers.h"
 
 #include <algorithm>
 #include <chrono>
@@ -17,7 +18,10 @@ Outage::Remedy remedy_for(const InstanceState& state) {
     if (state.has_master()) return Remedy::none;
     // A node that does not answer may be the master.
     if (state.masters.current.empty()) return std::ranges::all_of(state.nodes, answers) ? Remedy::heal : Remedy::none;
-    bool dead = false, confirmed = false;
+    // Without a path to the master, the other witnesses decide.
+    const NodeState* master = state.node(state.masters.current);
+    bool dead = master != nullptr && model::has_no_path(*master) && model::is_gone(*master->error());
+    bool confirmed = false;
     for (const Evidence& evidence : hear_evidence(state)) {
         if (evidence.says_dead == SaysDead::no) return Remedy::none;
         (evidence.witness == "redisctl" ? dead : confirmed) |= evidence.says_dead == SaysDead::yes;

@@ -12,6 +12,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <functional>
 #include <map>
 
 namespace redisctl::heal {
@@ -236,8 +237,17 @@ class MasterChooser {
                (run_id == last.baseline.run_ids.end() || run_id->second == state_.view_of(node)->run_id);
     }
 
+    void refuse_terminating(const NodeState& node) {
+        model::RankedNodes staying = holders_;
+        std::erase_if(staying, std::mem_fn(&NodeState::terminating));
+        std::string hint = hint_for(model::rank_data(state_, staying, evidence_));
+        if (hint.empty()) hint = Hint::kubectl("get pods", "-n", state_.ns, "--watch");
+        block("terminating", node.name + " is being deleted", "a pod that stays", std::move(hint));
+    }
+
     void settle(const std::string& name, std::string why) {
         const NodeState& node = *state_.node(name);
+        if (node.terminating && !node.is_master()) return refuse_terminating(node);
         result_.node = name;
         result_.why = std::move(why);
         result_.lost = lost_without(node);

@@ -460,9 +460,10 @@ void check_logins(const InstanceState& state, Diagnosis& diagnosis) {
             diagnosis.notes.push_back(
                 fmt::format("could not test whether {} can log in to {}", name, diagnosis.survivor));
         else if (!*tried)
-            diagnosis.checks.push_back({"login", Verdict::block, name, tried->error().message,
-                                        fmt::format("{} can log in to {}", name, diagnosis.survivor),
-                                        rules::login_repair(node, name)});
+            diagnosis.checks.push_back(
+                {"login", Verdict::block, name, tried->error().message,
+                 fmt::format("{} can log in to {}", name, diagnosis.survivor),
+                 model::is_gone(tried->error()) ? Hint("heal").text() : rules::login_repair(node, name)});
     }
 }
 

@@ -104,8 +104,15 @@ class Heal {
     void report_remaining_faults(const InstanceState& before, Report& report) {
         const bool has_succeeded = report.outcome == Outcome::done || report.outcome == Outcome::noop;
         if (!has_succeeded || !reports_faults_) return;
-        // The runner has already warned of an observation that fails.
-        report.errors = await_remaining_faults(context_, before).value_or(std::vector<Error>());
+        const Result<std::vector<Error>> faults = await_remaining_faults(context_, before);
+        if (!faults) {
+            std::erase_if(report.warnings, [](const Error& warning) { return warning.reason == "NOT_OBSERVED"; });
+            report.errors = {{faults.error().code, "it is unknown whether the instance is repaired",
+                              faults.error().message, Hint("status"), "NOT_OBSERVED"}};
+            report.outcome = Outcome::unknown;
+            return;
+        }
+        report.errors = *faults;
         if (!report.errors.empty()) report.outcome = report.changed ? Outcome::incomplete : Outcome::refused;
     }
 

@@ -96,7 +96,6 @@ AddressBook::AddressBook(const InstanceState& state) {
         if (!node.pod.empty()) by_pod_.try_emplace(node.pod, i);
     }
     add_services(state);
-    add_leaving(state);
 }
 
 void AddressBook::add(Index& index, std::string key, size_t node) {
@@ -105,10 +104,18 @@ void AddressBook::add(Index& index, std::string key, size_t node) {
 }
 
 void AddressBook::add_services(const InstanceState& state) {
-    std::map<std::string, std::set<size_t>> behind;
+    std::map<std::string, std::set<size_t>> behind, withdrawn;
     for (const auto& slice : state.slices)
-        for (const auto& endpoint : slice.endpoints)
-            if (auto node = of_pod(endpoint.pod); node && endpoint.ready) behind[slice.service].insert(first_[*node]);
+        for (const auto& endpoint : slice.endpoints) {
+            const std::optional<size_t> node = of_pod(endpoint.pod);
+            if (!node) continue;
+            if (endpoint.ready)
+                behind[slice.service].insert(first_[*node]);
+            else if (state.nodes[*node].terminating || state.nodes[*node].worker.is_not_ready)
+                withdrawn[slice.service].insert(first_[*node]);
+        }
+    // Open connections still lead to the pod that a Service has lost.
+    behind.merge(withdrawn);
     for (const auto& service : state.services) {
         auto& nodes = behind[service.meta.name];
         // A Service for one pod names that pod also while it is not ready.
@@ -129,23 +136,6 @@ std::optional<size_t> AddressBook::find(std::string_view host, int64_t port, con
     }
     if (auto it = by_service_.find(plain); it != by_service_.end()) return it->second;
     return std::nullopt;
-}
-
-void AddressBook::add_leaving(const InstanceState& state) {
-    for (size_t i = 0; i < state.leaving.size(); i++) {
-        const auto& node = state.leaving[i];
-        leaving_.try_emplace(key(node.address.host, node.address.port), i);
-        for (const auto& name : names_of(node)) leaving_.try_emplace(key(name, node.address.port), i);
-        for (const kube::Service& service : state.services)
-            if (pinned_pod(service) == node.pod)
-                for (const std::string& host : hosts_of(service)) leaving_.try_emplace(key(host, node.address.port), i);
-    }
-}
-
-std::optional<size_t> AddressBook::find_leaving(std::string_view host, int64_t port, const fleet::Node& speaker) const {
-    auto it = leaving_.find(key(host, port));
-    if (it == leaving_.end()) it = leaving_.find(key(within(speaker.ns, plain_host(host)), port));
-    return it == leaving_.end() || by_address_.contains(it->first) ? std::nullopt : it->second;
 }
 
 std::optional<size_t> AddressBook::of_pod(std::string_view pod) const {

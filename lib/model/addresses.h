@@ -42,9 +42,6 @@ class AddressBook {
     // own host. A process that stands in the instance twice (localhost and 127.0.0.1) is always its first node.
     std::optional<size_t> find(std::string_view host, int64_t port, const fleet::Node& speaker) const;
 
-    // The index in instance.leaving, where no node has the address.
-    std::optional<size_t> find_leaving(std::string_view host, int64_t port, const fleet::Node& speaker) const;
-
     // The Redis node of a pod, by the pod's name.
     std::optional<size_t> of_pod(std::string_view pod) const;
 
@@ -59,10 +56,9 @@ class AddressBook {
     using Index = std::unordered_map<std::string, std::optional<size_t>, Hash, std::equal_to<>>;  // nullopt: ambiguous
 
     void add(Index& index, std::string key, size_t node);
-    void add_leaving(const InstanceState& state);
     void add_services(const InstanceState& state);
 
-    Index by_address_, by_pod_, by_service_, leaving_;
+    Index by_address_, by_pod_, by_service_;
     // Two clusters may have the same IPs and names, and a speaker means those of its own. By Node::of_other_system.
     std::array<Index, 2> by_system_;
     std::vector<size_t> first_;

@@ -18,14 +18,15 @@ namespace redisctl::model {
 
 namespace {
 
-// Among nodes with the same data: a master, the highest offset, the later history, and then replica-priority.
+// Among nodes with the same data: a master, a pod that stays, the highest offset, the later history, and then
+// replica-priority.
 auto order_among_equals(const NodeState* node) {
     constexpr int64_t default_priority = 100;
     const redis::NodeView& view = *node->view;
     const int64_t offset = has_replication_history(view) ? redis::offset_of(view).value_or(0) : 0;
     const bool has_just_branched = view.second_offset == offset + 1;
     const int64_t priority = view.priority.value_or(default_priority);
-    return std::tuple(node->is_master(), offset, has_just_branched, priority != 0, -priority);
+    return std::tuple(node->is_master(), !node->terminating, offset, has_just_branched, priority != 0, -priority);
 }
 
 // Drops each node that another one beats. In a cycle that would leave none, so then all are kept.

@@ -62,7 +62,6 @@ struct KubernetesState {
     std::map<std::string, Result<kube::K8sNode>> k8s_nodes;  // those that pods of the instance run on
     std::vector<kube::Review> reviews;                       // one for each permission that the change needs
     std::vector<kube::Review> script_reviews;                // for patching scripts that depend on another pod
-    std::vector<std::string> terminating;                    // pods of those workloads that are being deleted
     Fact<std::string> lock_holder;                           // of the instance's Lease; empty if it is free
     std::optional<int64_t> credential_seconds;  // until it expires; nullopt if it does not, or that is unknown
     std::optional<Error> services_error;        // why the Services or their endpoints could not be listed

@@ -4,6 +4,7 @@
 #include "kube/pod_log.h"
 #include "model/home.h"
 #include "rules/findings.h"
+#include "rules/pod_causes.h"
 #include "session/node_container.h"
 
 #include <fmt/core.h>
@@ -35,7 +36,7 @@ bool has_lost_probed_pod(const InstanceState& state) {
 
 bool is_crashing(const InstanceState& state, const fleet::Node& node) {
     const kube::ContainerStatus* status = container_status_of(state, node);
-    if (status == nullptr || status->ready || pod_of(state, node)->phase != "Running") return false;
+    if (status == nullptr || status->ready || node.terminating || pod_of(state, node)->phase != "Running") return false;
     const bool has_exited = !status->running && status->waiting_reason.empty();
     return status->restarts > 0 || has_exited || status->waiting_reason == "CrashLoopBackOff";
 }
@@ -60,6 +61,8 @@ void explain_crash_loops(Context& context, InstanceState& state) {
         if (finding.code != "NODE_NOT_RUNNING" && finding.code != "NODE_UNREACHABLE") continue;
         const fleet::Node* node = state.process(finding.node);
         if (node == nullptr || !is_crashing(state, *node)) continue;
+        // The log is out of reach, or ends with an unrelated line.
+        if (node->worker.has_failed() || rules::oom_killed_container(state, *node) != nullptr) continue;
         if (has_lost_probed_pod(state))
             finding.hint = fmt::format("if its liveness probe fails because the master's pod is missing: {}\n{}",
                                        hints.command("failover", "--accept-data-loss"), finding.hint);

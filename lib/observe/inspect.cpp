@@ -147,6 +147,7 @@ class Inspector {
                 const kube::Pod* pod = pod_of(state_, *node);
                 kube::Client* client = context_.fleet().client_of(*node);
                 if (pod == nullptr || client == nullptr || state_.inspected(node->name) == nullptr) continue;
+                if (node->worker.has_failed()) continue;
                 kube::LogQuestion question{node->ns, node->pod, container_of(*pod, *node)};
                 question.tail = 100;
                 question.since_seconds = 60;

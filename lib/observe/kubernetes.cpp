@@ -27,18 +27,6 @@ std::set<Workload> controllers_of(const InstanceState& state) {
     return result;
 }
 
-std::vector<std::string> terminating_among(const std::vector<kube::Pod>& pods, const InstanceState& state) {
-    const std::set<Workload> workloads = controllers_of(state);
-    std::vector<std::string> names;
-    for (const kube::Pod& pod : pods) {
-        const kube::OwnerReference* owner = fleet::controller_of(pod);
-        if (pod.meta.terminating && pod.meta.ns == state.ns && owner != nullptr &&
-            workloads.count({owner->kind, owner->name}) > 0)
-            names.push_back(pod.meta.name);
-    }
-    return names;
-}
-
 bool covers(const kube::DisruptionBudget& budget, const InstanceState& state) {
     return std::ranges::any_of(state.pods,
                                [&](const kube::Pod* pod) { return budget.selector.selects(pod->meta.labels); });
@@ -89,10 +77,9 @@ auto taken(Reading& reading, const Result<void>& waited) -> decltype(reading.tak
 
 }  // namespace
 
-Result<void> read_kubernetes(kube::Client& client, const std::vector<kube::Pod>& pods, const AccessNeeded& needed,
-                             InstanceState& state, Deadline deadline) {
+Result<void> read_kubernetes(kube::Client& client, const AccessNeeded& needed, InstanceState& state,
+                             Deadline deadline) {
     model::KubernetesState found;
-    found.terminating = terminating_among(pods, state);
     if (const auto left = client.credential_seconds(); left && *left < model::shortest_credential_seconds) {
         // If the renewal fails, report the current credential, which is still valid for the requests below.
         (void)client.refresh(client.identity_number());

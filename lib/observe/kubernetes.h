@@ -19,10 +19,8 @@ namespace redisctl::observe {
 // What a change will ask of the API server, by what is known of its instance.
 using AccessNeeded = std::function<std::vector<kube::Access>(const InstanceState&)>;
 
-// Fills state.kubernetes, after the nodes are read. `pods`: all that were listed (fleet::Inventory::pods), because
-// terminating pods belong to no instance. A credential that expires too soon is renewed now if possible, rather than
-// during the switch. Errors: interrupted; read errors are stored in the state.
-Result<void> read_kubernetes(kube::Client& client, const std::vector<kube::Pod>& pods, const AccessNeeded& needed,
-                             InstanceState& state, Deadline deadline);
+// Fills state.kubernetes, after the nodes are read. A credential that expires too soon is renewed now if possible,
+// rather than during the switch. Errors: interrupted; read errors are stored in the state.
+Result<void> read_kubernetes(kube::Client& client, const AccessNeeded& needed, InstanceState& state, Deadline deadline);
 
 }  // namespace redisctl::observe

@@ -143,6 +143,11 @@ std::vector<Finding> leftover_findings(Context& context, const InstanceState& st
     return out.take();
 }
 
+bool is_terminating(const InstanceState& state, const std::string& name) {
+    const NodeState* node = state.node(name);
+    return node != nullptr && node->terminating;
+}
+
 }  // namespace
 
 void add_left_changes(Context& context, Observation& seen) {
@@ -152,7 +157,7 @@ void add_left_changes(Context& context, Observation& seen) {
         const changes::SystemId system = identify(context, state);
         std::vector<Finding> findings;
         for (const changes::Recorded& one : left) {
-            if (!changes::concerns(one, system) || changes::is_replaceable(one)) continue;
+            if (!changes::concerns(one, system) || changes::is_stopped_maintenance(one)) continue;
             if (!one.running && !one.continue_command.empty()) {
                 if (!is_partial_restore(one) || was_restored_since(context, one, system)) continue;
                 state.findings.insert(state.findings.begin(), partial_restore_finding(one, state));
@@ -185,6 +190,10 @@ void add_left_changes(Context& context, Observation& seen) {
                 state.findings.push_back(finding(fmt::format("{} {} was interrupted when the new master {} went down",
                                                              one.plan.command, one.operation, dead),
                                                  Hint("failover", rules::replace_master_arguments(dead))));
+            else if (changes::has_stopped_at_deletion(one) && is_terminating(state, one.plan.from))
+                state.findings.push_back(finding(fmt::format("{} {} has stopped, because pod {} is still terminating",
+                                                             one.plan.command, one.operation, one.plan.from),
+                                                 Hint("failover", rules::replace_master_arguments(one.plan.from))));
             else
                 findings.push_back(finding(
                     fmt::format("{} {} was interrupted {}: no other change can start, and writes may be refused",

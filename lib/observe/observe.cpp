@@ -161,8 +161,7 @@ Result<void> add_kubernetes(Context& context, const fleet::Found& found, const A
                             InstanceState& state) {
     if (context.client() == nullptr) return {};
     read_pod_scripts(context, state);
-    TRY(read_kubernetes(*context.client(), found.inventory.pods->servers, access, state,
-                        Deadline::after(measurement_timeout)));
+    TRY(read_kubernetes(*context.client(), access, state, Deadline::after(measurement_timeout)));
     state.kubernetes->services_error = found.services_error;
     Result<std::string>& holder = state.kubernetes->lock_holder;
     if (holder && changes::has_ended_harmlessly(context.environment(), *holder)) holder->clear();

@@ -6,6 +6,7 @@
 #include "observe/mounted_files.h"
 #include "observe/operators.h"
 #include "observe/refused_writes.h"
+#include "observe/workers.h"
 #include "redis/sentinel_view.h"
 #include "rules/evaluate.h"
 #include "rules/missing_pods.h"
@@ -49,6 +50,11 @@ StatefulSets await_stateful_sets(Context& context, kube::Listing<kube::StatefulS
             if (const auto set = by_key.find(key); set != by_key.end())
                 instance.owner_selectors[set->second->meta.name] = set->second->selector;
     return sets;
+}
+
+// A jump pod is tried after a port-forward, which may have timed out.
+bool has_jumped(const fleet::Instance& instance) {
+    return std::ranges::any_of(instance.nodes, [](const fleet::Node& node) { return node.jump.has_value(); });
 }
 
 void count_pods(const StatefulSets& sets, Observation& seen) {
@@ -102,7 +108,9 @@ Result<Observation> roles(Context& context, Extras extras) {
     // A process that times out may not become a member, such as a frozen Sentinel that the user did not name.
     const Deadline answers_expire = Deadline::after(answer_lifetime);
     if (!context.in_kubernetes()) TRY(ask_reported_nodes(context, instances, views));
-    if (answers_expire.passed() || std::ranges::any_of(views, has_timeout)) {
+    read_workers(context, instances, views);
+    const bool has_waited = std::ranges::any_of(views, has_timeout) || std::ranges::any_of(instances, has_jumped);
+    if (answers_expire.passed() || has_waited) {
         for (size_t i = 0; i < instances.size(); i++)
             result.outdated.push_back(state_of(context, instances[i], views[i]));
         refresh_views(context, instances, views);

@@ -22,6 +22,8 @@ bool is_harmless_stray(const NodeState& replica, const NodeState& master) {
 bool is_stopped(const InstanceState& state, const fleet::Node& process, const Error& error) {
     const kube::Pod* pod = kube::pod_named(state.pods, process.pod);
     if (pod != nullptr && pod->phase == "Unknown") return false;
+    // The status is as old as the kubelet's last report.
+    if (process.not_running && process.worker.is_not_ready) return false;
     return process.not_running || fleet::is_refused(error);
 }
 
@@ -31,16 +33,15 @@ bool is_attached_to_master(const InstanceState& state, const fleet::Node& node) 
     if (master == nullptr || !master->view) return false;
     const model::AddressBook book(state);
     return std::ranges::any_of(master->view->replicas, [&](const redis::AttachedReplica& entry) {
-        if (const auto listed = book.find(entry.host, entry.port, *master)) return listed == state.index_of(node.name);
-        // A terminating pod is not in the address book.
-        if (node.pod.empty() || entry.port != node.address.port) return false;
-        return entry.host == node.address.host || (!node.dns_name.empty() && entry.host.starts_with(node.dns_name));
+        const std::optional<size_t> listed = book.find(entry.host, entry.port, *master);
+        return listed && listed == state.index_of(node.name);
     });
 }
 
 std::string why_not_replicating(const NodeState& node) {
     if (!node.view) return "does not respond";
     if (!node.is_replica()) return {};
+    if (node.terminating) return "is being deleted";
     if (node.view->loading == true) return "is loading its data";
     if (node.view->sync_in_progress == true) return "is in a full resync";
     if (node.view->link_up != true) return "has no replication link";

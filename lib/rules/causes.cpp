@@ -24,6 +24,7 @@ enum class CauseAt : uint8_t {
     anywhere,
     same_node,
     its_master,        // the node that the consequence's node replicates from
+    its_worker,        // the cause is anywhere, and the consequence is about a process on a failed worker
     followed_node,     // the cause is anywhere, and the consequence is about a node that has replicas
     diagnosed_master,  // the cause is about a node that has replicas, and names the setting that is at fault
 };
@@ -41,6 +42,11 @@ struct Causation {
 // The first row that applies decides. To fold a new finding, add its code to a row, or add a row.
 const std::vector<Causation>& causations() {
     static const std::vector<Causation> table{
+        {{"K8S_NODE_NOT_READY", "KUBELET_UNREACHABLE"},
+         CauseAt::its_worker,
+         {"NODE_UNREACHABLE", "NODE_NOT_RUNNING"},
+         Kept::message_and_hint},
+        {{"OOM_KILLED"}, CauseAt::same_node, {"NODE_NOT_RUNNING", "NODE_UNREACHABLE"}, Kept::message_and_hint},
         {{"POD_NOT_SCHEDULED", "INIT_CONTAINER_FAILED"}, CauseAt::same_node, {"NODE_NOT_RUNNING"}},
         {{"NO_MASTER"}, CauseAt::followed_node, {"NODE_UNREACHABLE", "NODE_NOT_RUNNING"}, Kept::message_and_hint},
         {{"NODE_UNREACHABLE", "NODE_NOT_RUNNING", "LOADING"}, CauseAt::its_master, {"REPLICA_LINK_DOWN"}},
@@ -108,6 +114,8 @@ class FindingSummary {
             master_of_[node.name] = node.master_node;
             followed_.insert(node.master_node);
         }
+        for (const ProcessState* process : state.processes())
+            if (process->worker.has_failed()) on_failed_worker_.insert(process->name);
         // An info finding describes a past or harmless state, so it is the cause of no other finding.
         for (size_t i = 0; i < findings_.size(); i++) {
             if (findings_[i].severity == Severity::info) continue;
@@ -160,7 +168,8 @@ class FindingSummary {
             return std::nullopt;
         }
         if (at == CauseAt::followed_node && !followed_.contains(node)) return std::nullopt;
-        if (at == CauseAt::anywhere || at == CauseAt::followed_node) {
+        if (at == CauseAt::its_worker && !on_failed_worker_.contains(node)) return std::nullopt;
+        if (at == CauseAt::anywhere || at == CauseAt::followed_node || at == CauseAt::its_worker) {
             const auto found = by_code_.find(code);
             return found == by_code_.end() ? std::nullopt : std::optional(found->second);
         }
@@ -211,7 +220,7 @@ class FindingSummary {
     const std::vector<Finding>& findings_;
     std::vector<Group> groups_;
     std::map<std::string_view, std::string> master_of_;
-    std::set<std::string_view> followed_;
+    std::set<std::string_view> followed_, on_failed_worker_;
     std::map<std::pair<std::string_view, std::string_view>, size_t> by_node_;
     std::map<std::string_view, size_t> by_code_;
 };

@@ -5,7 +5,9 @@
 #include "model/data_ranking.h"
 #include "model/lag.h"
 #include "model/surviving_data.h"
+#include "model/workers.h"
 #include "redis/keyspace.h"
+#include "rules/pod_causes.h"
 
 #include <fmt/core.h>
 
@@ -116,13 +118,18 @@ void add_silent_master_finding(Findings& out, const InstanceState& state, const 
     std::string message = fmt::format("the master {} does not respond", master);
     if (const std::optional<int64_t> seconds = seconds_without_master(state))
         message += fmt::format(" (its replicas lost their link {} s ago)", *seconds);
-    message += ", and no other node is a master: every write fails";
+    const NodeState* node = state.node(master);
+    const bool may_be_serving = node != nullptr && (model::has_no_path(*node) || node->worker.has_failed());
+    message += ", and no other node is a master: ";
+    message += may_be_serving ? "it may still be serving the clients that can reach it" : "every write fails";
+    const std::string cause = node == nullptr ? "" : kubernetes_cause(state, *node);
+    if (!cause.empty()) message = fmt::format("{}: {}", cause, message);
     if (!history.choices.empty())
         message += fmt::format("; {}, so choose one: {}", history.why_not, describe_replicas(replicas));
 
     const std::string failover = failover_among(out, state, master, history);
-    const NodeState* node = state.node(master);
-    const kube::Pod* pod = node == nullptr ? nullptr : kube::pod_named(state.pods, node->pod);
+    const bool can_start = node != nullptr && !node->terminating && !node->worker.has_failed();
+    const kube::Pod* pod = !can_start ? nullptr : kube::pod_named(state.pods, node->pod);
     if (const auto seconds = pod == nullptr ? std::nullopt : seconds_until_started(*pod, state))
         out.add(Severity::critical, "NO_MASTER", "", message, advice_to_wait(out, *pod, *seconds, failover));
     else

@@ -3,6 +3,8 @@
 #include "model/join.h"
 #include "rules/findings.h"
 #include "rules/listed_replicas.h"
+#include "rules/pod_causes.h"
+#include "rules/worker_findings.h"
 
 #include <algorithm>
 #include <array>
@@ -18,8 +20,7 @@ bool follows_another_system(const InstanceState& state, const model::Graph& grap
     for (size_t i = 0; i < state.nodes.size(); i++) {
         if (!state.nodes[i].view) continue;
         const auto& top = state.nodes[graph.end[i].last].view;
-        if (graph.end[i].kind != model::ChainEnd::outside || top->link_up != true || graph.leaving[graph.end[i].last])
-            return false;
+        if (graph.end[i].kind != model::ChainEnd::outside || top->link_up != true) return false;
         masters.insert(model::reported_address(top->master_host, top->master_port));
     }
     return masters.size() == 1;
@@ -40,12 +41,14 @@ InstanceState evaluate(InstanceState state, const std::vector<model::ProxyAnswer
     Findings findings(state);
     // The master comes first, because findings about single nodes are often its consequences.
     find_about_master(findings, state, graph);
+    find_oom_kills(findings, state);
     find_about_nodes(findings, state, graph);
     find_about_listed_replicas(findings, state, graph);
     find_about_surroundings(findings, state);
     state.findings = findings.take();
     if (!state.masters.unselected.empty() || follows_another_system(state, graph))
         std::erase_if(state.findings, follows_from_external_master);
+    add_worker_findings(state);
     judge(state);
     return state;
 }

@@ -33,6 +33,8 @@ Hint Findings::cure_or(std::string_view subcommand) const {
 }
 
 std::string Findings::look_at(const fleet::Node& node) const {
+    // Logs come from the kubelet.
+    if (node.worker.has_failed()) return Hint::kubectl("describe node", node.k8s_node);
     return node.pod.empty() ? std::string()
                             : Hint::kubectl("logs", "-n", node.ns, node.pod, "--all-containers", "--tail=50").text();
 }

@@ -25,7 +25,7 @@ ReplicaEntries classify_entries(const InstanceState& state, const model::Address
     std::set<size_t> acknowledging;
     for (const redis::AttachedReplica& line : lister.view->replicas) {
         const bool is_backup = line.port == 0;
-        if (is_backup || book.find_leaving(line.host, line.port, lister)) continue;
+        if (is_backup) continue;
         const std::optional<size_t> node = book.find(line.host, line.port, lister);
         const std::string address = printable(model::reported_address(line.host, line.port));
         // One replica has a second entry after a reconnect and in a dual-channel sync, but acknowledges on only one.

@@ -33,14 +33,6 @@ std::string witnesses_text(const InstanceState& state) {
     return out;
 }
 
-// Terminating pods are no longer nodes and are not queried, so it is unknown whether they still accept writes.
-std::vector<std::string> followed_and_leaving(const InstanceState& state, const model::Graph& graph) {
-    std::set<std::string> names;
-    for (const auto& leaving : graph.leaving)
-        if (leaving) names.insert(state.leaving[*leaving].name);
-    return {names.begin(), names.end()};
-}
-
 // Whether any two of the masters share a replication history.
 bool one_system(const InstanceState& state, const std::vector<size_t>& masters) {
     for (const size_t a : masters)
@@ -49,15 +41,10 @@ bool one_system(const InstanceState& state, const std::vector<size_t>& masters) 
     return false;
 }
 
-void about_no_master(Findings& out, const InstanceState& state, const model::Graph& graph,
-                     const std::vector<std::string>& silent) {
+void about_no_master(Findings& out, const InstanceState& state, const std::vector<std::string>& silent) {
     const auto add = [&](std::string message, const Hint& hint) {
         out.add(Severity::critical, "NO_MASTER", "", std::move(message), hint);
     };
-    if (const auto leaving = followed_and_leaving(state, graph); !leaving.empty())
-        return add(fmt::format("no node is a master: the replicas are attached to a pod that is being deleted ({})",
-                               some_of(leaving)),
-                   out.command("failover", "--dry-run"));
     if (const std::string dead = find_silent_master(state); !dead.empty())
         return add_silent_master_finding(out, state, dead);
     if (const NodeState* best = model::best_restarted_master(state))
@@ -74,8 +61,7 @@ void about_no_master(Findings& out, const InstanceState& state, const model::Gra
         out.cure_or("heal"));
 }
 
-void about_count(Findings& out, const InstanceState& state, const model::Graph& graph,
-                 const std::vector<size_t>& masters) {
+void about_count(Findings& out, const InstanceState& state, const std::vector<size_t>& masters) {
     std::vector<std::string> names, silent, answered;
     for (auto i : masters) names.push_back(state.nodes[i].name);
     for (const auto& node : state.nodes) (node.view ? answered : silent).push_back(node.name);
@@ -94,7 +80,7 @@ void about_count(Findings& out, const InstanceState& state, const model::Graph& 
         if (ranking.best.size() == 1) message += fmt::format("; {} has the best data", ranking.best.front());
         out.add(Severity::critical, "SPLIT_BRAIN", "", std::move(message), out.cure_or("heal"));
     } else if (masters.empty() && state.masters.agreed.empty() && !answered.empty()) {
-        about_no_master(out, state, graph, silent);
+        about_no_master(out, state, silent);
     }
     if (masters.size() == 1 && state.nodes.size() == 1 && state.nodes.front().view->connected_replicas.value_or(0) == 0)
         out.add(Severity::info, "NO_REPLICAS", names.front(),
@@ -109,8 +95,9 @@ void about_home(Findings& out, const InstanceState& state, const std::vector<siz
         node.pod == home_pod(state, state.system))
         return;
     const std::string home = home_pod(state, state.system);
-    const bool is_home_down =
-        std::ranges::any_of(state.nodes, [&](const NodeState& other) { return other.pod == home && !other.view; });
+    const bool is_home_down = std::ranges::any_of(state.nodes, [&](const NodeState& other) {
+        return other.pod == home && (!other.view || other.terminating || other.worker.has_failed());
+    });
     const std::string condition = is_home_down ? fmt::format("once {} is running again: ", home) : "";
     out.add(Severity::critical, "HOME_DRIFT", node.name,
             fmt::format("{} is the master, but not the chart's initial master pod: restarting any pod can undo the "
@@ -135,7 +122,7 @@ void find_about_master(Findings& out, const InstanceState& state, const model::G
                 fmt::format("replace -l with --instance {}", state.name));
     add_master_data_finding(out, state);
     auto masters = claimed_masters(state, graph);
-    about_count(out, state, graph, masters);
+    about_count(out, state, masters);
     std::set<std::string> reported;
     for (const model::Witness& witness : state.witnesses) reported.insert(witness.says);
     if (are_different_servers(reported, state) && state.traits().roles_by != model::RolesBy::chance) {

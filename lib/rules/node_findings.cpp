@@ -29,6 +29,15 @@ bool is_tls_error(const Error& error) {
     return error.reason == reasons::certificate || error.reason == reasons::tls;
 }
 
+bool are_ready_pods_closed_to_port_forward(const InstanceState& state) {
+    const auto is_closed = [&](const NodeState& node) {
+        if (node.view || node.error()->reason != reasons::port_refused || node.error()->in_tunnel) return false;
+        const kube::Pod* pod = kube::pod_named(state.pods, node.pod);
+        return pod != nullptr && pod->ready;
+    };
+    return state.nodes.size() > 1 && std::ranges::all_of(state.nodes, is_closed);
+}
+
 void about_error(Findings& out, const std::string& name, const Error& error, const fleet::Node& node,
                  const InstanceState& state) {
     const char* code = "NODE_ERROR";
@@ -48,7 +57,13 @@ void about_error(Findings& out, const std::string& name, const Error& error, con
             Severity::warning, code, name,
             fmt::format("{}; start it again, or remove it from the Sentinels if it is permanently gone", message),
             out.command("sentinel reset"));
-    std::string hint = error.hint.empty() ? out.look_at(node) : error.hint;
+    const bool is_out_of_reach = node.worker.has_failed() && model::is_gone(error);
+    std::string hint = error.hint.empty() || is_out_of_reach ? out.look_at(node) : error.hint;
+    if (error.reason == reasons::connect_timeout && !node.pod.empty())
+        message = fmt::format("{} on Kubernetes node {} does not respond: {}", name, node.k8s_node, message);
+    if (are_ready_pods_closed_to_port_forward(state))
+        hint = "port-forward does not work with sandboxes such as gVisor and Kata; from inside the cluster: " +
+               out.command("status", "--via", "direct") + "\n" + hint;
     const bool others_answer =
         node.kind == fleet::NodeKind::redis
             ? std::ranges::any_of(state.nodes, [](const auto& other) { return other.view.has_value(); })
@@ -142,6 +157,17 @@ void about_link(Findings& out, const fleet::Node& asked, const NodeState& node, 
     if (master && master->view)
         return out.add_undiagnosed(Severity::critical, "REPLICA_LINK_DOWN", node.name, std::move(message));
     out.add(Severity::critical, "REPLICA_LINK_DOWN", node.name, std::move(message), out.look_at(asked));
+}
+
+void about_terminating_master(Findings& out, const InstanceState& state, const NodeState& replica,
+                              const NodeState& master) {
+    Hint hint = out.command("failover", replace_master_arguments(master.name));
+    if (state.has_master()) hint = out.command("heal");
+    if (state.only_master() == &master) hint = out.command("switchover", "--from", master.name);
+    const char* sign_of_life = master.view ? " but still responds" : "";
+    out.add(Severity::critical, "MASTER_TERMINATING", replica.name,
+            fmt::format("{} replicates from {}, which is being deleted{}", replica.name, master.name, sign_of_life),
+            hint);
 }
 
 void about_history(Findings& out, const NodeState& node, const NodeState& top) {
@@ -283,12 +309,8 @@ void find_about_nodes(Findings& out, const InstanceState& state, const model::Gr
                 Severity::warning, "REPLICA_OF_REPLICA", node.name,
                 fmt::format("{} replicates from {}, which is a replica itself", node.name, state.nodes[*followed].name),
                 out.cure_or("replication-info"));
-        if (!followed && graph.leaving[i]) {
-            const auto& leaving = state.leaving[*graph.leaving[i]];
-            out.add(Severity::critical, "MASTER_TERMINATING", node.name,
-                    fmt::format("{} replicates from {}, which is being deleted{}", node.name, leaving.name,
-                                view.link_up == true ? " but still responds" : ""),
-                    out.command("failover", "--dry-run"));
+        if (followed && state.nodes[*followed].terminating) {
+            about_terminating_master(out, state, node, state.nodes[*followed]);
         } else if (const fleet::Stranger* foreign = state.stranger_over(node.name)) {
             out.add(Severity::critical, "ORPHAN", node.name,
                     fmt::format("{} replicates from {}, which belongs to another instance: {}", node.name,

@@ -36,7 +36,8 @@ void about_counts(Findings& out, const InstanceState& state, const kube::Failove
                             wanted, what, there),
                 out.kubectl("get pods", "-o", "wide"));
     };
-    compare(spec.redis, state.nodes.size(), "Redis pods");
+    const auto staying = std::ranges::count(state.nodes, false, &NodeState::terminating);
+    compare(spec.redis, static_cast<size_t>(staying), "Redis pods");
     if (!spec.bootstrapping() || spec.bootstrap_sentinels) compare(spec.sentinels, state.sentinels.size(), "Sentinels");
 }
 

@@ -32,7 +32,7 @@ std::string list_choices(const auto& items, auto name_of) {
 }
 
 bool has_terminating_pod(const InstanceState& state) {
-    return state.leaving_sentinels > 0 || !state.leaving.empty();
+    return state.leaving_sentinels > 0 || std::ranges::any_of(state.nodes, &NodeState::terminating);
 }
 
 // The parts that reset, sync and set share.

@@ -20,6 +20,8 @@ namespace {
 constexpr Millis looking_timeout{10'000};
 // The minimum time left for nodes that are queried after others.
 constexpr Millis answer_in{2'000};
+// A jump pod needs two seconds to find that it cannot connect.
+constexpr Millis answer_through_jump_in{6'000};
 
 Result<fleet::GivenLogin> given_login(const PasswordFlags& flags, const Environment& environment,
                                       bool with_environment) {
@@ -254,8 +256,10 @@ Result<void> Context::find_other(fleet::Found& found) {
 }
 
 std::vector<fleet::Outcome> Context::ask(std::span<const fleet::Call> calls) {
-    const bool first = !std::exchange(asked_, true);
-    const Millis at_least = std::min(answer_in, globals_.timeout.value_or(answer_in));
+    const bool jumps = std::ranges::any_of(calls, [](const fleet::Call& call) { return call.node->jump.has_value(); });
+    const bool first = !std::exchange(asked_, true) && !jumps;
+    const Millis needed = jumps ? answer_through_jump_in : answer_in;
+    const Millis at_least = std::min(needed, globals_.timeout.value_or(needed));
     return wiring_->fleet->exec(calls, first || deadline_.left() > at_least ? deadline_ : Deadline::after(at_least));
 }
 

@@ -7,6 +7,7 @@
 #include "redis/reply_error.h"
 #include "redis/sentinel_view.h"
 #include "redis/statistics.h"
+#include "session/jump_pods.h"
 
 #include <fmt/core.h>
 
@@ -164,13 +165,18 @@ void ask_proxies(Context& context, const std::vector<fleet::Instance>& instances
 void ask_views(Context& context, std::vector<fleet::Instance>& instances, std::vector<Views>& views) {
     const std::string expected = expected_master_name(context);
     std::vector<fleet::Call> calls;
+    std::vector<CalledNode> called;
     for (size_t i = 0; i < instances.size(); i++) {
-        for (size_t n = views[i].nodes.size(); n < instances[i].nodes.size(); n++)
-            calls.push_back({&instances[i].nodes[n], questions_to_node(context)});
-        for (size_t n = views[i].sentinels.size(); n < instances[i].sentinels.size(); n++)
-            calls.push_back(sentinel_call(instances[i].sentinels[n], expected));
+        for (fleet::Node& node : std::span(instances[i].nodes).subspan(views[i].nodes.size())) {
+            calls.push_back({&node, questions_to_node(context)});
+            called.push_back({&instances[i], &node});
+        }
+        for (fleet::Node& sentinel : std::span(instances[i].sentinels).subspan(views[i].sentinels.size())) {
+            calls.push_back(sentinel_call(sentinel, expected));
+            called.push_back({&instances[i], &sentinel});
+        }
     }
-    std::vector<fleet::Outcome> outcomes = ask_with_retry(context, calls);
+    std::vector<fleet::Outcome> outcomes = ask_around_kubelets(context, called, calls);
     size_t next = 0;
     for (size_t i = 0; i < instances.size(); i++) {
         while (views[i].nodes.size() < instances[i].nodes.size()) {

@@ -3,6 +3,7 @@
 #include "drain/drain_checks.h"
 #include "failover/checks/pre_checks_parts.h"
 #include "rules/broken_replicas.h"
+#include "rules/worker_findings.h"
 
 #include <fmt/core.h>
 
@@ -33,6 +34,8 @@ bool NamedRestart::replaces_only_broken_pods() const {
 bool NamedRestart::tolerates(const InstanceState& state, const Finding& finding) const {
     // The check "home" decides about HOME_DRIFT.
     if (was_broken(finding.node) || finding.code == "HOME_DRIFT") return true;
+    // The pods on that worker have findings of their own.
+    if (rules::is_worker_finding(finding)) return true;
     if (finding.code == "MASTER_DISAGREEMENT") return !state.masters.agreed.empty();
     static const std::set<std::string_view> lack_of_replicas{"PODS_MISSING", "SENTINEL_CANNOT_FAIL_OVER",
                                                              "SENTINEL_NO_QUORUM", "SERVICE_WITHOUT_ENDPOINTS",
@@ -55,13 +58,13 @@ void NamedRestart::add_checks(const InstanceState& state, const std::vector<Upgr
 void NamedRestart::check_pod_order(const InstanceState& state, const UpgradedSet& set,
                                    std::vector<changes::Check>& checks) const {
     const kube::Rollout& rollout = set.rollout;
-    if (!rollout.creates_in_order) return;
+    if (!rollout.set.creates_in_order) return;
     std::string obstacle;
     for (int64_t i = 0; i < rollout.set.replicas; i++) {
         const std::string name = fmt::format("{}-{}", rollout.set.meta.name, rollout.first_ordinal + i);
         if (!replaces(name)) {
             const kube::Pod* pod = pod_of(state, name);
-            const bool is_ready = pod != nullptr && pod->ready;
+            const bool is_ready = pod != nullptr && pod->ready && !pod->meta.terminating;
             if (obstacle.empty() && !is_ready) obstacle = name;
             continue;
         }

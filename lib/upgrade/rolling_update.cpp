@@ -252,6 +252,9 @@ class Roll {
                 return fmt::format("only {} of {} pods exist", state().nodes.size(), wanted);
             for (const auto& [node, uid] : job_.restarted)
                 if (state().node(node) == nullptr) return fmt::format("pod {} does not exist yet", node);
+            for (const fleet::Node& node : state().nodes)
+                if (node.terminating && (!job_.named || job_.named->replaces(node.name)))
+                    return fmt::format("pod {} is being deleted", node.pod);
             const std::vector<std::string> left = still_to_come();
             for (const fleet::Node& node : state().nodes) {
                 if (node.name == state().masters.agreed || std::ranges::find(left, node.name) != left.end()) continue;

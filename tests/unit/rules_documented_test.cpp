@@ -35,13 +35,14 @@ TEST_CASE("Every code that a finding can have is explained, and no other") {
     const std::set<std::string> of_roles{"node_findings.cpp",   "master_findings.cpp",   "surroundings_findings.cpp",
                                          "service_verdict.cpp", "sentinel_findings.cpp", "operator.cpp",
                                          "sentinel_links.cpp",  "missing_pods.cpp",      "emergency_findings.cpp",
-                                         "pod_scripts.cpp",     "listed_replicas.cpp"};
+                                         "pod_scripts.cpp",     "listed_replicas.cpp",   "worker_findings.cpp"};
     const std::set<std::string> others{"findings.cpp",          "findings_pods.cpp",      "findings_dns.cpp",
                                        "findings_operator.cpp", "findings_risks.cpp",     "answer.cpp",
                                        "left_changes.cpp",      "replica_lag.cpp",        "version.cpp",
                                        "progress.cpp",          "findings_failover.cpp",  "link_findings.cpp",
                                        "explanation.cpp",       "failover_readiness.cpp", "trends.cpp",
-                                       "trend_stalls.cpp",      "lost_data.cpp",          "guard_presence.cpp"};
+                                       "trend_stalls.cpp",      "lost_data.cpp",          "guard_presence.cpp",
+                                       "pod_causes.cpp"};
     std::set<std::string> codes;
     for (const char* folder : {"lib", "commands"})
         for (const auto& entry : std::filesystem::recursive_directory_iterator(root / folder)) {

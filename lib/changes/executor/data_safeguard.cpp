@@ -58,8 +58,8 @@ bool has_saved_writes(const Readings& readings, const std::string& node) {
     });
 }
 
-// Before the point of no return, a failed save stops heal and resync. After it they go on, so the save must have left a
-// reading, as it also does if the user has given up those writes.
+// A save before the point of no return has succeeded, or heal and resync would have stopped. A later one may have
+// failed, so it counts only if `readings.saved` records it. That also lists the writes that --discard gives up.
 bool is_saved_by_repair(const Plan& plan, const Readings& readings, const std::string& node) {
     if (std::ranges::count(readings.saved, node, &DivergentWrites::node) > 0) return true;
     for (const Step& step : plan.steps) {

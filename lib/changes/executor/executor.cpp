@@ -536,7 +536,9 @@ class PlanExecution {
         if (report_.changed && actions_.detect_supersession()) return superseded();
         if (why) report_.errors.push_back(*why);
         if (why && only_forward_is_safe()) {
-            report_.errors.back().hint = "when the pod is gone: " + Hint("resume");
+            report_.errors.back().hint =
+                fmt::format("to promote a replica without waiting for the pod: {}\nwhen the pod is gone: {}",
+                            Hint("failover", "--accept-data-loss", "--failed", plan_.from), Hint("resume"));
             report_.outcome = Outcome::incomplete;
             return std::move(report_);
         }

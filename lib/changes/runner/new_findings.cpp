@@ -3,6 +3,7 @@
 #include "base/interrupt.h"
 #include "changes/runner/broken_nodes.h"
 #include "observe/roles.h"
+#include "rules/worker_findings.h"
 
 #include <fmt/core.h>
 
@@ -19,6 +20,8 @@ bool is_silent_among(const Servers& servers, const std::string& name) {
 
 // Whether the earlier state had the fault under another finding, or kept its rule from running.
 bool was_masked(const InstanceState& before, const Finding& finding) {
+    // Kubernetes reports a failed worker about 50 s late.
+    if (rules::is_worker_finding(finding)) return std::ranges::any_of(before.findings, rules::is_worker_finding);
     // The Sentinels' links are judged only while they agree on a master.
     if (finding.code == "SENTINEL_NO_QUORUM" || finding.code == "SENTINEL_CANNOT_FAIL_OVER")
         return before.masters.agreed.empty();

@@ -1,10 +1,12 @@
 #include "failover/checks/emergency_checks.h"
 
 #include "base/reasons.h"
+#include "base/text.h"
 #include "failover/candidates.h"
 #include "failover/checks/check_names.h"
 #include "failover/checks/pre_checks.h"
 #include "failover/checks/pre_checks_parts.h"
+#include "model/workers.h"
 #include "redis/keyspace.h"
 #include "rules/broken_replicas.h"
 #include "rules/emergency_findings.h"
@@ -23,6 +25,8 @@ namespace {
 using redis::NodeView;
 using redis::Role;
 
+constexpr const char* master_path_check = "witness-path";
+
 // The server replies but cannot serve, and may never recover.
 bool speaks_only(const Error& error) {
     return error.reason == reasons::busy || error.reason == reasons::loading || error.reason == reasons::max_clients;
@@ -40,12 +44,6 @@ const Error* master_error_reply(const InstanceState& state) {
     return replies ? &master->view.error() : nullptr;
 }
 
-// A terminating pod no longer belongs to the instance, but its server may still serve clients.
-std::string leaving(const InstanceState& state) {
-    if (!state.kubernetes || state.kubernetes->terminating.empty() || state.node(state.masters.current)) return {};
-    return fmt::format("; {} is being deleted", fmt::join(state.kubernetes->terminating, ", "));
-}
-
 // Describes a master that is running but has lost its role.
 std::string lost_sentence(const InstanceState& state) {
     const NodeView& view = *state.view_of(state.masters.current);
@@ -59,14 +57,16 @@ Evidence of_ourselves(const InstanceState& state) {
         return Evidence{"redisctl", says, std::move(sentence)};
     };
     if (master == nullptr)
-        return say(SaysDead::yes, state.ns.empty()
-                                      ? fmt::format("{} was not queried: none of the given hosts has this address",
-                                                    state.masters.current)
-                                      : fmt::format("no pod of {} has the address {}{}", state.full_name(),
-                                                    state.masters.current, leaving(state)));
+        return say(
+            SaysDead::yes,
+            state.ns.empty()
+                ? fmt::format("{} was not queried: none of the given hosts has this address", state.masters.current)
+                : fmt::format("no pod of {} has the address {}", state.full_name(), state.masters.current));
     if (!master->view) {
         const Error& error = master->view.error();
-        if (error.code == ErrorCode::forbidden && error.reason != reasons::noperm && error.reason != reasons::denied)
+        const bool is_denied_by_kubernetes =
+            error.code == ErrorCode::forbidden && error.reason != reasons::noperm && error.reason != reasons::denied;
+        if (is_denied_by_kubernetes || error.in_tunnel)
             return say(SaysDead::unknown,
                        fmt::format("{} could not be queried: {}", state.masters.current, error.message));
         if (speaks_only(error))
@@ -89,6 +89,19 @@ Millis ping_due_after(const NodeState& replica) {
     return std::chrono::seconds(replica.number("repl-ping-replica-period").value_or(default_ping_period) + 2);
 }
 
+// Such a replica does not try the master, so only a link that broke together with the worker is evidence.
+bool is_blind_witness(const InstanceState& state, const NodeState& replica) {
+    constexpr int64_t default_repl_timeout = 60;
+    const NodeState* master = state.node(state.masters.current);
+    if (master == nullptr || !model::has_no_path(*master) || !model::has_lost_route_to(state, replica, *master))
+        return false;
+    const std::optional<int64_t> not_ready_at = parse_rfc3339(master->worker.since);
+    const std::optional<int64_t> now = parse_rfc3339(rfc3339_now());
+    if (!replica.view->link_down_seconds || !not_ready_at || !now) return true;
+    const int64_t noticed_at = *now - *replica.view->link_down_seconds;
+    return noticed_at - replica.number("repl-timeout").value_or(default_repl_timeout) > *not_ready_at;
+}
+
 std::optional<Evidence> of_replica(const InstanceState& state, size_t i) {
     const Result<NodeView>& view = state.nodes[i].view;
     const std::string &name = state.nodes[i].name, &followed = state.nodes[i].master_node;
@@ -97,6 +110,9 @@ std::optional<Evidence> of_replica(const InstanceState& state, size_t i) {
     // In a circle of replicas the links stay up.
     if (state.masters.lost_role && view->link_up == true)
         return Evidence{name, SaysDead::yes, "it replicates from a replica"};
+    if (is_blind_witness(state, state.nodes[i]))
+        return Evidence{name, SaysDead::unknown,
+                        fmt::format("{} leads nowhere while the master's pod is not Ready", view->master_host)};
     if (view->link_up == false)
         return Evidence{name, SaysDead::yes,
                         view->link_down_seconds
@@ -151,7 +167,8 @@ std::vector<Evidence> of_kubernetes(const InstanceState& state) {
     if (const kube::Pod* pod = kube::pod_named(state.pods, place.pod)) {
         const std::string status = fmt::format("{}{}", pod->phase, pod->ready ? " and Ready" : ", not Ready");
         // The phase is Unknown if the API server has lost contact with the machine too.
-        const bool gone = pod->phase != "Unknown" && (place.not_running.has_value() || pod->phase != "Running");
+        const bool is_current = pod->phase != "Unknown" && !place.worker.is_not_ready;
+        const bool gone = is_current && (place.not_running.has_value() || pod->phase != "Running");
         evidence.push_back({"pod/" + place.pod, gone ? SaysDead::yes : SaysDead::unknown,
                             gone && place.not_running ? place.not_running->message
                                                       : fmt::format("its last reported state is {}", status)});
@@ -167,6 +184,16 @@ std::vector<Evidence> of_kubernetes(const InstanceState& state) {
     return evidence;
 }
 
+bool has_no_path_to_master(const InstanceState& state) {
+    const NodeState* master = state.node(state.masters.current);
+    return master != nullptr && model::has_no_path(*master);
+}
+
+std::string advice_to_reach_master(const InstanceState& state) {
+    return "use an account with pods/exec, or run this in a pod: " +
+           Hint("failover", rules::replace_master_arguments(state.masters.current), "--via", "direct");
+}
+
 void check_signs_of_life(const InstanceState& state, Checks& out) {
     std::vector<std::string> alive;
     for (const Evidence& one : hear_evidence(state))
@@ -175,12 +202,28 @@ void check_signs_of_life(const InstanceState& state, Checks& out) {
         alive.push_back(fmt::format("{}: its link is up, and it last received data from the master {} s ago",
                                     link->replica, link->silent_for.count() / 1'000));
     const Error* reply = master_error_reply(state);
-    Verdicts(out, "witness-alive", {}, "none",
-             reply != nullptr ? reply->hint
-             : leaving(state).empty()
-                 ? "the master is up, and only this machine cannot reach it: run redisctl from another machine"
-                 : "the master's pod is being deleted and still serves clients: wait until it is gone")
-        .block_if_any(alive, "none");
+    std::string hint = "the master is up, and only this machine cannot reach it: run redisctl from another machine";
+    if (has_no_path_to_master(state)) hint = "the master is still serving; " + advice_to_reach_master(state);
+    Verdicts(out, "witness-alive", {}, "none", reply != nullptr ? reply->hint : hint).block_if_any(alive, "none");
+}
+
+std::vector<std::string> witnesses_of_death(const InstanceState& state) {
+    std::vector<std::string> witnesses;
+    for (const Evidence& one : hear_evidence(state))
+        if (one.says_dead == SaysDead::yes && one.witness != "redisctl") witnesses.push_back(one.witness);
+    return witnesses;
+}
+
+// Returns whether it has added the check, which it does if neither redisctl nor a witness can try the master.
+bool check_path_to_master(const InstanceState& state, Checks& out) {
+    if (!has_no_path_to_master(state) || !witnesses_of_death(state).empty()) return false;
+    const NodeState& master = *state.node(state.masters.current);
+    const std::string hint =
+        fmt::format("{}\nonly if Kubernetes node {} is powered off:", advice_to_reach_master(state), master.k8s_node);
+    Verdicts(out, master_path_check, master.name, "a failed connection to the master, not only to its kubelet", hint)
+        .block(fmt::format("it may still be serving ({})", master.error()->cause));
+    out.back().overridable = true;
+    return true;
 }
 
 void judge_evidence(const InstanceState& state, Checks& out) {
@@ -198,10 +241,8 @@ void judge_evidence(const InstanceState& state, Checks& out) {
         answers.good_if(true, "the master is unreachable or is not serving clients");
 
     check_signs_of_life(state, out);
-    if (refuses(out.back())) return;
-    std::vector<std::string> dead;
-    for (const Evidence& one : hear_evidence(state))
-        if (one.says_dead == SaysDead::yes && one.witness != "redisctl") dead.push_back(one.witness);
+    if (refuses(out.back()) || check_path_to_master(state, out)) return;
+    const std::vector<std::string> dead = witnesses_of_death(state);
     const Error* reply = master_error_reply(state);
     Verdicts(out, "witness-dead", {}, "at least one observer other than redisctl reports the master as down",
              reply != nullptr ? reply->hint + "\nor repeat this command after repl-timeout (60 s by default)"
@@ -276,9 +317,12 @@ void check_majority(const InstanceState& state, Checks& out) {
         const int64_t all = sentinel.details ? sentinel.details->master.known_sentinels.value_or(0) + 1 : 0;
         return all >= 3 && 2 * reached > all;
     });
-    // A replica whose container is not running cannot be on the other side.
-    const auto stopped = static_cast<size_t>(std::ranges::count_if(
-        state.nodes, [&](const NodeState& node) { return node.not_running && node.name != state.masters.current; }));
+    // A stopped container cannot be on the other side, and the control plane has lost a failed worker too.
+    const auto is_explained = [&](const NodeState& node) {
+        if (node.view || node.pod.empty() || node.name == state.masters.current) return false;
+        return node.not_running || node.worker.has_failed() || rules::is_stopped(state, node, *node.error());
+    };
+    const auto stopped = static_cast<size_t>(std::ranges::count_if(state.nodes, is_explained));
     if (2 * answering + stopped >= known || has_sentinel_majority) return;
     Verdicts(out, "other-nodes", {}, "at least half of the nodes respond",
              "this machine may be partitioned from a running master: try from another machine")
@@ -307,14 +351,11 @@ void check_old_pod(const InstanceState& state, const SwitchOptions& options, Che
                      "the pod's Kubernetes node is Ready, so the pod can be deleted",
                      "make sure that the pod's Kubernetes node is powered off, then run: " +
                          Hint("failover", rules::replace_master_arguments(state.masters.current)));
-    if (!i) {
-        const std::vector<std::string>& leaving = state.kubernetes->terminating;
-        return machine.good_if(leaving.empty(), leaving.empty()
-                                                    ? "no pod with that name exists"
-                                                    : fmt::format("{} is being deleted, and its process may still run",
-                                                                  fmt::join(leaving, ", ")));
-    }
+    if (!i) return machine.good_if(true, "no pod with that name exists");
     const NodeState& place = state.nodes[*i];
+    if (place.terminating)
+        return machine.block(fmt::format("{} is being deleted, and its process may still run", place.pod));
+    if (place.worker.has_failed()) return machine.block(model::describe_worker(place));
     if (place.pod.empty()) return machine.block("it has no pod");
     if (place.k8s_node.empty()) return machine.good_if(true, "it is not scheduled to a Kubernetes node");
     const auto found = state.kubernetes->k8s_nodes.find(place.k8s_node);
@@ -360,13 +401,14 @@ std::vector<Check> master_is_gone_checks(const InstanceState& state) {
     const bool is_stopped = master != nullptr && !master->view && rules::is_stopped(state, *master, *master->error());
     if (is_stopped || state.has_master() || model::find_silent_master(state) != state.masters.current) return checks;
     const size_t before = checks.size();
-    check_majority(state, checks);
+    const bool has_no_path = check_path_to_master(state, checks);
+    if (!has_no_path) check_majority(state, checks);
     if (checks.size() == before) return checks;
     // Only the emergency failover has --override.
-    Check& majority = checks.back();
-    majority.overridable = false;
-    majority.hint +=
-        "\nif the other nodes are down: " + Hint("failover", rules::replace_master_arguments(state.masters.current));
+    Check& refusal = checks.back();
+    refusal.overridable = false;
+    refusal.hint += has_no_path ? " " : "\nif the other nodes are down: ";
+    refusal.hint += Hint("failover", rules::replace_master_arguments(state.masters.current));
     return checks;
 }
 
@@ -404,6 +446,7 @@ Result<std::vector<Check>> emergency_checks(const InstanceState& state, const Sw
         if (check.verdict == Verdict::unknown && has_trait(check, CheckTrait::needs_clients))
             check.verdict = Verdict::warn;
     std::vector<std::string_view> names = overridable_checks();
+    names.emplace_back(master_path_check);
     // As a last resort, a replica with priority 0 is better than no master.
     names.push_back(check_names::target_priority);
     for (Check& check : checks)

@@ -6,6 +6,7 @@
 #include "kube/api_error.h"
 #include "model/home.h"
 #include "model/services.h"
+#include "model/workers.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -22,8 +23,11 @@ void check_pod(const InstanceState& state, const std::string& node, Checks& out)
     Verdicts verdict(out, check_names::pod, node, "Running and Ready",
                      pod != nullptr ? Hint::kubectl("describe pod", "-n", pod->meta.ns, pod->meta.name).text() : "");
     if (pod == nullptr) return verdict.unknown("it has no pod");
-    verdict.good_if(pod->phase == "Running" && pod->ready,
-                    fmt::format("{}{}", pod->phase, pod->ready ? " and Ready" : ", not Ready"));
+    const bool is_ready = pod->phase == "Running" && pod->ready;
+    const std::string value = pod->phase + (pod->ready ? " and Ready" : ", not Ready");
+    // The master only has to respond. That its Services have dropped it is a reason to move it.
+    if (node == state.masters.current) return verdict.warn_unless(is_ready, value);
+    verdict.good_if(is_ready, value);
 }
 
 // Who may not read it has not lost anything by that: such rights are seldom given, and the pods are looked at anyway.
@@ -54,6 +58,8 @@ void check_k8s_node(const InstanceState& state, const std::string& target, Check
     const std::string name = i ? state.nodes[*i].k8s_node : std::string();
     Verdicts machine(out, "k8s-node", target, "Ready, schedulable, no untolerated NoExecute taint",
                      name.empty() ? Hint("events", target) : Hint::kubectl("describe node", name));
+    if (i && state.nodes[*i].worker.is_kubelet_unreachable)
+        return machine.block(model::describe_worker(state.nodes[*i]));
     const auto found = state.kubernetes->k8s_nodes.find(name);
     if (found == state.kubernetes->k8s_nodes.end())
         return machine.unknown("the pod is not scheduled to a Kubernetes node");
@@ -86,7 +92,8 @@ void check_drift(const Pair& pair, Checks& out) {
     const std::string value = join_or(away, "", "; ");
     const kube::Pod* pod = kube::pod_named(pair.state.pods, home);
     const NodeState* node = pair.state.node(home);
-    const bool can_return = pod != nullptr && pod->ready && node != nullptr && why_cannot_follow(*node).empty();
+    const bool can_return = pod != nullptr && pod->ready && node != nullptr && !node->worker.has_failed() &&
+                            why_cannot_follow(*node).empty();
     if (!can_return) return drift.hint("when the initial master pod works again: " + Hint("return-home")).warn(value);
     drift.good_if(is_home(pair.target_name), value);
 }

@@ -1,9 +1,11 @@
 // Checks about the nodes and pods that are neither the master nor the target. A switch does not need them, so they
 // refuse it only if one could be a second master, or if Kubernetes may be about to delete the master or the target.
+#include "base/text.h"
 #include "failover/checks/check_names.h"
 #include "failover/checks/pre_checks_parts.h"
 #include "fleet/grouping.h"
 #include "kube/rollout.h"
+#include "model/workers.h"
 #include "rules/broken_replicas.h"
 
 #include <fmt/core.h>
@@ -33,7 +35,7 @@ bool fails_to_start(const kube::Pod& pod) {
 // The controller replaces the next pod only when the previous one is Ready.
 bool is_replacing_pods(const InstanceState& state, const kube::StatefulSet& set) {
     const auto stalls_rollout = [&](const kube::Pod* pod) {
-        return fleet::workload(*pod) == set.meta.name && fails_to_start(*pod);
+        return fleet::workload(*pod) == set.meta.name && (fails_to_start(*pod) || !pod->readiness_withdrawn.empty());
     };
     return kube::has_pending_rollout(set) && std::ranges::none_of(state.pods, stalls_rollout);
 }
@@ -43,13 +45,6 @@ std::string describe_rollout(const kube::StatefulSet& set) {
         return fmt::format("{}: its controller has not observed the latest change yet", set.meta.name);
     return fmt::format("{}: {} of {} pods updated, {} ready", set.meta.name, set.updated_replicas, set.replicas,
                        set.ready_replicas);
-}
-
-// Terminating pods are not queried.
-bool may_terminate_as_master(const InstanceState& state, const std::string& pod) {
-    const auto node = std::ranges::find(state.leaving, pod, &fleet::Node::pod);
-    if (node == state.leaving.end()) return true;
-    return !node->not_running && !rules::is_attached_to_master(state, *node);
 }
 
 }  // namespace
@@ -76,6 +71,7 @@ void check_other_nodes(const Pair& pair, Checks& out) {
         silent.push_back(fmt::format("{}: {}", node.name, node.view.error().message));
         // A node that is only remembered may have been removed long ago.
         if (node.remembered) continue;
+        if (node.terminating) continue;  // check_terminating() decides
         if (pair.needs == Needs::all_nodes || may_be_second_master(pair.state, node)) blocks = true;
     }
     const std::string value = join_or(silent, "all respond", "; ");
@@ -107,12 +103,19 @@ void check_terminating(const InstanceState& state, Checks& out, Needs needs) {
     const Verdicts terminating(out, "terminating", {}, "no pod is being deleted",
                                "wait until the pods are gone: " + Hint::kubectl("get pods", "-n", state.ns));
     out.back().overridable = needs == Needs::master_and_target;
-    const std::vector<std::string>& pods = state.kubernetes->terminating;
-    const auto blocks = [&](const std::string& pod) {
-        return needs == Needs::all_nodes || may_terminate_as_master(state, pod);
-    };
+    std::vector<std::string> pods;
+    bool may_hide_master = false;
+    for (const NodeState& node : state.nodes) {
+        if (!node.terminating) continue;
+        pods.push_back(node.pod);
+        may_hide_master |= !node.view && may_be_second_master(state, node);
+        if (node.worker.has_failed())
+            terminating.hint(fmt::format("{}, so waiting does not help: make sure that no client can write to {}",
+                                         model::describe_worker(node), node.name));
+    }
+    if (state.leaving_sentinels > 0) pods.push_back(counted(static_cast<int64_t>(state.leaving_sentinels), "Sentinel"));
     const std::string value = join_or(pods, "none");
-    if (std::ranges::any_of(pods, blocks)) return terminating.block(value);
+    if (may_hide_master || (needs == Needs::all_nodes && !pods.empty())) return terminating.block(value);
     terminating.warn_unless(pods.empty(), value);
 }
 

@@ -11,6 +11,18 @@ namespace {
 std::vector<FindingCode> instance_finding_codes() {
     return {
         heading_row("Nodes", FindingScope::instance),
+        {"K8S_NODE_NOT_READY",
+         critical,
+         "a Kubernetes node with pods of the instance is NotReady; they leave their Services, but may still run",
+         "follow the hint, which moves or replaces a master on that node",
+         {"kubectl describe node NODE"},
+         "warning if the master is elsewhere and the node's pods still respond"},
+        {"KUBELET_UNREACHABLE",
+         critical,
+         "the API server cannot reach the kubelet of a Kubernetes node that is not reported as NotReady yet",
+         "follow the hint, which moves or replaces a master on that node",
+         {"kubectl describe node NODE"},
+         "warning if the node's pods still respond"},
         {"NODE_UNREACHABLE",
          critical,
          "a Redis server or Sentinel is unreachable, or did not respond in time",

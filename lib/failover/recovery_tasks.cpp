@@ -1,0 +1,173 @@
+#include "failover/recovery_tasks.h"
+
+#include "changes/executor/actions.h"
+#include "changes/executor/live_instance_client.h"
+#include "changes/plan/steps.h"
+#include "changes/runner/data_replacement.h"
+#include "changes/runner/task_run.h"
+#include "kube/changes.h"
+#include "session/node_container.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+namespace redisctl::failover {
+
+namespace {
+
+constexpr Millis recovery_request_timeout{5'000};
+// Bitnami's pods are Ready after about 30 s each, and are created one after the other.
+constexpr Millis recovery_timeout{90'000};
+
+// Asks the user like the failover, which then observes the instance itself.
+class RecoveryObserver final : public PartObserver {
+  public:
+    explicit RecoveryObserver(ChangeObserver& user) : PartObserver(user), user_(user) {}
+
+    bool is_dry_run() const override { return user_.is_dry_run(); }
+    bool keeps_watching() const override { return true; }
+    Result<void> may_continue(const std::string& step) override { return user_.may_continue(step); }
+    Result<void> agree(const std::string& instance, const Consent& consent) override {
+        return user_.agree(instance, consent);
+    }
+
+  private:
+    ChangeObserver& user_;
+};
+
+class RecoveryTasks {
+  public:
+    RecoveryTasks(Context& context, const InstanceState& state, const ReplicaRecovery& recovery)
+        : context_(context), state_(state), recovery_(recovery), awaited_(recovery.awaited) {}
+
+    std::vector<Task> tasks() {
+        std::vector<Task> all;
+        all.reserve(recovery_.suspended_probes.size() + recovery_.awaited.size() + 1);
+        for (const PatchScripts& patch : recovery_.suspended_probes) all.push_back(suspend(patch));
+        for (const std::string& name : recovery_.recreated) all.push_back(recreate(*state_.node(name)));
+        for (const std::string& name : recovery_.repointed) all.push_back(repoint(name));
+        all.push_back({.id = "replicas-recovered",
+                       .why = "Wait for the replicas; the failover is planned after that.",
+                       .kind = Task::Kind::reads,
+                       .run = [this](TaskRun& run) { return await_replicas(run); }});
+        return all;
+    }
+
+  private:
+    Result<void> send(TaskRun& run, const Action& action) {
+        LiveInstanceClient client(context_.loop(), context_.fleet(), state_, context_.client());
+        Readings unused;
+        run.mark_changed();
+        return perform(client, action, unused);
+    }
+
+    Task suspend(const PatchScripts& patch) {
+        const auto run = [this, patch](TaskRun& running) -> Result<void> {
+            TRY(send(running, patch));
+            probes_settle_ = Deadline::after(recovery_.probe_settles_in);
+            return {};
+        };
+        return {.id = "suspend-probes-" + patch.config_map,
+                .why = "Suspend the probes that ping the master, so that the kubelet stops killing the replicas.",
+                .lines = lines_of(patch),
+                .run = run};
+    }
+
+    Task recreate(const NodeState& node) {
+        const auto run = [this, &node](TaskRun& running) -> Result<void> {
+            const Result<void> deleted = kube::delete_pod(*context_.client(), node.ns, node.pod, node.uid,
+                                                          Deadline::after(recovery_request_timeout), kube::Grace::own);
+            if (deleted) running.mark_changed();
+            if (deleted || deleted.error().code == ErrorCode::interrupted) return deleted;
+            // The Role for a failover does not allow it.
+            context_.messages().note(
+                fmt::format("{} must wait for its restart back-off: {}", node.name, deleted.error().message));
+            std::erase(awaited_, node.name);
+            return {};
+        };
+        return {.id = "recreate-" + node.name,
+                .why = "Delete the stopped pod to end its restart back-off; its data stays on its volume.",
+                .lines = {fmt::format("delete pod {} (uid {})", node.pod, node.uid)},
+                .node = node.name,
+                .run = run};
+    }
+
+    Task repoint(const std::string& name) {
+        const net::HostPort& master = state_.node(state_.masters.current)->address;
+        const Send command = send_to(name, {replicaof(master.host, master.port)});
+        const auto run = [this, name, command](TaskRun& running) -> Result<void> {
+            TRY(check_data_replacement(context_, state_, name));
+            return send(running, command);
+        };
+        return {.id = "reconnect-" + name,
+                .why = "Give the replica the master's IP, because the master's name no longer resolves.",
+                .lines = lines_of(command),
+                .node = name,
+                .run = run};
+    }
+
+    // Empty if there is nothing more to wait for.
+    std::string what_is_missing(const fleet::Instance& instance, const std::string& name) {
+        const auto node = std::ranges::find(instance.nodes, name, &fleet::Node::name);
+        if (node == instance.nodes.end() || node->terminating) return fmt::format("pod {} is not recreated yet", name);
+        const kube::Pod& pod = *pod_of(instance, *node);
+        if (!pod.start.unscheduled.empty()) return {};
+        // The next observation decides about a replica that was killed after all.
+        const auto is_backing_off = [](const auto& status) { return status.waiting_reason == "CrashLoopBackOff"; };
+        if (std::ranges::any_of(pod.statuses, is_backing_off)) return {};
+        const fleet::Call call{&*node, redis::node_view_requests()};
+        const auto outcomes = context_.fleet().exec({&call, 1}, Deadline::after(recovery_request_timeout));
+        const Result<redis::NodeView> view = outcomes.front().replies.and_then(redis::parse_node_view);
+        if (!view) return view.error().message;
+        if (view->loading == true) return fmt::format("{} is loading its data", name);
+        if (!state_.has_master()) return {};
+        const bool follows_ip = view->master_host == state_.node(state_.masters.current)->address.host;
+        if (follows_ip && view->link_up != true) return fmt::format("{} is not in sync yet", name);
+        return pod.ready ? "" : fmt::format("pod {} is not Ready", name);
+    }
+
+    // Asks only the replicas, because each question to a dead master costs a timeout.
+    std::string what_is_missing() {
+        const Result<fleet::Found> found = context_.find();
+        if (!found) return found.error().message;
+        const std::vector<fleet::Instance>& instances = found->inventory.instances;
+        const auto instance = std::ranges::find(instances, state_.full_name(), &fleet::Instance::full_name);
+        if (instance == instances.end()) return "no pod is recreated yet";
+        for (const std::string& name : awaited_)
+            if (std::string missing = what_is_missing(*instance, name); !missing.empty()) return missing;
+        return probes_settle_.passed() ? "" : "a probe that pings the master may still be running";
+    }
+
+    // A replica that stays away does not stop the failover, whose checks decide.
+    Result<void> await_replicas(TaskRun& run) {
+        Result<void> waited =
+            run.wait_until("not all replicas have recovered", recovery_timeout, [this] { return what_is_missing(); });
+        if (waited || waited.error().code != ErrorCode::timeout) return waited;
+        context_.messages().note(fmt::format("{}: {}", waited.error().message, waited.error().cause));
+        return {};
+    }
+
+    Context& context_;
+    const InstanceState& state_;
+    const ReplicaRecovery& recovery_;
+    std::vector<std::string> awaited_;
+    Deadline probes_settle_ = Deadline::after(Millis(0));
+};
+
+}  // namespace
+
+Result<Ended> recover_replicas(Context& context, const Change& failover, ChangeObserver& observer,
+                               const InstanceState& state, const ReplicaRecovery& recovery) {
+    RecoveryObserver user(observer);
+    Change change(context, failover.command(), user);
+    // The open connections have the failover's name.
+    if (!change.is_dry_run()) context.begin_operation(failover.id());
+    change.examined(state);
+    RecoveryTasks tasks(context, state, recovery);
+    // Replicas that stop and start are what this change is for, and each task checks what it depends on.
+    const Proposal proposal{.about = "recover the replicas first", .rechecks_state = false};
+    return change.run(change.empty_plan(), proposal, tasks.tasks());
+}
+
+}  // namespace redisctl::failover

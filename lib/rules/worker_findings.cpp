@@ -1,0 +1,120 @@
+#include "rules/worker_findings.h"
+
+#include "base/text.h"
+#include "model/surviving_data.h"
+#include "model/workers.h"
+#include "rules/emergency_findings.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <map>
+
+namespace redisctl::rules {
+
+namespace {
+
+struct WorkerAdvice {
+    std::string consequence;
+    std::string hint;
+    std::string command = {};
+};
+
+// The finding whose repair comes first, whichever pods the worker runs.
+const Finding* finding_about_roles(const InstanceState& state) {
+    for (const std::string_view code : {"SPLIT_BRAIN", "MASTER_EMPTIED", "MASTER_OUTDATED", "NO_MASTER"}) {
+        const auto found = std::ranges::find(state.findings, code, &Finding::code);
+        if (found != state.findings.end()) return &*found;
+    }
+    return nullptr;
+}
+
+bool is_heard_by_replica(const InstanceState& state, const NodeState& master) {
+    return std::ranges::any_of(state.nodes, [&](const NodeState& node) {
+        return node.view && node.master_node == master.name && model::has_just_heard_master(*node.view);
+    });
+}
+
+WorkerAdvice advice_for_master(const Findings& out, const InstanceState& state, const NodeState& master) {
+    if (master.view) {
+        const char* effect = master.worker.is_not_ready ? "Services send it no new connections"
+                                                        : "Services will drop it once that node is NotReady";
+        return {fmt::format("the master {} still runs there, but {}", master.name, effect),
+                out.command("switchover", "--from", master.name), "switchover"};
+    }
+    if (model::has_no_path(master) && is_heard_by_replica(state, master))
+        return {fmt::format("the master {} is still serving there, but redisctl cannot reach it", master.name),
+                "from a pod, or a machine with a route to the pods: " +
+                    out.command("switchover", "--from", master.name, "--via", "direct"),
+                "switchover"};
+    const char* condition = model::has_no_path(master) ? "cannot be checked, and may still be serving"
+                                                       : "is down, or cut off from the other pods";
+    return {fmt::format("the master {} on it {}", master.name, condition),
+            out.command("failover", replace_master_arguments(master.name)), "failover"};
+}
+
+WorkerAdvice advice_for_others(const InstanceState& state, const std::vector<const ProcessState*>& processes) {
+    std::vector<std::string> names;
+    names.reserve(processes.size());
+    for (const ProcessState* process : processes) names.push_back(process->name);
+    WorkerAdvice advice{"it runs " + some_of(names), Hint::kubectl("describe node", processes.front()->k8s_node)};
+    // The Sentinels have elected a master, but whatever moves the routes has failed or waits for the worker.
+    const auto is_misrouted = [](const ServiceState& route) {
+        return route.type == "master" && (route.routes_to == "nothing" || route.routes_to == "replica");
+    };
+    const bool is_disputed = std::ranges::count(state.findings, "MASTER_DISAGREEMENT", &Finding::code) > 0;
+    if (state.has_master() && (is_disputed || std::ranges::any_of(state.routes, is_misrouted))) {
+        advice.hint = Findings(state).command("heal");
+        advice.command = "heal";
+    }
+    return advice;
+}
+
+bool is_silent_process(const InstanceState& state, const ProcessState& process) {
+    const SentinelState* sentinel = state.sentinel(process.name);
+    return sentinel != nullptr ? !sentinel->view : state.view_of(process.name) == nullptr;
+}
+
+void add_worker_finding(Findings& out, const InstanceState& state, const std::vector<const ProcessState*>& processes) {
+    const auto is_not_ready = [](const ProcessState* process) { return process->worker.is_not_ready; };
+    const auto is_silent = [&](const ProcessState* process) { return is_silent_process(state, *process); };
+    const ProcessState& best_known = **std::ranges::max_element(processes, {}, is_not_ready);
+    const NodeState* master = model::presumed_master(state);
+    const bool runs_master = master != nullptr && master->k8s_node == best_known.k8s_node;
+    const bool can_fail_over = runs_master && state.nodes.size() > 1;
+
+    WorkerAdvice advice = can_fail_over ? advice_for_master(out, state, *master) : advice_for_others(state, processes);
+    if (const Finding* first = finding_about_roles(state)) {
+        advice.hint = first->hint;
+        advice.command = first->hint_command;
+    }
+    const bool is_critical = std::ranges::any_of(processes, is_silent) || (runs_master && is_not_ready(&best_known));
+    out.add(is_critical ? Severity::critical : Severity::warning,
+            is_not_ready(&best_known) ? "K8S_NODE_NOT_READY" : "KUBELET_UNREACHABLE", "",
+            fmt::format("{}: {}", model::describe_worker(best_known), advice.consequence), advice.hint);
+    out.set_hint_command(advice.command);
+}
+
+}  // namespace
+
+bool is_worker_finding(const Finding& finding) {
+    return finding.code == "K8S_NODE_NOT_READY" || finding.code == "KUBELET_UNREACHABLE";
+}
+
+void add_worker_findings(InstanceState& state) {
+    std::map<std::string, std::vector<const ProcessState*>> by_worker;
+    for (const ProcessState* process : state.processes())
+        if (process->worker.has_failed()) by_worker[process->k8s_node].push_back(process);
+    if (by_worker.empty()) return;
+
+    Findings out(state);
+    const NodeState* master = model::presumed_master(state);
+    if (const auto first = by_worker.extract(master == nullptr ? "" : master->k8s_node))
+        add_worker_finding(out, state, first.mapped());
+    for (const auto& [name, processes] : by_worker) add_worker_finding(out, state, processes);
+    const std::vector<Finding> findings = out.take();
+    state.findings.insert(state.findings.begin(), findings.begin(), findings.end());
+    critical_first(state.findings);
+}
+
+}  // namespace redisctl::rules
