@@ -7,7 +7,7 @@ from pathlib import Path
 from servers import wait_until
 from walking import Pasted, Walk
 from world import workers
-from world.kubectl import kubectl, pods
+from world.kubectl import kubectl, pods, terminating
 from world.program import environment
 from world.switching import state_folder
 from world.writers import Writers
@@ -15,11 +15,18 @@ from world.writers import Writers
 from .audit import Audit, Counts
 
 # A command stands alone in its line or after a colon, and ends its clause.
-HINT = re.compile(r"(?:^|:) +(redisctl [^;\n]+)", re.MULTILINE)
+HINT = re.compile(r"(?:^|:) +(redisctl [^;]+)")
 REPLACES_DATA = re.compile(r"redisctl (failover|switchover|resync|heal .*--apply)")
 MAX_CHAIN = 4  # commands that follow from one `status`
 STAGE_SECONDS = 150
 SETTLE_SECONDS = 8  # before the user runs `status` again
+
+
+def hints_in(output: str) -> list[str]:
+    """A plan's checks and notes name commands too, but they do not say what to type next."""
+    from_error_on = output.rpartition("redisctl: error:")[2]
+    lines = [line for line in from_error_on.splitlines() if not line.startswith("note:")]
+    return [hint.strip() for line in lines for hint in HINT.findall(line)]
 
 
 class Incident:
@@ -59,8 +66,8 @@ class Incident:
         keys_before = self.audit.keys_on(self.reachable) if replaces_data else set()
         self.pasted.append((time.monotonic(), command))
         output = self.run(command)
-        was_confirmed = "[y/N]" in output.text or "To confirm" in output.text or "--confirm" in command or "--yes" in command
-        if was_confirmed:
+        has_run_steps = re.search(r"^operation \w+, journal", output.text, re.MULTILINE)
+        if has_run_steps:
             self.audit.required |= keys_before
         return output
 
@@ -68,9 +75,7 @@ class Incident:
         """Pastes the first hint. If that command fails or only shows a plan, its own first hint is next."""
         tried: list[str] = []
         while len(tried) < MAX_CHAIN:
-            # A plan's checks have hints too, but the user reads the error at the end.
-            text = output.text.rpartition("\nerror")[2] if tried else output.text
-            command = next((hint for hint in map(str.strip, HINT.findall(text)) if hint not in tried), None)
+            command = next((hint for hint in hints_in(output.text) if hint not in tried), None)
             if command is None:
                 return
             tried.append(command)
@@ -108,7 +113,7 @@ class Incident:
 
     def have_pods_returned(self) -> bool:
         self.redis.addresses.clear()
-        is_replacing = any("deletionTimestamp" in pod["metadata"] for pod in pods(self.redis.namespace).values())
+        is_replacing = any(map(terminating, pods(self.redis.namespace).values()))
         return not is_replacing and all(self.redis.roles().values())
 
     def is_repaired(self) -> bool:

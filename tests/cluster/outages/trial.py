@@ -10,7 +10,7 @@ import results
 import speed
 from testbed.places import ROOT
 from world import placed, workers
-from world.kubectl import eventually
+from world.kubectl import eventually, terminating
 from world.writers import Writers
 
 from .incident import Incident
@@ -60,7 +60,7 @@ def during_fault(incident: Incident, fault: Fault, moment: str) -> None:
     if moment != "early":
         workers.wait_until_not_ready(fault.worker)
     if moment == "terminating":
-        eventually(f"{affected} is Terminating", lambda: "deletionTimestamp" in redis.pods_on(fault.worker)[affected]["metadata"], 120, 1)
+        eventually(f"{affected} is Terminating", lambda: terminating(redis.pods_on(fault.worker)[affected]), 120, 1)
     incident.restore_writes(None if moment == "early" else fault.worker)
 
 
