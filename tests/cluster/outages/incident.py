@@ -18,7 +18,7 @@ from .audit import Audit, Counts
 HINT = re.compile(r"(?:^|:) +(redisctl [^;]+)")
 REPLACES_DATA = re.compile(r"redisctl (failover|switchover|resync|heal .*--apply)")
 MAX_CHAIN = 4  # commands that follow from one `status`
-STAGE_SECONDS = 150
+MAX_ROUNDS = 10  # of `status` and its hints, during the fault and again after it
 SETTLE_SECONDS = 8  # before the user runs `status` again
 
 
@@ -85,14 +85,12 @@ class Incident:
                 return
 
     def follow_until_writable(self, status: Pasted) -> bool:
-        deadline = time.monotonic() + STAGE_SECONDS
-        while True:
+        for _ in range(MAX_ROUNDS):
             self.follow(status)
             if wait_until(lambda: self.can_write(*self.survivors), SETTLE_SECONDS, 1):
                 return True
-            if time.monotonic() > deadline:
-                return False
             status = self.status()
+        return False
 
     def can_write(self, *names: str) -> bool:
         since = time.monotonic()
@@ -123,13 +121,13 @@ class Incident:
         """After the worker's return. A pod that does not start is left to the hints."""
         self.reachable = list(self.redis.names)
         wait_until(self.have_pods_returned, 90, 1)
-        deadline = time.monotonic() + STAGE_SECONDS
-        while (status := self.status()).code != 0 or not self.is_repaired():
-            if time.monotonic() > deadline:
-                self.fail(f"the hints do not repair the instance: {self.redis.roles()}")
+        for _ in range(MAX_ROUNDS):
+            status = self.status()
+            if status.code == 0 and self.is_repaired():
                 return
             self.follow(status)
             time.sleep(SETTLE_SECONDS)
+        self.fail(f"the hints do not repair the instance: {self.redis.roles()}")
 
     def count_writes(self) -> None:
         self.writers.stop()
