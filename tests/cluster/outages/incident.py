@@ -75,8 +75,8 @@ class Incident:
         """Pastes the first hint. If that command fails or only shows a plan, its own first hint is next."""
         tried: list[str] = []
         while len(tried) < MAX_CHAIN:
-            command = next((hint for hint in hints_in(output.text) if hint not in tried), None)
-            if command is None:
+            command = next(iter(hints_in(output.text)), None)
+            if command is None or command in tried:
                 return
             tried.append(command)
             output = self.paste(command)
