@@ -60,8 +60,6 @@ spec:
           serviceAccountName: redisctl-backup-rdb
           securityContext:
             runAsNonRoot: true
-            runAsUser: 65532
-            runAsGroup: 65532
             seccompProfile:
               type: RuntimeDefault
           containers:
@@ -89,7 +87,7 @@ spec:
                 drop: [ALL]
             resources:
               requests: {cpu: 200m, memory: 64Mi}
-              limits: {memory: 128Mi}
+              limits: {cpu: "1", memory: 128Mi}
           volumes:
           - name: passphrase
             secret: {secretName: redisctl-backup}

@@ -51,9 +51,6 @@ spec:
           serviceAccountName: redisctl-drill
           securityContext:
             runAsNonRoot: true
-            runAsUser: 65532
-            runAsGroup: 65532
-            fsGroup: 65532
             seccompProfile:
               type: RuntimeDefault
           initContainers:
@@ -67,7 +64,7 @@ spec:
                 drop: [ALL]
             resources: &little
               requests: {cpu: 50m, memory: 32Mi}
-              limits: {memory: 128Mi}
+              limits: {cpu: 500m, memory: 128Mi}
           containers:
           - name: drill
             image: redisctl:0.1.0

@@ -102,9 +102,6 @@ spec:
       serviceAccountName: redisctl-guard
       securityContext:
         runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
         seccompProfile:
           type: RuntimeDefault
       containers:
@@ -118,11 +115,12 @@ spec:
             drop: [ALL]
         resources:
           requests: {cpu: 50m, memory: 32Mi}
-          limits: {memory: 128Mi}
+          limits: {cpu: 500m, memory: 128Mi}
         volumeMounts:
         - name: state
           mountPath: /state
       volumes:
       # Holds the journals, and the writes saved from a demoted master. Use a PersistentVolumeClaim to keep them.
+      # Except on OpenShift, a claim also needs `fsGroup: 65532` in the pod's securityContext.
       - name: state
         emptyDir: {}

@@ -17,8 +17,6 @@ spec:
       serviceAccountName: redisctl
       securityContext:
         runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
         seccompProfile:
           type: RuntimeDefault
       containers:
@@ -32,4 +30,4 @@ spec:
             drop: [ALL]
         resources:
           requests: {cpu: 50m, memory: 32Mi}
-          limits: {memory: 128Mi}
+          limits: {cpu: 500m, memory: 128Mi}

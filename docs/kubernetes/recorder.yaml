@@ -19,9 +19,6 @@ spec:
       terminationGracePeriodSeconds: 90
       securityContext:
         runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
         seccompProfile:
           type: RuntimeDefault
       containers:
@@ -50,7 +47,7 @@ spec:
             drop: [ALL]
         resources:
           requests: {cpu: 200m, memory: 64Mi}
-          limits: {memory: 128Mi}
+          limits: {cpu: "1", memory: 128Mi}
       volumes:
       - name: passphrase
         secret: {secretName: redisctl-backup}

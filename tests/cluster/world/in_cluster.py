@@ -16,6 +16,7 @@ def mounted(manifest: str, namespace: str) -> dict:
     """Of one Job, CronJob or Deployment."""
     made = json.loads(kubectl("create", "--dry-run=client", "-n", namespace, "-o", "json", "-f", "-", text_in=manifest))
     spec = made["spec"].get("jobTemplate", made)["spec"]["template"]["spec"]
+    spec["securityContext"] |= {"runAsUser": 65532, "runAsGroup": 65532}  # as the image has it
     libraries = f"/usr/lib/{platform.machine()}-linux-gnu"
     loader = next(Path(libraries).glob("ld-linux-*.so.*")).name
     for container in (*spec.get("initContainers", []), *spec["containers"]):
