@@ -194,6 +194,10 @@ rules:
 - apiGroups: [batch]
   resources: [jobs]
   verbs: [create, patch, delete]
+# Optional: to fit that Job's resources to the namespace.
+- apiGroups: [""]
+  resources: [limitranges]
+  verbs: [list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -278,4 +282,8 @@ rules:
   verbs: [create]
 - apiGroups: [""]
   resources: [pods]
+  verbs: [list]
+# To check that no Service would route to the pod, to fit its resources to the namespace, and to say why it was rejected.
+- apiGroups: [""]
+  resources: [services, limitranges, events]
   verbs: [list]

@@ -81,6 +81,8 @@ json helper_job(const HelperJob& job, json container) {
     json metadata{{"name", job.name}, {"labels", pod["metadata"]["labels"]}};
     for (const auto& [key, value] : job.labels) pod["metadata"]["labels"][key] = value;
     json& spec = pod["spec"];
+    // Services may select these labels. Nothing sets this condition, so the pod is never Ready.
+    if (!job.labels.empty()) spec["readinessGates"].push_back({{"conditionType", "redisctl.io/never-ready"}});
     // OpenShift assigns each namespace its own users.
     const bool is_openshift = job.model.object.find("\"openshift.io/scc\"") != std::string::npos;
     restrict_privileges(spec, !(is_openshift && job.in_other_namespace));

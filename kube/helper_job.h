@@ -34,14 +34,14 @@ nlohmann::json helper_pod(const ModelPod& model, const std::string& purpose, con
 struct HelperJob {
     std::string name, purpose, operation;  // purpose: the value of `temporary_label`
     std::string k8s_node = {};             // where it has to run; empty: anywhere
-    Labels labels = {};                    // of the pod, besides ours
+    Labels labels = {};                    // of the pod, besides ours; with any, it is never Ready
     int64_t seconds = 0, gone_after_seconds = 0;
     ModelPod model = {};
     bool in_other_namespace = false;  // the Job is not in the model pod's namespace
 };
 
 // `container`: its name, image, command, and whatever else it needs. The pod is a helper_pod() that also meets the
-// strictest Pod Security Standard.
+// strictest Pod Security Standard. Create it with start_helper_job(), which reduces its resources.
 nlohmann::json helper_job(const HelperJob& job, nlohmann::json container);
 
 // The ownerReferences entry that has an object garbage-collected with the Job.

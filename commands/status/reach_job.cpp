@@ -1,15 +1,18 @@
 #include "commands/status/reach_job.h"
 
 #include "base/interrupt.h"
-#include "base/json_values.h"
 #include "base/text.h"
 #include "changes/plan/journal.h"
 #include "kube/helper_job.h"
+#include "kube/helper_run.h"
+#include "kube/json_fields.h"
 #include "kube/own_objects.h"
 #include "kube/request.h"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
+
+#include <algorithm>
 
 namespace redisctl {
 
@@ -92,36 +95,38 @@ json job_of(const ReachRequest& request, const std::string& name, const std::str
                                   {"terminationMessagePolicy", "FallbackToLogsOnError"}});
 }
 
-struct PodAnswer {
-    bool ended = false;
-    int64_t exit_code = 0;
-    std::string message;  // the pod's termination message, or why it is not running yet
-};
-
-const json& at(const json& value, const char* name) {
-    static const json nothing;
-    const auto found = value.is_object() ? value.find(name) : value.end();
-    return value.is_object() && found != value.end() ? *found : nothing;
+Error would_become_endpoint(const ReachRequest& request, const kube::Service& service) {
+    Hint without_labels("reach", "--from-namespace", request.ns);
+    for (const std::string& label : request.labels)
+        if (!service.selector.contains(label.substr(0, label.find('='))))
+            without_labels = without_labels.with("--label", label);
+    const Hint debug = Hint::kubectl("debug", "-n", request.ns, "-it", "POD", "--image=" + request.image, "--", "sh");
+    return {ErrorCode::refused, fmt::format("the test client would receive traffic of Service {}", service.meta.name),
+            "the Service selects its labels, and has publishNotReadyAddresses",
+            fmt::format("test without those labels: {}\nor run redis-cli in a pod of the application: {}",
+                        without_labels, debug),
+            "WOULD_RECEIVE_TRAFFIC"};
 }
 
-PodAnswer read_pods(const std::string& body) {
-    const json pods = json::parse(body, nullptr, false);
-    const json& items = at(pods, "items");
-    if (!items.is_array() || items.empty()) return {false, 0, "the Job has no pod yet"};
-    const json& status = at(items.front(), "status");
-    PodAnswer answer;
-    if (at(status, "conditions").is_array())
-        for (const json& condition : at(status, "conditions"))
-            if (text_at(condition, "type") == "PodScheduled" && text_at(condition, "status") == "False")
-                answer.message = text_at(condition, "message");
-    if (!at(status, "containerStatuses").is_array()) return answer;
-    for (const json& container : at(status, "containerStatuses")) {
-        const json &ended = at(at(container, "state"), "terminated"), &waiting = at(at(container, "state"), "waiting");
-        if (ended.is_object()) return {true, integer_at(ended, "exitCode"), text_at(ended, "message")};
-        if (waiting.is_object())
-            answer.message = fmt::format("{}: {}", text_at(waiting, "reason"), text_at(waiting, "message"));
+// The pod is never Ready, which does not keep it out of a Service that publishes unready pods.
+Result<void> check_selecting_services(Context& context, const ReachRequest& request, const json& job) {
+    if (request.labels.empty()) return {};
+    const auto listing = kube::list_services(*context.client(), request.ns);
+    const auto services = kube::await(*context.client(), *listing, Deadline::after(job_round));
+    if (!services) {
+        // Earlier versions of the Role redisctl-reach lack this permission, and must still work.
+        if (services.error().code != ErrorCode::forbidden) return fail(services.error());
+        context.messages().note(
+            fmt::format("a Service with publishNotReadyAddresses could select the test client: {}; {}",
+                        services.error().message, services.error().hint));
+        return {};
     }
-    return answer;
+    const kube::Labels labels = kube::meta_of(job["spec"]["template"]).labels;
+    for (const kube::Service& service : *services) {
+        const bool selects = !service.selector.empty() && std::ranges::includes(labels, service.selector);
+        if (selects && service.publish_not_ready) return fail(would_become_endpoint(request, service));
+    }
+    return {};
 }
 
 class ReachJob {
@@ -137,38 +142,31 @@ class ReachJob {
 
     Result<void> make(Deadline deadline) {
         kube::Client& client = *context_.client();
-        const Deadline until = Deadline::after(job_round);
+        const json job = job_of(request_, name_, operation_, deadline);
+        TRY(check_selecting_services(context_, request_, job));
         begun_ = true;
-        TRY_ASSIGN(const std::string made,
-                   kube::create_object(client, jobs, request_.ns, name_,
-                                       job_of(request_, name_, operation_, deadline).dump(), until));
-        TRY_ASSIGN(const kube::Meta meta, kube::parse_meta(made));
-        uid_ = meta.uid;
+        context_.messages().progress("waiting for the Job's pod");
+        TRY(kube::start_helper_job(client, job, run_, deadline));
         if (request_.password.empty() && request_.sentinel_password.empty() && request_.certificate.empty()) return {};
         // Create the Secret after the Job that owns it: the pod waits for the Secret, which never outlives the Job.
         const json secret{
             {"apiVersion", "v1"},
             {"kind", "Secret"},
-            {"metadata", {{"name", name_}, {"ownerReferences", json::array({kube::owned_by_job(name_, uid_)})}}},
+            {"metadata", {{"name", name_}, {"ownerReferences", json::array({kube::owned_by_job(name_, run_.uid)})}}},
             {"stringData",
              {{"redis", request_.password.reveal()},
               {"sentinel", request_.sentinel_password.reveal()},
               {"certificate", request_.certificate},
               {"certificate-key", request_.certificate_key.reveal()}}}};
-        TRY(kube::create_object(client, kube::resource::secrets, request_.ns, name_, secret.dump(), until));
+        TRY(kube::create_object(client, kube::resource::secrets, request_.ns, name_, secret.dump(),
+                                Deadline::after(job_round)));
         return {};
     }
 
     Result<std::vector<std::string>> wait(Deadline deadline) {
-        const kube::Resource& pods = kube::resource::pods;
-        const std::string path =
-            kube::path_of(pods, request_.ns, "") + "?labelSelector=redisctl.io%2Foperation%3D" + operation_;
         for (;;) {
-            TRY_ASSIGN(const std::string body,
-                       kube::ask(*context_.client(), {kube::access_to("list", pods, request_.ns, ""), path},
-                                 Deadline::after(job_round)));
-            const PodAnswer answer = read_pods(body);
-            if (answer.ended) return lines_of(answer);
+            TRY_ASSIGN(const kube::HelperPodState answer, kube::read_helper_pod(*context_.client(), run_));
+            if (answer.exit_code) return lines_of(answer);
             if (deadline.passed())
                 return fail(Error{ErrorCode::timeout,
                                   fmt::format("the test client in namespace {} timed out", request_.ns),
@@ -181,13 +179,13 @@ class ReachJob {
     }
 
   private:
-    Result<std::vector<std::string>> lines_of(const PodAnswer& answer) const {
+    Result<std::vector<std::string>> lines_of(const kube::HelperPodState& answer) const {
         std::vector<std::string> lines;
         for (const std::string_view line : split(answer.message, '\n')) lines.emplace_back(trim(line));
         lines.resize(request_.targets.size());
         if (answer.exit_code == 0) return lines;
         return fail(ErrorCode::server, fmt::format("the test client in namespace {} failed", request_.ns),
-                    fmt::format("exit code {}: {}", answer.exit_code, printable(answer.message)),
+                    fmt::format("exit code {}: {}", answer.exit_code.value_or(0), printable(answer.message)),
                     Hint::again("--image", "redis:7"));
     }
 
@@ -195,7 +193,7 @@ class ReachJob {
         if (!begun_) return;
         context_.messages().progress({});
         const interrupt::Patience until_third_signal(3);
-        std::string uid = uid_;
+        std::string uid = run_.uid;
         // The Job may have been created even though the response was lost.
         if (uid.empty()) {
             const auto found =
@@ -216,7 +214,7 @@ class ReachJob {
     Context& context_;
     const ReachRequest& request_;
     const std::string operation_, name_;
-    std::string uid_;
+    kube::HelperRun run_{request_.ns, name_, operation_};
     bool begun_ = false;
 };
 

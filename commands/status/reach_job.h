@@ -28,7 +28,8 @@ struct ReachRequest {
 };
 
 // Returns redis-cli's output for each target, in order. Deletes what it created, even after Ctrl-C. Errors: API errors;
-// timeout, with the reason why the pod did not start; interrupted.
+// refused, if the pod is rejected or a Service would route to it; timeout, with the reason why the pod did not start;
+// interrupted.
 Result<std::vector<std::string>> ask_from(Context& context, const ReachRequest& request, Deadline deadline);
 
 }  // namespace redisctl

@@ -108,12 +108,9 @@ Result<void> Isolation::prepare(Millis needed) {
                                                {"command", {"sleep", std::to_string(job.seconds)}},
                                                {"readinessProbe", probe}});
     context_.messages().progress("checking whether the network enforces NetworkPolicies");
-    TRY_ASSIGN(const std::string made, kube::create_object(*context_.client(), kube::helper_jobs, state_.ns, name_,
-                                                           object.dump(), Deadline::after(asked_in)));
-    TRY_ASSIGN(const kube::Meta meta, kube::parse_meta(made));
-    job_ = meta.uid;
-    made_at_ = SteadyClock::now();
-    TRY(await_reach(true, helper_starts_in));
+    const Deadline started_by = Deadline::after(helper_starts_in);
+    TRY(kube::start_helper_job(*context_.client(), object, job_, started_by));
+    TRY(await_reach(true, started_by.left()));
     TRY(make_policy());
     Result<void> kept_out = await_reach(false, obeyed_in);
     if (!kept_out && kept_out.error().code == ErrorCode::timeout)
@@ -130,7 +127,7 @@ Result<void> Isolation::make_policy() {
                       {"metadata",
                        {{"name", name_},
                         {"labels", {{"app.kubernetes.io/managed-by", "redisctl"}}},
-                        {"ownerReferences", json::array({kube::owned_by_job(name_, job_)})}}},
+                        {"ownerReferences", json::array({kube::owned_by_job(name_, job_.uid)})}}},
                       {"spec", isolation_spec(master_.pod, kept_out, {helper_ip_})}};
     TRY_ASSIGN(const std::string made, kube::create_object(*context_.client(), kube::resource::network_policies,
                                                            state_.ns, name_, policy.dump(), Deadline::after(asked_in)));
@@ -140,28 +137,22 @@ Result<void> Isolation::make_policy() {
 }
 
 Result<void> Isolation::await_reach(bool reaches, Millis in) {
-    const kube::Resource& pods = kube::resource::pods;
-    const std::string path = fmt::format("{}?labelSelector={}", kube::path_of(pods, state_.ns, ""),
-                                         url_escaped(fmt::format("{}={}", kube::helper_label, operation_)));
     for (const Deadline deadline = Deadline::after(in);;) {
-        TRY_ASSIGN(const std::string body,
-                   kube::ask(*context_.client(), {kube::access_to("list", pods, state_.ns, ""), path},
-                             Deadline::after(asked_in)));
-        TRY_ASSIGN(const auto found, kube::parse_pods(body));
-        if (!found.items.empty()) helper_ip_ = found.items.front().ip;
-        if (!found.items.empty() && found.items.front().ready == reaches) return {};
+        TRY_ASSIGN(const kube::HelperPodState pod, kube::read_helper_pod(*context_.client(), job_));
+        if (pod.exists) helper_ip_ = pod.ip;
+        if (pod.exists && pod.ready == reaches) return {};
         if (deadline.passed())
             return fail(ErrorCode::timeout, fmt::format("the helper pod {} cannot reach {}", name_, master_.name),
-                        found.items.empty() ? "it was not created" : "its phase is " + found.items.front().phase,
+                        pod.message.empty() ? "it is not Ready" : printable(pod.message),
                         Hint::kubectl("describe job", name_, "-n", state_.ns));
         TRY(context_.loop().pause(Deadline::after(asked_again_in).earlier(deadline)));
     }
 }
 
 Result<void> Isolation::begin(Millis lasts) {
-    const auto end = std::chrono::ceil<std::chrono::seconds>(SteadyClock::now() - made_at_ + lasts).count();
+    const auto end = std::chrono::ceil<std::chrono::seconds>(SteadyClock::now() - job_.created_at + lasts).count();
     TRY(kube::guarded_patch(*context_.client(), kube::helper_jobs, state_.ns, name_,
-                            {{"test", "/metadata/uid", kube::json_text(job_)},
+                            {{"test", "/metadata/uid", kube::json_text(job_.uid)},
                              {"replace", "/spec/activeDeadlineSeconds", std::to_string(end)}},
                             Deadline::after(asked_in)));
     std::set<std::string> names, hashes, ips{helper_ip_};
@@ -212,7 +203,7 @@ Isolation::~Isolation() {
     const interrupt::Patience until_third_signal(3);
     kube::Client& client = *context_.client();
     for (const auto& [resource, uid] :
-         {std::pair{&kube::resource::network_policies, &policy_}, std::pair{&kube::helper_jobs, &job_}}) {
+         {std::pair{&kube::resource::network_policies, &policy_}, std::pair{&kube::helper_jobs, &job_.uid}}) {
         if (uid->empty()) continue;
         const Result<void> gone = kube::delete_object(client, *resource, state_.ns, name_, std::exchange(*uid, {}),
                                                       Deadline::after(asked_in));

@@ -6,6 +6,7 @@
 #include "base/result.h"
 #include "base/time.h"
 #include "fleet/node.h"
+#include "kube/helper_run.h"
 #include "session/context.h"
 
 #include <nlohmann/json_fwd.hpp>
@@ -48,9 +49,9 @@ class Isolation {
     const InstanceState& state_;
     const fleet::Node& master_;
     const std::string operation_, name_;
-    std::string job_, policy_;  // their uids; empty: not made
+    kube::HelperRun job_{state_.ns, name_, operation_};
+    std::string policy_;  // its uid; empty: not made
     std::string helper_ip_;
-    TimePoint made_at_{};  // creation time of the Job
 };
 
 }  // namespace redisctl::drill

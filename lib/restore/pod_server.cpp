@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "changes/runner/wait.h"
 #include "kube/helper_job.h"
+#include "kube/helper_run.h"
 #include "kube/own_objects.h"
 #include "kube/recorded_event.h"
 #include "kube/request.h"
@@ -97,7 +98,9 @@ Result<void> TemporaryServer::make() {
     TRY_ASSIGN(const std::string model,
                kube::ask(*context_.client(), kube::get_question(kube::resource::pods, wanted_.ns, model_), until));
     TRY_ASSIGN(std::string pod, kube::temporary_pod(wanted_, model));
-    TRY(create(kube::resource::pods, std::move(pod)));
+    Result<void> admitted = create(kube::resource::pods, std::move(pod));
+    if (!admitted && admitted.error().reason == "REFUSED") admitted.error().hint = kube::admission_hint(wanted_.ns);
+    TRY(admitted);
     const std::string owner = objects_.front().uid;
     TRY(create(kube::resource::volume_claims, kube::temporary_claim(wanted_, owner)));
     return create(kube::resource::secrets, std::string(kube::temporary_settings(wanted_, owner).reveal()));

@@ -103,6 +103,13 @@ class Calm(Drilling):
         self.addCleanup(kubectl, "delete", "rolebinding", "looker", "-n", self.redis.namespace)
         self.assertRegex(self.drill("isolate", "--as", "looker", code=6).err, "refused by preflight checks: permissions\n.*denied: create networkpolicies")
 
+    def test_a_rejected_helper_pod_is_explained(self):
+        kubectl("create", "quota", "no-more-pods", "--hard=pods=3", "-n", self.redis.namespace)
+        self.addCleanup(kubectl, "delete", "quota", "no-more-pods", "-n", self.redis.namespace)
+        eventually("the quota is in force", lambda: get("quota", "no-more-pods", "-n", self.redis.namespace)["status"].get("used"))
+        self.assertIn("exceeded quota: no-more-pods", self.drill("isolate", code=6).err)
+        self.assert_nothing_left()
+
     def test_a_rollout_refuses(self):
         def wait_between_pods(seconds: int) -> None:
             kubectl("patch", "statefulset", "my-redis", "-n", self.redis.namespace, "-p", json.dumps({"spec": {"minReadySeconds": seconds}}))

@@ -17,14 +17,15 @@ from real_api import RealApi
 from servers import Sentinel, Server, eventually
 from schema import problems
 
-CONTROLLERS = "job-controller,ttl-after-finished-controller,garbage-collector-controller"
+CONTROLLERS = "job-controller,ttl-after-finished-controller,garbage-collector-controller,resourcequota-controller"
+ROLES = Path(__file__).resolve().parents[2] / "docs" / "rbac.yaml"
 LABELS = {"app.kubernetes.io/name": "redis"}
 POD_NAME = "statefulset.kubernetes.io/pod-name"
 
 
 def setUpModule():
     global API, MASTER, REPLICA
-    API = unittest.enterModuleContext(RealApi(controllers=CONTROLLERS))
+    API = unittest.enterModuleContext(RealApi(controllers=CONTROLLERS, authorization="RBAC"))
     MASTER = unittest.enterModuleContext(Server(f"masterauth {PASSWORD}", password=PASSWORD))
     REPLICA = unittest.enterModuleContext(Server(f"masterauth {PASSWORD}", password=PASSWORD, replica_of=MASTER)).wait_linked()
 
@@ -122,14 +123,75 @@ class Reaching(unittest.TestCase):
         self.assertEqual((found["writes"]["reached"], found["writes"]["says"], found["writes"]["failedAt"]), (True, "the master", None))
         self.assertEqual((found["reads"]["reached"], found["reads"]["says"]), (True, "a replica"))
         self.assertEqual(self.kubelet.seen[0]["metadata"]["labels"]["app"], "checkout")
+        self.assertTrue(self.kubelet.seen[0]["spec"]["readinessGates"])
+
+    def add_to_shop(self, kind: str, spec: dict) -> None:
+        API.apply({"apiVersion": "v1", "kind": kind, "metadata": {"name": "checkout", "namespace": self.shop}, "spec": spec})
+
+    def set_quota(self, hard: dict) -> None:
+        self.add_to_shop("ResourceQuota", {"hard": hard})
+        eventually("the quota is in force", lambda: API.get("resourcequota", "checkout", "-n", self.shop)["status"].get("used"), 60)
+
+    def set_server_resources(self, limits: dict) -> None:
+        API.kubectl("delete", "pod", "redis-0", "-n", self.ns, "--force")
+        API.pod("redis-0", MASTER.port, {**LABELS, POD_NAME: "redis-0"}, namespace=self.ns, secret="redis", container={"resources": {"limits": limits}})
+
+    def client_resources(self, *arguments) -> dict:
+        self.reach({self.name: "127.0.0.1"}, *arguments)
+        return self.kubelet.seen[0]["spec"]["containers"][0]["resources"]
+
+    def refusal(self, *arguments) -> dict:
+        answer = redisctl("reach", "--from", self.shop, *self.way(), "--wait", "10m", "--json", *arguments)
+        self.assertEqual(answer.code, 6, answer)
+        self.nothing_stays()
+        return answer.document["errors"][0]
+
+    def as_user(self, *shop_rules: dict) -> list:
+        """The flags for a user with the documented Roles, or with these rules in the application's namespace."""
+        for namespace, role in ((self.ns, "redisctl-view"), (self.shop, "redisctl-reach")):
+            API.kubectl("apply", "-n", namespace, "-f", ROLES)
+            API.kubectl("create", "rolebinding", "jane", "-n", namespace, "--role", role, "--user", "jane")
+        if shop_rules:
+            API.kubectl("patch", "role", "redisctl-reach", "-n", self.shop, "-p", json.dumps({"rules": shop_rules}))
+        return ["--as", "jane"]
+
+    def test_a_service_that_publishes_unready_pods(self):
+        self.add_to_shop("Service", {"selector": {"app": "checkout"}, "publishNotReadyAddresses": True, "ports": [{"port": 80}]})
+        error = self.refusal("--label", "app=checkout", "--label", "redis-client=true", *self.as_user())
+        self.assertEqual(error["code"], "WOULD_RECEIVE_TRAFFIC")
+        self.assertRegex(error["hint"], "redisctl reach .*--label redis-client=true")
+        self.assertNotIn("app=checkout", error["hint"])
+        self.reach({self.name: "127.0.0.1"}, "--label", "redis-client=true")
+
+    def test_the_client_fits_a_quota_that_the_server_would_exceed(self):
+        self.set_server_resources({"cpu": "2", "memory": "8Gi"})
+        self.set_quota({"limits.cpu": "250m", "limits.memory": "100Mi", "requests.cpu": "50m", "requests.memory": "50Mi"})
+        self.assertEqual(self.client_resources()["limits"], {"cpu": "200m", "memory": "64Mi"})
+
+    def test_the_client_fits_a_limit_range(self):
+        self.add_to_shop("LimitRange", {"limits": [{"type": "Container", "min": {"memory": "100Mi"}, "maxLimitRequestRatio": {"cpu": "2"}},
+                                                   {"type": "Pod", "max": {"cpu": "150m"}}]})
+        fitted = {"cpu": "150m", "memory": "100Mi"}
+        self.assertEqual(self.client_resources(*self.as_user()), {"requests": fitted, "limits": fitted})
+
+    def test_a_role_that_cannot_read_the_limit_range_is_enough(self):
+        self.set_server_resources({"memory": "1Gi"})
+        self.add_to_shop("LimitRange", {"limits": [{"type": "Container", "min": {"memory": "100Mi"}}]})
+        user = self.as_user({"apiGroups": ["batch"], "resources": ["jobs"], "verbs": ["get", "create", "delete"]},
+                            {"apiGroups": [""], "resources": ["secrets"], "verbs": ["create"]},
+                            {"apiGroups": [""], "resources": ["pods"], "verbs": ["list"]})
+        self.assertEqual(self.client_resources("--label", "app=checkout", *user)["limits"], {"memory": "1Gi"})
+
+    def test_a_rejection_is_quoted_without_waiting(self):
+        self.set_quota({"limits.memory": "1Mi"})
+        error = self.refusal(*self.as_user())
+        self.assertEqual(error["code"], "POD_REJECTED")
+        self.assertIn("exceeded quota: checkout", error["cause"])
 
     def test_the_client_is_made_after_the_instances_pod(self):
         """The quota refuses a pod without resources, and the restricted standard one with the server's capability."""
         API.kubectl("label", "namespace", self.shop, "pod-security.kubernetes.io/enforce=restricted")
-        hard = {"limits.memory": "1Gi"}
-        API.apply({"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "quota", "namespace": self.shop}, "spec": {"hard": hard}})
-        API.kubectl("patch", "resourcequota", "quota", "-n", self.shop, "--subresource", "status", "--type", "merge",
-                    "-p", json.dumps({"status": {"hard": hard, "used": {"limits.memory": "0"}}}))
+        self.set_quota({"limits.memory": "1Gi"})
         API.kubectl("delete", "pod", "redis-0", "-n", self.ns, "--force")
         toleration = {"key": "redis", "operator": "Exists"}
         API.pod("redis-0", MASTER.port, {**LABELS, POD_NAME: "redis-0"}, namespace=self.ns, secret="redis",
@@ -188,9 +250,9 @@ class Reaching(unittest.TestCase):
         answer = redisctl("reach", "--from", self.shop, *self.way(), interrupt_after=2)
         self.assertEqual(answer.code, 130, answer)
         self.nothing_stays()
-        answer = redisctl("reach", "--from", self.shop, *self.way(), "--wait", "1s")
+        answer = redisctl("reach", "--from", self.shop, *self.way(), "--wait", "1s", "--json")
         self.assertEqual(answer.code, 4, answer)
-        self.assertIn(f"the test client in namespace {self.shop} timed out", answer.err)
+        self.assertEqual(answer.document["errors"][0]["code"], "NOT_STARTED")
         self.nothing_stays()
 
     def test_read_only_and_no_such_namespace(self):
