@@ -23,6 +23,23 @@ Result<nlohmann::json> read_hosting_pod(Client& client, const EphemeralContainer
     return pod;
 }
 
+EphemeralState ephemeral_state_of(const std::string& name, const nlohmann::json& state) {
+    const bool has_ended = member(state, "terminated").is_object();
+    const nlohmann::json& details = member(state, has_ended ? "terminated" : "waiting");
+    const std::string reason = text_at(details, "reason");
+    EphemeralState result;
+    bool cannot_start = false;
+    if (has_ended) {
+        result.exit_code = integer_at(details, "exitCode");
+        cannot_start = reason == "StartError" || reason == "ContainerCannotRun";
+    } else {
+        result.pending = fmt::format("container {}: {}", name, reason.empty() ? "running" : reason);
+        cannot_start = reason.ends_with("Error") || cannot_pull_image({name, reason});
+    }
+    if (cannot_start) result.start_error = printable(reason + ": " + text_at(details, "message"));
+    return result;
+}
+
 }  // namespace
 
 Access ephemeral_container_access(const std::string& ns, const std::string& pod) {
@@ -39,6 +56,7 @@ Result<void> add_ephemeral_container(Client& client, const EphemeralContainer& c
         for (const char* field : {"image", "imagePullPolicy", "securityContext"})
             if (model.contains(field)) added[field] = model[field];
     }
+    if (!container.image.empty()) added["image"] = container.image;
     const json patch{{"metadata", {{"uid", container.pod_uid}}},
                      {"spec", {{"ephemeralContainers", json::array({added})}}}};
     Question question{ephemeral_container_access(container.ns, container.pod),
@@ -55,11 +73,7 @@ Result<EphemeralState> read_ephemeral_state(Client& client, const EphemeralConta
     TRY_ASSIGN(const nlohmann::json pod, read_hosting_pod(client, container, deadline));
     for (const nlohmann::json& status : list_at(member(pod, "status"), "ephemeralContainerStatuses")) {
         if (text_at(status, "name") != container.name) continue;
-        const nlohmann::json& state = member(status, "state");
-        if (const nlohmann::json& ended = member(state, "terminated"); ended.is_object())
-            return EphemeralState{integer_at(ended, "exitCode"), {}};
-        const std::string reason = text_at(member(state, "waiting"), "reason");
-        return EphemeralState{{}, fmt::format("container {}: {}", container.name, reason.empty() ? "running" : reason)};
+        return ephemeral_state_of(container.name, member(status, "state"));
     }
     return EphemeralState{{}, fmt::format("the kubelet has not started container {}", container.name)};
 }

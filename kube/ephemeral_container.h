@@ -20,6 +20,7 @@ struct EphemeralContainer {
     std::string model;  // the container whose image and security context it gets
     std::string volume, mount_path;
     std::vector<std::string> command;
+    std::string image = {};  // empty: the model's
 };
 
 Access ephemeral_container_access(const std::string& ns, const std::string& pod);
@@ -30,6 +31,7 @@ Result<void> add_ephemeral_container(Client& client, const EphemeralContainer& c
 struct EphemeralState {
     std::optional<int64_t> exit_code;
     std::string pending;  // why it has no exit code yet
+    std::string start_error = {};  // the kubelet's words, if it cannot run the command
 };
 // Errors: as above.
 Result<EphemeralState> read_ephemeral_state(Client& client, const EphemeralContainer& container, Deadline deadline);

@@ -16,6 +16,9 @@ void bind_rebuild(Spec& spec) {
     spec.positionals = {{"NODE", "Pod that cannot start", pods.get(), true}};
     spec.options = {
         {"--repair", "", "Repair a copy of the AOF instead of syncing from the master", &options->repair},
+        {"--discard-files", "", "Delete the damaged files instead of keeping them on the volume",
+         &options->discard_files},
+        {"--image", "IMAGE", "Image with sh that handles the files (default: that of the pod)", &options->image},
         {"--data-dir", "DIR", "Data directory in the container (default: detect it)", &options->data_directory},
         {"--wait", "DURATION", "Timeout for the pod to restart and catch up (default: 10m)", &options->timeout},
         override_option(options->overrides)};

@@ -14,21 +14,49 @@ namespace {
 
 constexpr const char* volume_mount_path = "/redisctl-volume";
 
-// Arguments: the data directory, the directory for the originals, and further file names.
+// Arguments: the data directory, the directory for the originals, and the names of the server's files.
 constexpr std::string_view script_start = R"sh(set -e
 cd "$1"
 aside=$2
 shift 2
 found=
-for file in "$@" appendonlydir *.aof *.rdb; do
+for file in "$@" *.aof *.rdb; do
   if [ -e "$file" ]; then found=yes; fi
 done
 if [ -z "$found" ]; then echo "the data directory has no AOF or RDB file"; exit 1; fi
-mkdir "$aside"
+)sh";
+
+constexpr std::string_view measure_script = R"sh(
+aof=0 rdb=0
+for file in "$@"; do
+  [ -e "$file" ] || continue
+  size=$(du -sk "./$file")
+  size=${size%%[!0-9]*}
+  case $file in *.rdb) rdb=$((rdb + size)) ;; *) aof=$((aof + size)) ;; esac
+done
+usage=$(df -Pk .)
+set -- $usage
+shift $(($# - 3))
+echo "$1 $aof $rdb"
+)sh";
+
+// A file with another name may be somebody's backup, or the damaged file if no node reports its settings.
+constexpr std::string_view discard_script = R"sh(
+deleted=
+for file in "$@"; do
+  if [ -e "$file" ]; then rm -rf "./$file"; deleted="$deleted $file"; fi
+done
+for file in *.aof *.rdb; do
+  if [ -e "$file" ]; then mkdir -p "$aside"; mv "$file" "$aside/"; fi
+done
+kept=
+if [ -d "$aside" ]; then kept="; moved to $aside: $(ls "$aside")"; fi
+echo "deleted:${deleted:- nothing}"$kept
 )sh";
 
 constexpr std::string_view set_aside_script = R"sh(
-for file in "$@" appendonlydir *.aof *.rdb; do
+mkdir "$aside"
+for file in "$@" *.aof *.rdb; do
   if [ -e "$file" ]; then mv "$file" "$aside/"; fi
 done
 echo "set aside:" $(ls "$aside")
@@ -36,10 +64,11 @@ echo "set aside:" $(ls "$aside")
 
 // The kubelet may start the server at any moment, so the one repaired file replaces its original by a rename.
 constexpr std::string_view repair_script = R"sh(
+mkdir "$aside"
 give_up() { rm -rf "$aside"; echo "$1"; exit 1; }
 check=$(command -v valkey-check-aof || command -v redis-check-aof) || give_up "the image has no redis-check-aof"
 aof=
-for file in "$@" appendonlydir *.aof; do
+for file in "$@" *.aof; do
   if [ -d "$file" ]; then aof=$file; break; fi
   case $file in *.rdb) ;; *) if [ -f "$file" ] && [ -z "$aof" ]; then aof=$file; fi ;; esac
 done
@@ -87,6 +116,16 @@ std::string likely_data_directory(const InstanceState& state, const kube::Pod& p
     return claims.size() == 1 ? claims.front() : std::string();
 }
 
+kube::EphemeralContainer script_container(const fleet::Node& node, const DataFiles& files, std::string_view body,
+                                          const std::string& operation) {
+    const std::string script = fmt::format("{}{}", script_start, body);
+    std::vector<std::string> command{
+        "sh", "-c", script, "sh", volume_mount_path + files.volume_path, aside_directory(operation)};
+    command.insert(command.end(), files.names.begin(), files.names.end());
+    return {node.ns,         node.pod,     node.uid,          "redisctl-" + operation,
+            files.container, files.volume, volume_mount_path, std::move(command)};
+}
+
 }  // namespace
 
 Result<DataFiles> locate_data_files(const InstanceState& state, const fleet::Node& node, const std::string& given) {
@@ -106,6 +145,9 @@ Result<DataFiles> locate_data_files(const InstanceState& state, const fleet::Nod
     files.outlives_pod = volume != nullptr && (!volume->pvc.empty() || volume->type == "hostPath");
     for (const char* name : {"appenddirname", "appendfilename", "dbfilename"})
         if (std::string value = setting_of_other_nodes(state, name); !value.empty()) files.names.push_back(value);
+    for (const char* name : {"appendonlydir", "appendonly.aof", "dump.rdb"})
+        if (std::ranges::count(files.names, name) == 0) files.names.emplace_back(name);
+    if (volume != nullptr) files.claim = volume->pvc;
     return files;
 }
 
@@ -115,13 +157,16 @@ std::string aside_directory(const std::string& operation) {
 
 kube::EphemeralContainer file_container(const fleet::Node& node, const DataFiles& files, FileAction action,
                                         const std::string& operation) {
-    std::string script(script_start);
-    script += action == FileAction::repair ? repair_script : set_aside_script;
-    std::vector<std::string> command{
-        "sh", "-c", script, "sh", volume_mount_path + files.volume_path, aside_directory(operation)};
-    command.insert(command.end(), files.names.begin(), files.names.end());
-    return {node.ns,         node.pod,     node.uid,          "redisctl-" + operation,
-            files.container, files.volume, volume_mount_path, std::move(command)};
+    if (action == FileAction::repair) return script_container(node, files, repair_script, operation);
+    if (action == FileAction::discard) return script_container(node, files, discard_script, operation);
+    return script_container(node, files, set_aside_script, operation);
+}
+
+kube::EphemeralContainer measuring_container(const fleet::Node& node, const DataFiles& files,
+                                             const std::string& operation) {
+    kube::EphemeralContainer container = script_container(node, files, measure_script, operation);
+    container.name += "-measure";
+    return container;
 }
 
 }  // namespace redisctl::rebuild

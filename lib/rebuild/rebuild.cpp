@@ -13,8 +13,10 @@
 #include "observe/observe.h"
 #include "observe/roles.h"
 #include "rebuild/data_files.h"
+#include "rebuild/free_space.h"
 #include "rebuild/rebuild_checks.h"
 #include "redis/keyspace.h"
+#include "rules/links/links.h"
 #include "session/node_container.h"
 #include "session/node_names.h"
 
@@ -32,13 +34,25 @@ namespace {
 
 constexpr Millis rebuild_request_timeout{10'000};
 constexpr int64_t rebuilt_max_lag_bytes = 1 << 20;
+constexpr Millis link_diagnosis_interval{2'000};
+constexpr int64_t command_not_found = 127;  // the exit code of sh
+constexpr const char* files_failed = "FILES_FAILED";
+
+FileAction file_action_of(const RebuildOptions& options) {
+    if (options.repair) return FileAction::repair;
+    return options.discard_files ? FileAction::discard : FileAction::set_aside;
+}
+
+bool is_overridden(const RebuildOptions& options, std::string_view check) {
+    return std::ranges::count(options.overrides, check) > 0;
+}
 
 class Rebuild {
   public:
     Rebuild(Context& context, const RebuildOptions& options, changes::ChangeObserver& observer)
         : context_(context),
           options_(options),
-          action_(options.repair ? FileAction::repair : FileAction::set_aside),
+          action_(file_action_of(options)),
           change_(context, "rebuild", observer) {}
 
     Result<changes::Ended> run() {
@@ -94,6 +108,7 @@ class Rebuild {
 
     changes::Consent consent(const changes::Plan& plan) const {
         if (options_.repair) return {"All writes after the damaged part of the AOF will be LOST. "};
+        if (options_.discard_files) return {fmt::format("The AOF and RDB files of {} will be DELETED. ", node_.name)};
         const auto risks_data = [](const changes::Check& check) { return check.overridden && check.name != "damage"; };
         if (std::ranges::any_of(plan.checks, risks_data)) return {node_.name + " will start WITHOUT its data. "};
         return {};
@@ -101,13 +116,14 @@ class Rebuild {
 
     std::vector<changes::Task> tasks() {
         std::vector<changes::Task> list;
-        list.push_back({.id = options_.repair ? "repair" : "set-aside",
-                        .why = options_.repair
-                                   ? fmt::format("Repair a copy of the AOF, and keep the original in {}.", aside_path())
-                                   : fmt::format("Move the AOF and RDB files to {}.", aside_path()),
-                        .lines = {"add an ephemeral container to pod " + node_.pod},
-                        .node = node_.name,
-                        .run = std::bind_front(&Rebuild::change_files, this)});
+        if (!is_overridden(options_, free_space_check))
+            list.push_back({.id = "free-space",
+                            .why = "Check that the volume has room for a new copy.",
+                            .lines = {"run df and du in an ephemeral container of pod " + node_.pod},
+                            .node = node_.name,
+                            .kind = changes::Task::Kind::reads,
+                            .run = std::bind_front(&Rebuild::check_space, this)});
+        list.push_back(file_task());
         if (files_.outlives_pod)
             list.push_back({.id = "replace",
                             .why = "Replace the pod, so that it starts at once. Its volume stays.",
@@ -124,34 +140,90 @@ class Rebuild {
         return list;
     }
 
-    Result<void> change_files(changes::TaskRun& run) {
-        kube::Client& client = *context_.client();
-        const kube::EphemeralContainer container = file_container(node_, files_, action_, change_.id());
-        const Result<void> added =
-            kube::add_ephemeral_container(client, container, Deadline::after(rebuild_request_timeout));
-        if (added || added.error().reason == reasons::uncertain) run.mark_changed();
-        TRY(added);
+    changes::Task file_task() {
+        changes::Task task{.id = "set-aside",
+                           .why = fmt::format("Move the AOF and RDB files to {}.", aside_path()),
+                           .lines = {"add an ephemeral container to pod " + node_.pod},
+                           .node = node_.name,
+                           .run = std::bind_front(&Rebuild::change_files, this)};
+        if (action_ == FileAction::repair) {
+            task.id = "repair";
+            task.why = fmt::format("Repair a copy of the AOF, and keep the original in {}.", aside_path());
+        } else if (action_ == FileAction::discard) {
+            task.id = "discard";
+            task.why = fmt::format("Delete the AOF and RDB files in {}.", files_.directory);
+            task.no_return = true;
+        }
+        return task;
+    }
 
+    Result<void> add_container(kube::EphemeralContainer container) {
+        container.image = options_.image;
+        return kube::add_ephemeral_container(*context_.client(), container, Deadline::after(rebuild_request_timeout));
+    }
+
+    std::string other_image_hint() const {
+        if (options_.repair) return "use an image with sh and redis-check-aof: " + Hint::again("--image", "IMAGE");
+        return "use an image with sh: " + Hint::again("--image", "busybox");
+    }
+
+    // Returns the last line of the container's output.
+    Result<std::string> await_container(const kube::EphemeralContainer& container) {
+        kube::Client& client = *context_.client();
         const Hint logs = Hint::kubectl("logs", "-n", node_.ns, node_.pod, "-c", container.name);
-        std::optional<int64_t> exit_code;
+        kube::EphemeralState status;
         const changes::WaitOptions wait{"the files were not handled", options_.timeout, "NOT_SETTLED", logs};
         TRY(changes::wait_until(context_, wait, [&]() -> Result<std::string> {
-            TRY_ASSIGN(kube::EphemeralState status,
-                       kube::read_ephemeral_state(client, container, Deadline::after(rebuild_request_timeout)));
-            exit_code = status.exit_code;
-            return std::move(status.pending);
+            TRY_ASSIGN(status, kube::read_ephemeral_state(client, container, Deadline::after(rebuild_request_timeout)));
+            if (status.start_error.empty()) return status.pending;
+            return fail(Error{ErrorCode::refused, fmt::format("cannot run sh in pod {}", node_.pod), status.start_error,
+                              other_image_hint(), files_failed});
         }));
-        const std::string log =
-            kube::read_ephemeral_log(client, container, Deadline::after(rebuild_request_timeout)).value_or("");
-        const std::string_view text = trim(log);
-        const std::string last_line = printable(text.substr(text.rfind('\n') + 1));
-        if (exit_code != 0)
-            return fail(Error{ErrorCode::conflict,
-                              fmt::format("the files in {} of {} could not be handled", files_.directory, node_.name),
-                              last_line, logs, "FILES_FAILED"});
+        const Result<std::string> log =
+            kube::read_ephemeral_log(client, container, Deadline::after(rebuild_request_timeout));
+        const std::string_view text = trim(log ? *log : log.error().message);
+        std::string last_line = printable(text.substr(text.rfind('\n') + 1));
+        if (status.exit_code == 0) return last_line;
+        if (last_line.empty()) last_line = fmt::format("exit code {}", status.exit_code.value_or(0));
+        return fail(Error{
+            ErrorCode::refused, fmt::format("the files in {} of {} could not be handled", files_.directory, node_.name),
+            last_line, status.exit_code == command_not_found ? other_image_hint() : logs.text(), files_failed});
+    }
+
+    // A container of its own also proves that the image works. One that changes files cannot be withdrawn.
+    Result<void> check_space(changes::TaskRun&) {
+        const kube::EphemeralContainer container = measuring_container(node_, files_, change_.id());
+        TRY(add_container(container));
+        TRY_ASSIGN(const std::string line, await_container(container));
+        const std::optional<VolumeUsage> usage = parse_volume_usage(line);
+        if (!usage)
+            return fail(Error{ErrorCode::refused, fmt::format("cannot measure the free space of {}", node_.name), line,
+                              Hint::again("--override", free_space_check), "SPACE_UNKNOWN"});
+        const int64_t needed = space_needed(action_, *usage, state().node(source_));
+        return check_free_space(node_, files_, action_, *usage, needed, !is_overridden(options_, "other-copy"));
+    }
+
+    // The confirmation and the measurement take time, in which the other copy can be lost.
+    Result<void> check_source_unchanged() {
+        TRY_ASSIGN(const Observation seen, observe::roles_of_one(context_));
+        const NodeState* source = source_for(seen.state(), node_.name);
+        if (source != nullptr && source->view->run_id == state().node(source_)->view->run_id) return {};
+        return fail(Error{ErrorCode::refused, fmt::format("the files of {} were not deleted", node_.name),
+                          source_ + " has restarted, or is no longer the master", Hint("status"), "SOURCE_CHANGED"});
+    }
+
+    Result<void> change_files(changes::TaskRun& run) {
+        if (action_ == FileAction::discard) TRY(check_source_unchanged());
+        const kube::EphemeralContainer container = file_container(node_, files_, action_, change_.id());
+        const Result<void> added = add_container(container);
+        if (added || added.error().reason == reasons::uncertain) run.mark_changed();
+        TRY(added);
+        TRY_ASSIGN(const std::string last_line, await_container(container));
+        achieved_ = {last_line};
+        if (action_ == FileAction::discard) return {};
         const Hint copy = Hint::kubectl("cp", "-n", node_.ns, "-c", files_.container, node_.pod + ":" + aside_path(),
                                         aside_directory(change_.id()));
-        achieved_ = {last_line, fmt::format("the original files stay on the volume; to copy them: {}", copy)};
+        achieved_.push_back("the original files stay on the volume; to copy them: " + copy);
         return {};
     }
 
@@ -164,12 +236,36 @@ class Rebuild {
 
     Result<void> verify(changes::TaskRun& run) {
         guard_.observe(state(), {});
+        std::optional<Error> disk_fault;
         Result<void> verified = run.wait_until(node_.name + " has not recovered", options_.timeout, [&] {
             const Result<Observation> seen = observe::roles_of_one(context_);
-            return seen ? still_missing(seen->state()) : seen.error().message;
+            if (!seen) return seen.error().message;
+            disk_fault = find_disk_fault(seen->state());
+            return disk_fault ? std::string() : still_missing(seen->state());
         });
+        if (disk_fault) return fail(*disk_fault);
         if (!verified) verified.error().hint = Hint("status");
         return verified;
+    }
+
+    // Waiting does not cure a full or read-only volume, and each attempt costs the master a full resync.
+    std::optional<Error> find_disk_fault(InstanceState seen) {
+        const NodeState* node = seen.node(node_.name);
+        const bool is_syncing = node != nullptr && node->is_replica() && node->view->link_up != true;
+        if (!is_syncing || !next_diagnosis_.passed()) return std::nullopt;
+        next_diagnosis_ = Deadline::after(link_diagnosis_interval);
+        if (!observe::add_details(context_, seen)) return std::nullopt;
+        for (const auto& [link, fault] : rules::faulty_links(seen)) {
+            if (link.from.name() != node_.name || !link.is_in_trouble() || fault.layer != rules::Layer::disk) continue;
+            std::string hint = fault.fix;
+            if (action_ == FileAction::set_aside && fault.node == node_.name)
+                hint +=
+                    "\nto delete the damaged files: " + Hint::kubectl("exec", "-n", node_.ns, node_.pod, "-c",
+                                                                      files_.container, "--", "rm", "-r", aside_path());
+            return Error{ErrorCode::server, fmt::format("{} cannot sync, and keeps trying", node_.name), fault.why,
+                         hint, "SYNC_FAILS"};
+        }
+        return std::nullopt;
     }
 
     // Empty once the node has recovered.
@@ -214,6 +310,7 @@ class Rebuild {
     DataFiles files_;
     std::string source_;  // the master; empty if the node starts from its own files, or empty
     guard::Guard guard_;
+    Deadline next_diagnosis_ = Deadline::after(link_diagnosis_interval);
     std::vector<std::string> achieved_;
 };
 
@@ -222,6 +319,9 @@ class Rebuild {
 Result<changes::Ended> rebuild_pod(Context& context, const RebuildOptions& options, changes::ChangeObserver& observer) {
     std::vector<changes::Check> none;
     TRY(failover::apply_overrides(none, options.overrides, overridable_rebuild_checks()));
+    if (options.discard_files && (options.repair || is_overridden(options, "other-copy")))
+        return fail(ErrorCode::usage, "--discard-files cannot be combined with --repair or --override other-copy",
+                    "the files may be the only copy of the data", Hint("rebuild", options.node, "--dry-run"));
     return Rebuild(context, options, observer).run();
 }
 

@@ -1,4 +1,4 @@
-// Brings back a pod that cannot start because of a damaged AOF or RDB. No original file is deleted.
+// Brings back a pod that cannot start because of a damaged AOF or RDB. Original files are deleted only on request.
 #pragma once
 
 #include "base/result.h"
@@ -15,6 +15,8 @@ namespace redisctl::rebuild {
 struct RebuildOptions {
     std::string node;
     bool repair = false;              // repair a copy of the AOF instead of syncing from the master
+    bool discard_files = false;       // delete the damaged files instead of keeping them
+    std::string image = {};           // of the ephemeral containers; empty: the server's
     std::string data_directory = {};  // empty: detect it
     std::vector<std::string> overrides = {};
     Millis timeout{600'000};  // for each wait; the kubelet pauses up to 5 minutes between restarts

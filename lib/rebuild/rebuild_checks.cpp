@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "failover/checks/pre_checks_parts.h"
 #include "model/surviving_data.h"
+#include "rebuild/free_space.h"
 #include "redis/info_fields.h"
 #include "rules/emergency_findings.h"
 
@@ -127,7 +128,7 @@ void check_replica_data(const InstanceState& state, const std::string& node, std
 }  // namespace
 
 const std::vector<std::string_view>& overridable_rebuild_checks() {
-    static const std::vector<std::string_view> names{"damage", "other-copy", "replica-data"};
+    static const std::vector<std::string_view> names{"damage", "other-copy", "replica-data", free_space_check};
     return names;
 }
 
@@ -141,7 +142,7 @@ std::vector<Check> rebuild_checks(const InstanceState& state, const std::string&
     std::vector<Check> checks;
     check_damage(node, fatal, action, checks);
     const bool has_source = source_for(state, node) != nullptr;
-    if (action == FileAction::set_aside) check_other_copy(state, node, fatal, checks);
+    if (action != FileAction::repair) check_other_copy(state, node, fatal, checks);
     if (!has_source) check_replica_data(state, node, checks);
     for (Check& check : checks) check.overridable = true;
     // A full resync would overwrite the repaired file at once.

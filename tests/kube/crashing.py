@@ -15,6 +15,8 @@ class Crashing(Workloads):
     def __init__(self, servers: list[Server]):
         super().__init__(servers)
         self.logs: dict[str, str] = {}
+        self.images_without_shell: set[str] = set()
+        self.on_container = lambda: None  # runs before each ephemeral container
 
     def pod_of(self, ordinal: int, server: Server) -> dict:
         pod = super().pod_of(ordinal, server)
@@ -49,10 +51,16 @@ class Crashing(Workloads):
         if subresource != "ephemeralcontainers":
             return super().handle(request)
         container, = json.loads(request.content)["spec"]["ephemeralContainers"]
+        self.on_container()
+        status = {"name": container["name"], "state": {"terminated": self.run_container(pod, container)}}
+        self.change("pods", pod, lambda one: one["status"].update(ephemeralContainerStatuses=[status]))
+        return self.say(request, Answer(200, self.get("pods", pod)))
+
+    def run_container(self, pod: str, container: dict) -> dict:
+        if container["image"] in self.images_without_shell:
+            return {"exitCode": 128, "reason": "StartError", "message": 'exec: "sh": executable file not found in $PATH'}
         mount_path = container["volumeMounts"][0]["mountPath"]
         command = [word.replace(mount_path, str(self.servers[pod].folder)) for word in container["command"]]
         done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=20, check=False)
         self.logs[container["name"]] = done.stdout
-        status = {"name": container["name"], "state": {"terminated": {"exitCode": done.returncode}}}
-        self.change("pods", pod, lambda one: one["status"].update(ephemeralContainerStatuses=[status]))
-        return self.say(request, Answer(200, self.get("pods", pod)))
+        return {"exitCode": done.returncode}

@@ -102,6 +102,44 @@ class Rebuild(Changing):
         self.assertAlmostEqual(self.servers[0].command("DBSIZE"), KEYS / 2, delta=10)
         self.assertEqual(self.kept(self.servers[0]), [damaged])
 
+    def test_discarding_needs_the_name_and_keeps_other_files(self):
+        self.make(*WITH_AOF)
+        self.cluster.damage(THIRD, AOF)
+        (self.servers[2].folder / "backup.rdb").write_bytes(b"a backup")
+        self.rebuild(THIRD, "--discard-files", code=6, outcome="refused")
+        self.rebuild(THIRD, "--discard-files", "--confirm", NAME)
+        self.assertEqual((self.servers[2].command("DBSIZE"), self.kept(self.servers[2])), (KEYS, [b"a backup"]))
+
+    def test_the_only_copy_is_never_discarded(self):
+        self.make(*WITH_AOF, replicas=0)
+        damaged = self.cluster.damage(FIRST, AOF)
+        discard = [FIRST, "--discard-files", "--confirm", NAME]
+        self.assert_says(self.rebuild(*discard, code=6, outcome="refused"), "CHECK_FAILED", "other-copy")
+        for flags in (["--override", "other-copy"], ["--repair"]):
+            self.assertEqual(redisctl("rebuild", *discard, *flags, *self.target).code, 2)
+        self.assertEqual([file.read_bytes() for file in self.servers[0].folder.glob(AOF)], [damaged])
+
+    def test_nothing_is_discarded_if_the_master_restarts_meanwhile(self):
+        self.make(*WITH_AOF, replicas=1)
+        damaged = self.cluster.damage(SECOND, AOF)
+
+        def restart_master():
+            self.servers[0].stop()
+            self.servers[0].start()
+
+        self.cluster.on_container = restart_master
+        refused = self.rebuild(SECOND, "--discard-files", "--confirm", NAME, code=6, outcome="refused")
+        self.assert_says(refused, "SOURCE_CHANGED", SECOND)
+        self.assertEqual([file.read_bytes() for file in self.servers[1].folder.glob(AOF)], [damaged])
+
+    def test_an_image_without_a_shell(self):
+        self.make(*WITH_AOF)
+        self.cluster.damage(THIRD, AOF)
+        self.cluster.images_without_shell.add(self.cluster.image())
+        refused = self.rebuild(THIRD, code=6, outcome="refused")
+        self.assert_says(refused, "FILES_FAILED", THIRD, "executable file not found", hint="--image busybox")
+        self.rebuild(THIRD, "--image", "busybox")
+
     def test_a_running_pod_is_left_alone(self):
         self.make()
         self.assert_says(self.rebuild(THIRD, code=6, outcome="refused"), "NOT_CRASHING", THIRD)
