@@ -39,6 +39,7 @@ constexpr std::array logged_faults{
     LoggedFault{"module data I can't load", Layer::version, "loadmodule", "load the modules of its master"},
     LoggedFault{"Opening the temp file needed for", Layer::disk, "dir", "make the data directory (dir) writable"},
     LoggedFault{"No space left on device", Layer::disk, "dir", "free up disk space in the data directory (dir)"},
+    LoggedFault{"synchronization: short write", Layer::disk, "dir", "free up disk space in the data directory (dir)"},
     LoggedFault{"Timeout receiving bulk data", Layer::timing, "repl-timeout", "raise repl-timeout"},
 };
 
