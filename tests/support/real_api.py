@@ -47,6 +47,8 @@ class RealApi:
                        "--service-account-key-file", home / "sa.key", "--service-account-signing-key-file", home / "sa.key")
             with setting_up():
                 eventually("the API server is ready", lambda: self.kubectl("get", "namespace", "default", check=False).returncode == 0, 90, 0.3)
+                # The controller manager exits if the start-up hooks take more than 10 s.
+                eventually("the API server is healthy", lambda: self.kubectl("get", "--raw", "/healthz", check=False).returncode == 0, 90, 0.3)
             if self.first:
                 self.apply(*self.first)
             if self.controllers:
