@@ -3,11 +3,11 @@
 #include "base/interrupt.h"
 #include "base/text.h"
 #include "changes/plan/journal.h"
-#include "kube/helper_job.h"
-#include "kube/helper_run.h"
 #include "kube/json_fields.h"
 #include "kube/own_objects.h"
 #include "kube/request.h"
+#include "kube/temporary/helper_job.h"
+#include "kube/temporary/helper_run.h"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>

@@ -6,7 +6,7 @@
 
 #include "base/secret.h"
 #include "client_config/reach_answer.h"
-#include "kube/helper_job.h"
+#include "kube/temporary/helper_job.h"
 #include "session/context.h"
 
 #include <string>

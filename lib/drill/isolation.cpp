@@ -3,10 +3,10 @@
 #include "base/interrupt.h"
 #include "base/text.h"
 #include "kube/changes.h"
-#include "kube/helper_job.h"
 #include "kube/network_policy.h"
 #include "kube/own_objects.h"
 #include "kube/request.h"
+#include "kube/temporary/helper_job.h"
 #include "redis/client_list.h"
 #include "session/node_container.h"
 

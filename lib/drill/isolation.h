@@ -6,7 +6,7 @@
 #include "base/result.h"
 #include "base/time.h"
 #include "fleet/node.h"
-#include "kube/helper_run.h"
+#include "kube/temporary/helper_run.h"
 #include "session/context.h"
 
 #include <nlohmann/json_fwd.hpp>

@@ -1,7 +1,7 @@
 #include "drill/subject.h"
 
-#include "kube/helper_job.h"
 #include "kube/resource.h"
+#include "kube/temporary/helper_job.h"
 #include "observe/kubernetes.h"
 #include "observe/observe.h"
 #include "redis/reply_error.h"

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/result.h"
-#include "kube/ephemeral_container.h"
+#include "kube/temporary/ephemeral_container.h"
 #include "model/instance_state.h"
 
 #include <cstdint>

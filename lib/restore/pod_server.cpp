@@ -6,11 +6,11 @@
 #include "base/reasons.h"
 #include "base/text.h"
 #include "changes/runner/wait.h"
-#include "kube/helper_job.h"
-#include "kube/helper_run.h"
 #include "kube/own_objects.h"
 #include "kube/recorded_event.h"
 #include "kube/request.h"
+#include "kube/temporary/helper_job.h"
+#include "kube/temporary/helper_run.h"
 #include "redis/config_file.h"
 #include "restore/loading.h"
 

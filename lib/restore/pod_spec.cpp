@@ -1,9 +1,9 @@
 #include "restore/pod_spec.h"
 
-#include "kube/helper_job.h"
 #include "kube/json_fields.h"
 #include "kube/list_reader.h"
 #include "kube/own_objects.h"
+#include "kube/temporary/helper_job.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>

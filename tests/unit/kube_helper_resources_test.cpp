@@ -1,8 +1,7 @@
-#include "kube/helper_resources.h"
-
-#include <nlohmann/json.hpp>
+#include "kube/temporary/helper_resources.h"
 
 #include <doctest/doctest.h>
+#include <nlohmann/json.hpp>
 
 using namespace redisctl;
 

@@ -1,8 +1,8 @@
 #include "rebuild/free_space.h"
 
-#include <string>
-
 #include <doctest/doctest.h>
+
+#include <string>
 
 using namespace redisctl;
 using namespace redisctl::rebuild;

@@ -1,4 +1,4 @@
-#include "kube/ephemeral_container.h"
+#include "kube/temporary/ephemeral_container.h"
 
 #include "base/text.h"
 #include "kube/json_fields.h"

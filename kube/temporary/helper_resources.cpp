@@ -1,4 +1,4 @@
-#include "kube/helper_resources.h"
+#include "kube/temporary/helper_resources.h"
 
 #include "kube/json_fields.h"
 #include "kube/pod_condition.h"

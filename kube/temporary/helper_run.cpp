@@ -1,13 +1,13 @@
-#include "kube/helper_run.h"
+#include "kube/temporary/helper_run.h"
 
 #include "base/hint.h"
 #include "base/text.h"
-#include "kube/helper_job.h"
-#include "kube/helper_resources.h"
 #include "kube/json_fields.h"
 #include "kube/own_objects.h"
 #include "kube/recorded_event.h"
 #include "kube/request.h"
+#include "kube/temporary/helper_job.h"
+#include "kube/temporary/helper_resources.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>

@@ -1,4 +1,4 @@
-#include "kube/helper_job.h"
+#include "kube/temporary/helper_job.h"
 
 #include "kube/json_fields.h"
 #include "kube/own_objects.h"
