@@ -1,14 +1,14 @@
 # The Roles that redisctl needs. Every command needs redisctl-view. Add these for:
 #
 #   redisctl-switch     failover, switchover, promote-replica, return-home, evacuate, heal, guard, resume, abort, label sync
-#   redisctl-fence      guard --failover-after, failover --delete-old-pod (with redisctl-switch)
+#   redisctl-fence      guard --failover-after, failover --delete-old-pod, a faster failover on Bitnami (with redisctl-switch)
 #   redisctl-drain      a guard that handles drains, guard --master-service (with redisctl-switch)
 #   redisctl-rebuild    rebuild (with redisctl-switch)
 #   redisctl-upgrade    upgrade run, upgrade rollback, restart, scale (with redisctl-switch)
 #   redisctl-drill      drill (with redisctl-switch)
 #   redisctl-backup     backup k8s, backup all, config origin
 #   redisctl-snapshot   snapshot create, snapshot list, snapshot restore
-#   redisctl-shell      shell, which can do anything that the containers can
+#   redisctl-shell      shell, and reaching a pod whose kubelet is down; it can do anything that the containers can
 #   redisctl-reach      reach; bind it in the application's namespace
 #
 # upgrade manifests also needs `patch` on the objects in the manifests, because Kubernetes requires it for a dry run.

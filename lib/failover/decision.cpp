@@ -211,6 +211,17 @@ std::string emergency_target(const InstanceState& state, const SwitchOptions& op
     return *choice.node;
 }
 
+// Not for a failover that will be refused anyway. A dry run shows the failover itself, unless a stopped replica may
+// have the most data.
+bool may_recover_before_emergency(const InstanceState& state, const SwitchOptions& options) {
+    if (!options.accept_data_loss || options.hold) return false;
+    if (options.only_plan && !has_replica_killed_by_probe(state)) return false;
+    if (!options.promote.empty() && state.node(options.promote) == nullptr) return false;
+    const NodeState* master = state.node(state.masters.current);
+    if (options.delete_old_pod && master != nullptr && master->worker.has_failed()) return false;
+    return std::ranges::count(hear_evidence(state), SaysDead::no, &Evidence::says_dead) == 0;
+}
+
 Result<Decision> with_failed_master(const InstanceState& state, const SwitchRequest& request,
                                     const SwitchProgress& progress) {
     const SwitchOptions& options = request.options;
@@ -232,8 +243,7 @@ Result<Decision> with_failed_master(const InstanceState& state, const SwitchRequ
             fmt::format("{} was restarted and is no longer the master, and other nodes may have more data",
                         state.masters.current),
             "", Hint("failover", "--dry-run"));
-    // A stopped replica may have the most data.
-    if (options.accept_data_loss)
+    if (may_recover_before_emergency(state, options))
         if (std::optional<Decision> recover = recover_first(recovery_without_master(state), progress))
             return std::move(*recover);
     if (std::optional<Decision> wait = wait_before_emergency(state, options, progress)) return std::move(*wait);

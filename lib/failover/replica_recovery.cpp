@@ -103,7 +103,19 @@ ReplicaRecovery with_steps(const InstanceState& state, ReplicaRecovery recovery)
 
 ReplicaRecovery recovery_without_master(const InstanceState& state) {
     // A restarted replica would copy a master that has come back empty.
-    return state.has_master() ? ReplicaRecovery() : with_steps(state, recovery_from_probes(state));
+    if (state.has_master()) return {};
+    ReplicaRecovery recovery = recovery_from_probes(state);
+    // On a failed worker the master stays away, so a probe may kill a running replica between the plan and its steps.
+    const NodeState* master = state.node(state.masters.current);
+    if (master != nullptr && master->worker.has_failed())
+        for (const NodeState& node : state.nodes)
+            if (node.view && can_recover(node) && !script_patches(state, node.name).suspend.empty())
+                recovery.awaited.push_back(node.name);
+    // The last part of the wait passes while the next observation times out on the master.
+    constexpr Millis shortest_connect_timeout{2'000};
+    if (master != nullptr && !master->view && master->error()->code == ErrorCode::timeout)
+        recovery.probe_settles_in = std::max(Millis(0), recovery.probe_settles_in - shortest_connect_timeout);
+    return with_steps(state, std::move(recovery));
 }
 
 ReplicaRecovery recovery_for_stranded_master(const InstanceState& state) {

@@ -12,7 +12,10 @@
 #include "failover/recovery_tasks.h"
 #include "failover/script_steps.h"
 #include "kube/ownership.h"
+#include "model/addresses.h"
 #include "model/home.h"
+#include "model/join.h"
+#include "model/workers.h"
 #include "observe/measurements.h"
 #include "observe/observe.h"
 #include "observe/sentinels.h"
@@ -41,6 +44,19 @@ namespace decision = failover::decision;
 // first one keeps its timeout, which also limits the API server.
 constexpr Millis emergency_timeout{5'000}, repeated_observation_timeout{2'000};
 
+// The Spotahome operator starts a Sentinel with a placeholder, and does not configure it while a pod is Terminating.
+// Such a Sentinel knows no node and no peer, so it cannot interfere.
+void disregard_unconfigured_sentinels(InstanceState& state) {
+    if (!state.traits().has_operator() || std::ranges::none_of(state.nodes, model::is_stranded_master)) return;
+    const auto is_unconfigured = [](const SentinelState& sentinel) {
+        const auto& master = sentinel.master;
+        return master && model::is_loopback(master->host) && master->known_replicas == 0 &&
+               master->known_sentinels == 0;
+    };
+    if (std::ranges::all_of(state.sentinels, is_unconfigured)) return;
+    if (std::erase_if(state.sentinels, is_unconfigured) > 0) model::rejoin(state);
+}
+
 // The loop around failover::decide(): everything that reads, waits or acts.
 class Switch {
   public:
@@ -59,6 +75,16 @@ class Switch {
     }
 
     Result<changes::Ended> run() {
+        TRY_ASSIGN(changes::Ended ended, decide_and_act());
+        if (ended && !ended->report.committed && !recovered_by_.empty())
+            ended->report.warnings.push_back(
+                {ErrorCode::conflict, fmt::format("operation {} has changed the replicas before this", recovered_by_),
+                 "that recovery is not undone", Hint("status"), "REPLICAS_RECOVERED"});
+        return ended;
+    }
+
+  private:
+    Result<changes::Ended> decide_and_act() {
         for (;;) {
             TRY_ASSIGN(InstanceState state, observe_instance());
             if (const Result<void> clear = check_journals(state); !clear) return change_.refuse(clear.error());
@@ -77,6 +103,7 @@ class Switch {
                 TRY_ASSIGN(changes::Ended ended, recover_replicas(context_, change_, observer_, state, recovery));
                 if (!ended || ended->report.outcome != changes::Outcome::done) return ended;
                 progress_.recovery_steps.insert(recovery.steps.begin(), recovery.steps.end());
+                if (ended->report.changed) recovered_by_ = ended->operation;
                 responders_ = 0;
                 continue;
             }
@@ -89,7 +116,6 @@ class Switch {
         }
     }
 
-  private:
     Result<Observation> read_facts() {
         const observe::AccessNeeded access = failover::access_for(options_);
         if (responders_ > 0) {
@@ -113,6 +139,7 @@ class Switch {
         InstanceState& state = one.state();
         // The parent operation holds the lock.
         if (is_part_ && state.kubernetes) state.kubernetes->lock_holder = std::string();
+        disregard_unconfigured_sentinels(state);
         failover::find_failed_master(state, options_);
         // An emergency command must not turn into a planned switch. Without a known master, no login was tried.
         const bool may_be_planned = !options_.accept_data_loss && progress_.failed_master.empty();
@@ -127,7 +154,7 @@ class Switch {
         if (options_.to_home) options_.promote = model::home_pod(state, state.system);
         options_.through_services = context_.route() == "direct";
         options_.one_host = context_.globals().hosts.size() == 1 && context_.globals().sentinels.empty();
-        // The user could not choose among replicas that were stopped. The data of the others is saved.
+        // The user could not choose among replicas that kept restarting. The data of the others is saved.
         const bool has_recovered = !progress_.recovery_steps.empty() && !failover::has_replica_killed_by_probe(state);
         if (has_recovered && options_.promote.empty() && failover::mode_of(state) == Mode::emergency)
             options_.promote = failover::best_restarted_replica(state);
@@ -275,6 +302,7 @@ class Switch {
     int64_t responders_ = 0;  // in the last observation, if it showed an emergency
     const TimePoint began_ = SteadyClock::now();
     std::vector<changes::Recorded> superseded_;
+    std::string recovered_by_;  // the last operation that has recovered replicas
 };
 
 }  // namespace

@@ -309,6 +309,10 @@ class Diagnoser {
             const Result<NodeView>& view = state_.nodes[i].view;
             if (!view) {
                 result_.notes.push_back(fmt::format("{} does not respond and will not be changed", name_of(i)));
+                if (state_.nodes[i].worker.has_failed())
+                    result_.notes.push_back(fmt::format(
+                        "if {} still runs as a master, the writes that it accepts are neither counted nor saved",
+                        name_of(i)));
                 continue;
             }
             if (view->role != Role::replica || i == survivor || graph_.first[i] != i) continue;

@@ -93,8 +93,17 @@ class Heal {
         return diagnose(state, input).healthy() && remaining_faults(state).empty();
     }
 
+    // Until the transfer begins, after repl-diskless-sync-delay, the replica only reports that its link is down.
+    static bool is_starting_resync(const InstanceState& state) {
+        const NodeState* master = state.only_master();
+        if (master == nullptr || !master->view) return false;
+        return std::ranges::count(master->view->replicas, "wait_bgsave", &redis::AttachedReplica::state) > 0;
+    }
+
     Healed without_repair(const InstanceState& state) {
-        const std::vector<Error> faults = reports_faults_ ? remaining_faults(state) : std::vector<Error>();
+        std::vector<Error> faults = reports_faults_ ? remaining_faults(state) : std::vector<Error>();
+        if (!faults.empty() && is_starting_resync(state))
+            faults = await_remaining_faults(context_, state).value_or(faults);
         if (faults.empty()) return {change_.nothing_to_do(), {}};
         OperationResult result = change_.refuse(faults.front());
         result.report.errors = faults;

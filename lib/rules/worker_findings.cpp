@@ -62,11 +62,12 @@ WorkerAdvice advice_for_others(const InstanceState& state, const std::vector<con
     const auto is_misrouted = [](const ServiceState& route) {
         return route.type == "master" && (route.routes_to == "nothing" || route.routes_to == "replica");
     };
-    const bool is_disputed = std::ranges::count(state.findings, "MASTER_DISAGREEMENT", &Finding::code) > 0;
-    if (state.has_master() && (is_disputed || std::ranges::any_of(state.routes, is_misrouted))) {
-        advice.hint = Findings(state).command("heal");
-        advice.command = "heal";
-    }
+    if (!state.has_master()) return advice;
+    const auto dispute = std::ranges::find(state.findings, "MASTER_DISAGREEMENT", &Finding::code);
+    if (std::ranges::any_of(state.routes, is_misrouted) ||
+        (dispute != state.findings.end() && dispute->hint_command == "heal"))
+        return {advice.consequence, Findings(state).command("heal", "--apply"), "heal"};
+    if (dispute != state.findings.end()) return {advice.consequence, dispute->hint, dispute->hint_command};
     return advice;
 }
 

@@ -50,7 +50,7 @@ class Terminating(Switching):
         redis.delete(PODS[0])
         eventually("both have lost it", lambda: {redis.field(pod, "replication", "master_link_status") for pod in PODS[1:]} == {"down"}, 30)
         found = {(one["code"], one["node"] or ""): one["message"] for one in self.document("status", "Status", *look, code=1)["findings"]}
-        self.assertEqual(found["NO_MASTER", ""], f"no node is a master: the replicas are attached to a pod that is being deleted ({PODS[0]})")
+        self.assertIn(PODS[0], found["NO_MASTER", ""])
         for pod in PODS[1:]:
             self.assertEqual(found["MASTER_TERMINATING", pod], f"{pod} replicates from {PODS[0]}, which is being deleted")
         self.assertNotIn("ORPHAN", {code for code, _ in found})

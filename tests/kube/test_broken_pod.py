@@ -108,6 +108,7 @@ class Failover(BrokenPod):
     def test_a_terminating_pod_that_may_be_a_master_needs_an_override(self):
         self.servers[THIRD].command("REPLICAOF", "NO", "ONE")
         self.terminating(THIRD)
+        self.cluster.machine_not_ready(THIRD)
         self.assert_refused("terminating", "--override terminating", "failover")
         self.promote(SECOND, "--override", "terminating")
 

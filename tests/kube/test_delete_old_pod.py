@@ -1,6 +1,6 @@
 """Once the old master's pod is deleted, no undo attaches the replicas to its empty replacement."""
 import dying
-from api_server import status
+from api_server import Answer, status
 from changing import PASSWORD, Changing, is_master
 from cluster import NAME, SERVICES, refused
 from servers import eventually
@@ -46,6 +46,20 @@ class DeleteOldPod(Changing):
         change = self.fail_over(code=9, outcome="incomplete")
         self.assertIn("redisctl resume", change.result["errors"][0]["hint"])
         self.assert_resume_keeps_the_data()
+
+    def test_an_unconfirmed_deletion_does_not_block_the_plain_failover(self):
+        def stay_terminating(request):
+            self.cluster.change("pods", FIRST, lambda pod: pod["metadata"].update(deletionTimestamp="2026-01-01T00:00:00Z"))
+            self.cluster.say(request, Answer(200, self.cluster.get("pods", FIRST)))
+            return True
+
+        self.cluster.on("DELETE", "/pods/", stay_terminating)
+        change = self.fail_over(code=9, outcome="incomplete")
+        self.assertIn(f"failover --accept-data-loss --failed {FIRST}", change.result["errors"][0]["hint"])
+        change = self.change("failover", *self.flags, "--accept-data-loss", "--failed", FIRST, "--confirm", NAME)
+        self.assertEqual(self.cluster.leads_to(), {name: [change.result["to"]] for name in SERVICES}, change)
+        self.assertEqual([replica.command("GET", "order") for replica in self.replicas], [b"1", b"1"], change)
+        self.assert_journals_closed()
 
     def test_abort_after_the_deletion_is_refused(self):
         self.fail_over(code=None, env=dying.at_intent("promote", "die", die_whole=1))

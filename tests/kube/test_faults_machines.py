@@ -50,6 +50,12 @@ class Machines(Switching):
         self.assert_one_master([self.server(pod) for pod in (SECOND, THIRD)], self.server(master))
         self.assertEqual(self.cluster.lease(), {"holder": "", "note": None})
 
+    def handed_over(self, running) -> None:
+        change = self.finished(running)
+        self.assertEqual((change.result["mode"], change.result["lostBytes"]), ("planned", 0), change)
+        self.assertEqual(self.cluster.leads_to(), {name: [change.result["to"]] for name in SERVICES})
+        self.assert_nothing_lost(self.writer, self.server(change.result["to"]))
+
     def terminate(self, pod: str) -> None:
         self.cluster.change("pods", pod, lambda thing: (thing["metadata"].update(deletionTimestamp="2026-01-01T00:00:00Z", deletionGracePeriodSeconds=30),
                                                         thing["status"]["conditions"][0].update(status="False")))
@@ -76,11 +82,11 @@ class MachineIsNotReady(Machines):
         self.kill()
         self.promoted(self.failover(*DEAD), SECOND)
 
-    def test_it_answers_and_is_not_switched_in_the_middle_of_that(self):
+    def test_a_master_that_responds_hands_over(self):
         """Only the kubelet's reports are missing, port-forwards still work."""
         self.write()
         self.cluster.machine_not_ready(FIRST, tunnels=True)
-        self.refused(self.failover("--promote", SECOND), "pod", f"pod of {FIRST}: Running, not Ready")
+        self.handed_over(self.failover("--promote", SECOND))
 
     def test_a_replica_there_is_not_chosen(self):
         self.cluster.machine_not_ready(SECOND, tunnels=True)
@@ -97,21 +103,35 @@ class MachineIsNotReady(Machines):
 
 
 class PodIsLeaving(Machines):
-    def test_a_terminating_master_lives(self):
+    def test_a_terminating_master_that_responds_hands_over(self):
         self.write()
         self.terminate(FIRST)
-        change = self.refused(self.failover(), "witness-alive")
-        self.assertEqual(change.result["errors"][0]["hint"], "the master's pod is being deleted and still serves clients: wait until it is gone")
+        self.handed_over(self.failover(*DEAD, "--failed", FIRST))
 
     def test_a_terminating_master_that_nobody_writes_to_lives(self):
         self.terminate(FIRST)
+        self.cluster.machine_not_ready(FIRST)
         self.silent_for_a_while()
         self.refused(self.failover(*DEAD), "witness-alive")
 
     def test_a_terminating_master_is_dead(self):
         self.terminate(FIRST)
         self.kill()
-        self.promoted(self.failover(*DEAD), SECOND)
+        self.promoted(self.failover(*DEAD, "--failed", FIRST), SECOND)
+
+    def test_heal_does_not_overlook_a_terminating_master(self):
+        self.terminate(FIRST)
+        self.cluster.machine_not_ready(FIRST)
+        for pod in (SECOND, THIRD):
+            self.server(pod).command("REPLICAOF", "127.0.0.1", "1")
+        change = self.finished(self.begin("heal", "--apply"), 6, "refused")
+        self.assertIn(f"--failed {FIRST}", change.result["errors"][0]["hint"])
+
+    def test_heal_does_not_promote_a_terminating_replica(self):
+        self.terminate(SECOND)
+        self.kill()
+        change = self.finished(self.begin("heal", "--apply", "--keep", SECOND, "--confirm", "my-redis"), 6, "refused")
+        self.assertIn(f"--keep {THIRD}", change.result["errors"][0]["hint"])
 
     def test_a_master_in_phase_unknown_lives(self):
         self.unknown(FIRST)

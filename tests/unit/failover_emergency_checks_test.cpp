@@ -246,7 +246,8 @@ TEST_CASE("Who deletes the dead master's pod needs a kubelet that can say that i
     // Only its address is known: it is no pod of the instance any more.
     world.state.masters.current = "10.0.0.9:6379";
     CHECK(old_pod() == "ok: no pod with that name exists");
-    world.state.kubernetes->terminating = {"redis-0"};
+    world.state.masters.current = "redis-0";
+    world.node("redis-0").terminating = true;
     CHECK(old_pod() == "block: redis-0 is being deleted, and its process may still run");
     options.delete_old_pod = false;
     CHECK_THROWS(old_pod());

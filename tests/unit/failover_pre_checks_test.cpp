@@ -419,7 +419,16 @@ TEST_CASE("Kubernetes: pods, roll-outs, machines, rights") {
         {"pod", [](auto& w) { const_cast<kube::Pod*>(w.state.pods[1])->ready = false; }, "block: Running, not Ready",
          "redis-1"},
         {"pod", [](auto& w) { w.state.pods.clear(); }, "unknown: unknown: it has no pod", "redis-0"},
-        {"terminating", [](auto& w) { w.state.kubernetes->terminating = {"redis-3"}; }, "block: redis-3"},
+        {"pod", [](auto& w) { const_cast<kube::Pod*>(w.state.pods[0])->ready = false; }, "warn: Running, not Ready",
+         "redis-0"},
+        {"terminating", [](auto& w) { w.node("redis-2").terminating = true; }, "warn: redis-2"},
+        {"terminating",
+         [](auto& w) {
+             w.world.view("redis-0").replicas.pop_back();
+             w.silence("redis-2");
+             w.node("redis-2").terminating = true;
+         },
+         "block: redis-2"},
         {"rollout", [](auto& w) { w.state.kubernetes->workloads->front().ready_replicas = 2; }, "ok: none"},
         {"rollout", [](auto& w) { w.state.kubernetes->workloads->front().generation = 2; },
          "block: redis: its controller has not observed the latest change yet"},

@@ -159,11 +159,10 @@ TEST_CASE("What stands beside Redis and is none is left out") {
         listed.pods.push_back(other);
     auto inventory = fleet::make_inventory(std::move(listed));
     REQUIRE(full_names(inventory) == Names{"default/redis"});
-    CHECK(names(inventory.instances[0].nodes) == Names{"redis-0"});
-    CHECK(inventory.instances[0].pods.size() == 1);
-    REQUIRE(inventory.pods->servers.size() == 2);  // who changes something asks whether a pod is being deleted
-    CHECK(inventory.pods->servers[1].meta.terminating);
-    CHECK(names(inventory.instances[0].leaving) == Names{"redis-5"});
+    REQUIRE(names(inventory.instances[0].nodes) == Names{"redis-0", "redis-5"});
+    CHECK(inventory.instances[0].pods.size() == 2);
+    CHECK_FALSE(inventory.instances[0].nodes[0].terminating);
+    CHECK(inventory.instances[0].nodes[1].terminating);
 }
 
 TEST_CASE("Redis and Sentinel are told by command, name, port and image") {

@@ -170,7 +170,7 @@ TEST_CASE("A per-pod Service names its pod also while that is unready or termina
     World world = world_of(std::move(listed));
     const model::AddressBook book(world.look());
     CHECK(book.find("10.96.0.1", 6379, world.node("store-2")) == world.index("store-1"));
-    CHECK(book.find_leaving("10.96.0.0", 6379, world.node("store-2")) == 0);
+    CHECK(book.find("10.96.0.0", 6379, world.node("store-2")) == 0);
     world.sentinel(0).masters[0].known_sentinels = 2;
     CHECK_FALSE(finding(world.look(), "SENTINEL_GHOSTS"));
 }

@@ -214,35 +214,25 @@ TEST_CASE("The hint says to wait while the master's pod is only starting") {
     CHECK(hint_for("ImagePullBackOff", 20).starts_with("redisctl failover"));
 }
 
-TEST_CASE("A master whose pod is being deleted is no stranger") {
+TEST_CASE("A master whose pod is being deleted stays a node") {
     auto listed = sb_replica();
-    const auto address = listed.pods.at(0).ip;
     listed.pods.at(0).meta.terminating = true;
     World world(std::move(listed));
-    for (const char* name : {"redis-1", "redis-2"}) world.view(name) = replica_view(name, address, 6379);
     auto state = world.look();
+    CHECK(state.masters.agreed == "redis-0");
     check(state, {"MASTER_TERMINATING", Severity::critical, "redis-1",
                   "redis-1 replicates from redis-0, which is being deleted but still responds",
-                  "redisctl failover --dry-run" + at_redis});
-    check(state, {"NO_MASTER", Severity::critical, "",
-                  "no node is a master: the replicas are attached to a pod that is being deleted (redis-0)",
-                  "redisctl failover --dry-run" + at_redis});
-    CHECK(!finding(state, "ORPHAN"));
+                  "redisctl switchover --from redis-0" + at_redis});
+    CHECK(!finding(state, "NO_MASTER"));
 
+    world.silence("redis-0");
     for (const char* name : {"redis-1", "redis-2"}) world.view(name).link_up = false;
     state = world.look();
-    CHECK(finding(state, "REPLICA_LINK_DOWN"));
-    check(state, {"MASTER_TERMINATING", Severity::critical, "redis-1",
-                  "redis-1 replicates from redis-0, which is being deleted", "redisctl failover --dry-run" + at_redis});
-    check(state, {"NO_MASTER", Severity::critical, "",
-                  "no node is a master: the replicas are attached to a pod that is being deleted (redis-0)",
-                  "redisctl failover --dry-run" + at_redis});
-
-    world.view("redis-1").master_host = "redis-0.redis-headless.default.svc.cluster.local";
-    world.view("redis-2").master_host = "10.9.9.9";
-    state = world.look();
-    CHECK(finding(state, "MASTER_TERMINATING")->node == "redis-1");
-    CHECK(finding(state, "ORPHAN")->node == "redis-2");
+    for (const char* code : {"MASTER_TERMINATING", "NO_MASTER"}) {
+        REQUIRE(finding(state, code));
+        CHECK(finding(state, code)->hint == "redisctl failover --accept-data-loss --failed redis-0" + at_redis);
+    }
+    CHECK(!finding(state, "ORPHAN"));
 }
 
 TEST_CASE("A circle of three is one finding") {
