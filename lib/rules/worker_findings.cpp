@@ -91,7 +91,7 @@ void add_worker_finding(Findings& out, const InstanceState& state, const std::ve
     }
     const bool is_critical = std::ranges::any_of(processes, is_silent) || (runs_master && is_not_ready(&best_known));
     out.add(is_critical ? Severity::critical : Severity::warning,
-            is_not_ready(&best_known) ? "K8S_NODE_NOT_READY" : "KUBELET_UNREACHABLE", "",
+            is_not_ready(&best_known) ? "WORKER_NOT_READY" : "KUBELET_UNREACHABLE", "",
             fmt::format("{}: {}", model::describe_worker(best_known), advice.consequence), advice.hint);
     out.set_hint_command(advice.command);
 }
@@ -99,7 +99,7 @@ void add_worker_finding(Findings& out, const InstanceState& state, const std::ve
 }  // namespace
 
 bool is_worker_finding(const Finding& finding) {
-    return finding.code == "K8S_NODE_NOT_READY" || finding.code == "KUBELET_UNREACHABLE";
+    return finding.code == "WORKER_NOT_READY" || finding.code == "KUBELET_UNREACHABLE";
 }
 
 void add_worker_findings(InstanceState& state) {

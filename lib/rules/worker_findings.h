@@ -1,4 +1,4 @@
-// K8S_NODE_NOT_READY and KUBELET_UNREACHABLE: one finding for each failed worker. Pure.
+// WORKER_NOT_READY and KUBELET_UNREACHABLE: one finding for each failed worker. Pure.
 #pragma once
 
 #include "rules/findings.h"

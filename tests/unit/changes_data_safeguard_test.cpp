@@ -90,8 +90,9 @@ TEST_CASE("After a master's failure, a replica that is or may be ahead is saved 
 TEST_CASE("No feature replaces a node's data outside the safeguard") {
     CHECK(files_with("kube::delete_pod(") == std::set<std::string>{
                                                  "lib/changes/executor/live_instance_client.cpp",
-                                                 "lib/drill/fault.cpp",      // the fault that the user has asked for
-                                                 "lib/rebuild/rebuild.cpp",  // sets the files aside first
+                                                 "lib/drill/fault.cpp",  // the fault that the user has asked for
+                                                 "lib/failover/recovery_tasks.cpp",  // only stopped pods with a PVC
+                                                 "lib/rebuild/rebuild.cpp",          // sets the files aside first
                                                  "lib/upgrade/rolling_update.cpp",
                                              });
     // Plans build the command with replicaof(), and the executor checks it.

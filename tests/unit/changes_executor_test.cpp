@@ -273,7 +273,8 @@ TEST_CASE("Replicas that were detached for the deletion of their master's pod ar
     CHECK(it.state() == "a=old b=old c=old d=old e=old");
     const Report report = it.forward({"a", "detach", "delete"});
     CHECK(report.outcome == Outcome::incomplete);
-    CHECK(report.errors.front().hint == "when the pod is gone: redisctl resume");
+    CHECK(report.errors.front().hint.ends_with("when the pod is gone: redisctl resume"));
+    CHECK(report.errors.front().hint.find("redisctl failover --accept-data-loss") != std::string::npos);
     CHECK(it.state() == "a=new b=old c=old d=old e=old");
 }
 

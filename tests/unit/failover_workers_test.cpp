@@ -115,7 +115,7 @@ TEST_CASE("A pod's status shows when the control plane has withdrawn its readine
 
 TEST_CASE("The first finding names the failed worker, and its hint fits the master's state") {
     LostWorker lost;
-    CHECK(lost.first_finding().code == "K8S_NODE_NOT_READY");
+    CHECK(lost.first_finding().code == "WORKER_NOT_READY");
     CHECK(lost.first_finding().message.starts_with("Kubernetes node n1 "));
     CHECK(lost.first_finding().hint.starts_with("redisctl switchover --from redis-master-0"));
 

@@ -11,7 +11,7 @@ namespace {
 std::vector<FindingCode> instance_finding_codes() {
     return {
         heading_row("Nodes", FindingScope::instance),
-        {"K8S_NODE_NOT_READY",
+        {"WORKER_NOT_READY",
          critical,
          "a Kubernetes node with pods of the instance is NotReady; they leave their Services, but may still run",
          "follow the hint, which moves or replaces a master on that node",
