@@ -1,7 +1,10 @@
 #include "guard/attach.h"
 
 #include "base/time.h"
+#include "changes/executor/clients.h"
 #include "changes/executor/data_safeguard.h"
+#include "changes/executor/live_instance_client.h"
+#include "changes/runner/data_replacement.h"
 #include "redis/node_view.h"
 #include "redis/reply_error.h"
 
@@ -49,8 +52,11 @@ std::map<std::string, Result<OwnWrites>> ask_own_writes(fleet::Fleet& fleet, con
     return writes;
 }
 
-Result<void> attach(fleet::Fleet& fleet, const InstanceState& state, const Guard& guard,
-                    const Judgement::Attach& target) {
+Result<void> attach(Context& context, const InstanceState& state, const Guard& guard, const Judgement::Attach& target) {
+    // The save needs no write pause: the check below fails if the process has ever accepted a write.
+    if (target.was_master && !target.was_compared)
+        TRY(changes::save_returned_master(context, state, target.node, guard.master()));
+    fleet::Fleet& fleet = context.fleet();
     const fleet::Node* node = find_node(state, target.node);
     std::vector<redis::Request> follow{{"MULTI"}, {"REPLICAOF", guard.host(), std::to_string(guard.port())}, {"EXEC"}};
     if (target.was_master) {
@@ -73,9 +79,11 @@ Result<void> attach(fleet::Fleet& fleet, const InstanceState& state, const Guard
     if (view.run_id != target.run_id || master.role != redis::Role::master)
         return fail(ErrorCode::conflict,
                     fmt::format("{} or {} changed state in the meantime", target.node, guard.master()));
-    // The guard has found that a second master accepted no writes.
+    const bool is_disconnected_replica = !target.was_master && view.link_up != true;
     const changes::DataExpectation expected{.source_restarted = master.run_id != guard.master_run_id(),
-                                            .demotion_is_planned = target.was_master};
+                                            .needs_common_history = target.lost_master_role,
+                                            .demotion_is_planned = target.was_master,
+                                            .source_may_be_behind = is_disconnected_replica && !target.was_compared};
     if (std::string cause = changes::data_at_risk(target.node, view, guard.master(), master, expected); !cause.empty())
         return fail(Error{ErrorCode::conflict, fmt::format("{} was not attached to {}", target.node, guard.master()),
                           std::move(cause), Hint("heal"), changes::data_at_risk_reason});
@@ -87,6 +95,11 @@ Result<void> attach(fleet::Fleet& fleet, const InstanceState& state, const Guard
         for (const redis::Value& inner : reply.elements)
             if (inner.is_error() && inner.text.find("CLIENT") == std::string::npos)
                 return fail(redis::reply_error(inner, "REPLICAOF"));
+    }
+    if (target.was_master) {
+        // Most clients do not reconnect after READONLY.
+        changes::LiveInstanceClient client(context.loop(), fleet, state, context.client());
+        (void)changes::close_connections(client, target.node, &redis::ConnectedClient::is_application);
     }
     return {};
 }

@@ -5,6 +5,7 @@
 #include "fleet/fleet.h"
 #include "fleet/node.h"
 #include "guard/guard.h"
+#include "session/context.h"
 
 #include <map>
 #include <string>
@@ -17,11 +18,11 @@ namespace redisctl::guard {
 std::map<std::string, Result<OwnWrites>> ask_own_writes(fleet::Fleet& fleet, const InstanceState& state,
                                                         const std::vector<std::string>& nodes, bool pause = false);
 
-// Makes the node a replica of the guard's master. From Redis 6.2 on, a second master's writes are paused (2 s at most)
-// between the last check and REPLICAOF. Errors: conflict, with nothing changed, if the node has accepted a write or was
-// restarted, or the master has lost its role or its data; errors of the nodes or connections, after which the node may
-// be attached all the same.
-Result<void> attach(fleet::Fleet& fleet, const InstanceState& state, const Guard& guard,
-                    const Judgement::Attach& target);
+// Makes the node a replica of the guard's master. A second master's data is saved first, unless the master has all of
+// it, and a note names the file. From Redis 6.2 on, its writes are paused (2 s at most) between the last check and
+// REPLICAOF. Errors: conflict, with nothing changed, if the node has accepted a write, was restarted or could not be
+// saved, or the master has lost its role or its data; errors of the nodes or connections, after which the node may be
+// attached all the same.
+Result<void> attach(Context& context, const InstanceState& state, const Guard& guard, const Judgement::Attach& target);
 
 }  // namespace redisctl::guard

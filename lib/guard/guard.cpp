@@ -67,17 +67,18 @@ bool any_writes(const std::vector<std::string>& names, const redis::Value& descr
     return false;
 }
 
-// The master to protect when none is known yet; empty if that is unclear. Between masters that the ranking leaves
-// open, the last failover counts more than a selector, which a deployment may have reset.
-std::string master_by_data(const InstanceState& state, const std::string& routed_to) {
+// Chooses the first master to protect; empty if the user must decide. Of several masters, it takes the first of:
+//   1. the one that the last failover designated,
+//   2. the winner of the data ranking,
+//   3. the one that the Services route to, which is last because a deployment resets their selectors.
+// If another node has better data than that choice, there is none.
+std::string master_by_data(const InstanceState& state, const std::string& designated, const std::string& routed_to) {
     if (const NodeState* only = state.only_master())
         return model::better_than_master(state) == nullptr ? only->name : std::string();
     const model::DataRanking ranking = model::rank_data(state, model::data_holders(state));
     const std::vector<std::string>& candidates = ranking.best.empty() ? ranking.choices : ranking.best;
-    const std::string designated = model::designated_master(state);
-    std::string chosen = designated.empty() ? routed_to : designated;
-    // Without a person, better data on another node only prevents a choice: it does not overrule a failover.
-    if (candidates.size() == 1 && designated.empty() && !routed_to.empty()) chosen = candidates.front();
+    std::string chosen = designated;
+    if (chosen.empty()) chosen = ranking.best.size() == 1 ? ranking.best.front() : routed_to;
     const bool is_candidate = std::ranges::count(candidates, chosen) > 0 && state.node(chosen)->is_master();
     return is_candidate ? chosen : std::string();
 }
@@ -134,6 +135,7 @@ void Guard::observe(const InstanceState& state, const std::string& routed_to) {
     remember();
     state_ = state;
     home_ = model::home_pod(state, state.system);
+    if (!state.services.empty()) designated_ = model::designated_master(state);
     find_master(routed_to);
     suspects_.clear();
     if (!why_no_master_.empty()) return;
@@ -149,8 +151,9 @@ void Guard::remember() {
         // A second master keeps the record from before its restart until it is attached.
         if (node.view->role == Role::master && node.name != master_ && !master_.empty()) continue;
         Known& known = known_[node.name];
-        if (known.run_id != node.view->run_id) known = {node.view->run_id};
-        if (!master_.empty() && node.master_node == master_ && node.view->link_up == true) known.followed = true;
+        known.run_id = node.view->run_id;
+        if (node.is_master()) known.was_master = true;
+        if (node.is_connected_replica()) known.was_master = false;
     }
 }
 
@@ -159,7 +162,7 @@ void Guard::was_promoted(const std::string& node, const std::string& old) {
     if (promoted == nullptr || !promoted->view) return;  // the next poll finds the new master
     master_ = node;
     master_run_id_ = promoted->view->run_id;
-    known_[old] = {{}, false, true};
+    known_[old] = {.run_id = {}, .was_master = true};
 }
 
 bool Guard::restarted(const NodeState& node) const {
@@ -186,7 +189,7 @@ void Guard::find_master(const std::string& routed_to) {
         }
         master_ = masters.front();
     } else {
-        master_ = master_by_data(state_, routed_to);
+        master_ = master_by_data(state_, designated_, routed_to);
         if (master_.empty()) {
             why_no_master_ = why_no_master_by_data(state_);
             return;
@@ -222,8 +225,6 @@ std::optional<Error> Guard::why_not_attach(const NodeState& node, const Result<O
             fmt::format("{} has accepted writes since it came back, and making it a replica would discard those writes",
                         node.name),
             "DIVERGED");
-    const auto known = known_.find(node.name);
-    if (known != known_.end() && known->second.given_up) return std::nullopt;
     const Relation related = relation(*node.view, *find(master_)->view);
     if (related.beyond > 0)
         return alarm(
@@ -232,8 +233,8 @@ std::optional<Error> Guard::why_not_attach(const NodeState& node, const Result<O
                 "{} has {} bytes of writes that {} never received, and making it a replica would discard those writes",
                 node.name, related.beyond, master_),
             "DIVERGED");
-    const bool followed = known != known_.end() && known->second.followed;
-    if (related.known || followed || writes->keys == 0) return std::nullopt;
+    // An AOF keeps no replication history. attach() saves such data, if the node was a member before its restart.
+    if (related.known || known_.contains(node.name) || writes->keys == 0) return std::nullopt;
     return alarm(message,
                  fmt::format("{} came back with {} keys, and it is unknown whether {} has all of them", node.name,
                              writes->keys, master_),
@@ -268,9 +269,12 @@ Judgement Guard::judge(const std::map<std::string, Result<OwnWrites>>& writes) c
     }
     // A replica of the home pod may hold that pod's writes, so it stays until the home pod is known to have none.
     if (at_home() || !home_is_safe) return judgement;
-    for (const NodeState& node : state_.nodes)
-        if (node.is_replica() && node.name != home_ && node.name != master_ && node.master_node == home_)
-            judgement.attach.push_back({node.name, node.view->run_id, false});
+    for (const NodeState& node : state_.nodes) {
+        if (!node.is_replica() || node.name == home_ || node.name == master_ || node.master_node != home_) continue;
+        const auto known = known_.find(node.name);
+        const bool lost_master_role = known != known_.end() && known->second.was_master;
+        judgement.attach.push_back({node.name, node.view->run_id, false, lost_master_role});
+    }
     return judgement;
 }
 

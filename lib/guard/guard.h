@@ -1,6 +1,6 @@
 // The decisions that protect a master outside its home pod. The chart assigns roles at every start, so a restarted pod
 // is a second master, or follows one. Pure: it decides from the current and earlier polls. It never promotes a node,
-// and never attaches one that may have writes of its own, because that would delete them.
+// and leaves one that is known to have writes of its own to `heal`. attach() saves data that cannot be compared.
 #pragma once
 
 #include "base/error.h"
@@ -38,6 +38,9 @@ struct Judgement {
     struct Attach {
         std::string node, run_id;  // run_id: the process that was judged
         bool was_master = false;
+        bool lost_master_role = false;  // a master that has restarted as a replica, and has had no link since
+        // The caller has deleted its pod right after comparing it with the master, and this is the next process.
+        bool was_compared = false;
     };
     struct Alarm {
         std::string node;
@@ -56,8 +59,7 @@ class Guard {
     // if no master is known yet, and the data of several masters does not decide.
     void observe(const InstanceState& state, const std::string& routed_to);
 
-    // Records that `node` replaced `old`, whose process is gone. That gives up the data that the next process of `old`
-    // loads, but not the writes that it accepts.
+    // Records that `node` replaced `old`, which counts as restarted when it returns.
     void was_promoted(const std::string& node, const std::string& old);
 
     // The node that the others must follow; empty while it is unknown.
@@ -75,8 +77,7 @@ class Guard {
   private:
     struct Known {
         std::string run_id;
-        bool followed = false;  // it was a linked replica, so it has no data that the master lacks
-        bool given_up = false;  // see was_promoted
+        bool was_master = false;  // and has not been a linked replica since
     };
 
     const NodeState* find(const std::string& name) const;
@@ -90,6 +91,7 @@ class Guard {
     InstanceState state_;
     std::string master_, master_run_id_, home_, host_;
     int64_t port_ = 0;
+    std::string designated_;  // from the last poll that read the Services
     std::string why_no_master_;
     std::vector<std::string> suspects_;
     std::map<std::string, Known> known_;  // by node, from earlier polls

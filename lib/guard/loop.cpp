@@ -3,6 +3,7 @@
 #include "base/interrupt.h"
 #include "base/reasons.h"
 #include "base/text.h"
+#include "changes/executor/data_safeguard.h"
 #include "changes/lock/lease_lock.h"
 #include "changes/plan/journal.h"
 #include "changes/plan/steps.h"
@@ -44,6 +45,8 @@ constexpr Millis fast_interval{100}, fast_period{60'000};
 // A hung node must not delay the checks of the others.
 constexpr Millis node_timeout{3'000};
 constexpr Millis master_service_interval{200};
+// Each attempt to save a node's data makes it fork, and holds the lock that `heal` needs.
+constexpr Millis save_retry_interval{10'000};
 
 class GuardLoop {
   public:
@@ -322,14 +325,20 @@ class GuardLoop {
     Judgement act(const InstanceState& instance) {
         const interrupt::Patience timeout(2);  // the first Ctrl-C lets a running attachment finish
         Judgement judgement = guard_.judge(ask_own_writes(context_.fleet(), instance, guard_.suspects()));
-        if (judgement.attach.empty()) return judgement;
+        std::erase_if(withheld_, [](const auto& entry) { return entry.second.retry_at.passed(); });
+        std::erase_if(judgement.attach, [&](const Judgement::Attach& one) { return withheld_.contains(one.node); });
         // A second master accepts writes until it is attached, so no attachment waits for an Event.
         for (const std::string& node : attach_all(instance, judgement)) record_change(instance, "guard attach", node);
+        for (const auto& [node, withheld] : withheld_) {
+            const bool has_alarm = std::ranges::count(judgement.alarms, node, &Judgement::Alarm::node) > 0;
+            if (!has_alarm) judgement.alarms.push_back({node, withheld.error});
+        }
         return judgement;
     }
 
     // Returns the attached nodes. Adds an alarm for each node if the instance is locked.
     std::vector<std::string> attach_all(const InstanceState& instance, Judgement& judgement) {
+        if (judgement.attach.empty()) return {};
         // Take the lock, so as not to interfere with a running switch.
         const Deadline judgement_expires = Deadline::after(lease_read_timeout);
         const auto lock =
@@ -349,7 +358,9 @@ class GuardLoop {
     bool attach(const InstanceState& instance, const Judgement::Attach& target) {
         const TimePoint began = SteadyClock::now();
         notify({"attach", target.node, StepStatus::started, {}, {}}, "");
-        const Result<void> attached = guard::attach(context_.fleet(), instance, guard_, target);
+        const Result<void> attached = guard::attach(context_, instance, guard_, target);
+        if (!attached && attached.error().reason == changes::data_at_risk_reason)
+            withheld_.insert_or_assign(target.node, Withheld{attached.error(), Deadline::after(save_retry_interval)});
         const auto took = std::chrono::duration_cast<Micros>(SteadyClock::now() - began);
         notify(
             {"attach", target.node, attached ? StepStatus::done : StepStatus::failed, took,
@@ -408,6 +419,11 @@ class GuardLoop {
     Deadline fast_until_ = Deadline::after(Millis(0));
     changes::OperationResult result_;
     std::map<std::string, std::string> alarms_;  // by node: the alarm last reported
+    struct Withheld {
+        Error error;
+        Deadline retry_at;
+    };
+    std::map<std::string, Withheld> withheld_;  // by node: attachments that would have discarded unsaved data
     int seq_ = 0;
 };
 

@@ -293,7 +293,7 @@ class Rebuild {
         // Its start command may make it a master, or a replica of the initial master pod.
         if (node.master_node != master->name) {
             const Result<void> attached =
-                guard::attach(context_.fleet(), state, guard_, {node.name, node.view->run_id, node.is_master()});
+                guard::attach(context_, state, guard_, {node.name, node.view->run_id, node.is_master()});
             return attached ? "it is being attached to " + master->name : attached.error().message;
         }
         if (node.view->link_up != true) return "it is syncing from " + master->name;

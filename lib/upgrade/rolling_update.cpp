@@ -277,6 +277,7 @@ class Roll {
         replaced_[node] = {uid, read_replication_login(context_.fleet(), node_called(node))};
         TRY(run.lock().check());
         TRY(changes::check_data_replacement(context_, state(), node));
+        compared_ = state().node(node)->is_connected_replica() ? node : std::string();
         const auto deleted =
             kube::delete_pod(client(), state().ns, pod, uid, Deadline::after(roll_request), kube::Grace::own);
         if (!deleted && deleted.error().code != ErrorCode::not_found) return fail(deleted.error());
@@ -290,6 +291,7 @@ class Roll {
             std::string lack = missing_of(state(), job_.sets, {node, uid}, job_.max_lag);
             return lack.empty() ? critical_findings(state(), left) : lack;
         }));
+        compared_.clear();
         return wait_for_sentinels(run, pod);
     }
 
@@ -308,6 +310,13 @@ class Roll {
         return {};
     }
 
+    // An earlier process of the new pod could have accepted writes.
+    bool is_first_process(const std::string& node) const {
+        const kube::Pod* pod = pod_of(state(), node);
+        const auto has_restarted = [](const kube::ContainerStatus& status) { return status.restarts > 0; };
+        return pod != nullptr && std::ranges::none_of(pod->statuses, has_restarted);
+    }
+
     // If a chart assigns roles at every start, its home pod returns as a second master while the master is elsewhere,
     // and other pods follow it. Attach them to the master again, as `guard` would.
     void attach_second_masters(changes::TaskRun& run) {
@@ -316,13 +325,14 @@ class Roll {
         guard_.observe(state(), {});
         if (!may_attach_to(state(), guard_.master())) return;
         const auto writes = guard::ask_own_writes(context_.fleet(), state(), guard_.suspects());
-        for (const guard::Judgement::Attach& one : guard_.judge(writes).attach) {
+        for (guard::Judgement::Attach& one : guard_.judge(writes).attach) {
             if (!one.was_master && home.empty()) continue;
-            const Result<void> attached = run.run_one(
-                {.id = "attach-" + one.node,
-                 .why = "Make the node a replica of the master again.",
-                 .node = one.node,
-                 .run = [&](changes::TaskRun&) { return guard::attach(context_.fleet(), state(), guard_, one); }});
+            one.was_compared = one.node == compared_ && is_first_process(one.node);
+            const Result<void> attached =
+                run.run_one({.id = "attach-" + one.node,
+                             .why = "Make the node a replica of the master again.",
+                             .node = one.node,
+                             .run = [&](changes::TaskRun&) { return guard::attach(context_, state(), guard_, one); }});
             // No known chart makes this pod the master, but it started as one and would do so again.
             if (attached && one.was_master && home_.empty() && state().sentinels.empty()) home_ = one.node;
         }
@@ -362,6 +372,7 @@ class Roll {
     std::map<std::string, ReplacedPod> replaced_;  // by node
     guard::Guard guard_;
     std::string home_;
+    std::string compared_;  // the node that is being replaced, if the master had all its data
     bool said_when_ = false;
     std::optional<Error> unfinished_;  // a switch that left something to resume
 };

@@ -228,7 +228,7 @@ TEST_CASE("While the master is on its home pod, a second master only raises an a
     CHECK(Guarded::lines(guard.judge({{"redis-2", OwnWrites{false, 0}}})) == Lines{"TWO_MASTERS redis-2: "});
 }
 
-TEST_CASE("After a failover the old master's loaded data is given up, but not its new writes") {
+TEST_CASE("After a failover the old master's data is compared like that of any other node") {
     Guarded it;
     it.world.silence("redis-1");
     CHECK(it.judge().size() == 1);
@@ -240,6 +240,38 @@ TEST_CASE("After a failover the old master's loaded data is given up, but not it
     it.world.view("redis-1").replid = std::string(40, 'c');
     CHECK(it.judge({false, 1'000}) == Lines{"attach redis-1, a master, process run-redis-1-again"});
     CHECK(it.judge({true, 1'000}).front().starts_with("DIVERGED redis-1: redis-1 has accepted writes"));
+    it.world.view("redis-1").replid2 = history_a;
+    it.world.view("redis-1").second_offset = 5'001;
+    CHECK(it.judge({false, 1'000}).front().starts_with("DIVERGED redis-1"));
+}
+
+TEST_CASE("A master that restarts as a replica is marked until it has a link") {
+    Guarded it;
+    it.world.silence("redis-1");
+    it.world.promote("redis-2");
+    it.poll();
+    it.world.answers().nodes.at(1) = master_view("run-1");
+    it.restart("redis-1");
+    it.world.view("redis-1").link_up = false;
+    it.poll();
+    it.poll();
+    CHECK(it.guard.judge({}).attach.at(0).lost_master_role);
+    it.world.view("redis-1").link_up = true;
+    it.poll();
+    it.poll();
+    CHECK_FALSE(it.guard.judge({}).attach.at(0).lost_master_role);
+}
+
+TEST_CASE("Of two masters, the one with all the data is protected even if no route is known") {
+    World world(sb_replica());
+    world.view("redis-1") = master_view("run-1");
+    world.view("redis-1").data.emplace().databases["db0"].keys = 100;
+    world.follow("redis-2", "redis-1");
+    world.view("redis-0").replid = history_b;
+    world.view("redis-0").data.emplace();
+    Guard guard;
+    guard.observe(world.look(), {});
+    CHECK(guard.master() == "redis-1");
 }
 
 TEST_CASE("An outage lasts as long as nobody hears the master, and says what would end it") {

@@ -1,12 +1,17 @@
 #include "changes/runner/data_replacement.h"
 
+#include "backup/backup_save.h"
+#include "base/sha256.h"
 #include "changes/executor/conditions.h"
 #include "changes/executor/data_safeguard.h"
+#include "changes/executor/divergent_writes.h"
 #include "changes/executor/live_instance_client.h"
+#include "changes/plan/journal.h"
 
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <utility>
 
 namespace redisctl::changes {
@@ -36,6 +41,14 @@ std::string replacement_risk(InstanceClient& client, const InstanceState& state,
                         {.source_restarted = restarted, .source_may_be_behind = !follows_master});
 }
 
+// An unfinished file has another extension.
+bool contains_rdb(const std::string& directory) {
+    std::error_code failed;
+    for (std::filesystem::directory_iterator entry(directory, failed), end; entry != end; entry.increment(failed))
+        if (entry->path().extension() == ".rdb") return true;
+    return false;
+}
+
 }  // namespace
 
 Result<void> check_data_replacement(Context& context, const InstanceState& state, const std::string& node) {
@@ -44,6 +57,32 @@ Result<void> check_data_replacement(Context& context, const InstanceState& state
     if (cause.empty()) return {};
     return fail(Error{ErrorCode::conflict, fmt::format("the data of {} was not replaced", node), std::move(cause),
                       Hint("heal"), data_at_risk_reason});
+}
+
+Result<void> save_returned_master(Context& context, const InstanceState& state, const std::string& node,
+                                  const std::string& master) {
+    // The run ID comes from the server, so it is not safe in a path.
+    const std::string process = sha256_of(state.view_of(node)->run_id);
+    const std::string directory =
+        fmt::format("{}/returned-{}-{:.12}", journal_directory(context.environment()), node, process);
+    if (contains_rdb(directory)) return {};
+
+    LiveInstanceClient client(context.loop(), context.fleet(), state, context.client());
+    client.save_by(
+        [&](const fleet::Node& source, const std::string& into) { return save_all_of(context, state, source, into); });
+    const Result<DivergentWrites> saved = save_divergent_writes(client, {node, master, directory + "/lost.resp"});
+    if (!saved) {
+        const Error& error = saved.error();
+        if (error.code == ErrorCode::interrupted) return fail(error);
+        return fail(Error{ErrorCode::conflict,
+                          fmt::format("{} remains a second master, because its data could not be saved", node),
+                          error.cause.empty() ? error.message : error.message + ": " + error.cause, Hint("heal"),
+                          data_at_risk_reason});
+    }
+    if (!saved->file.empty())
+        context.messages().note(
+            fmt::format("{} came back with data that {} may lack; it is saved in {}", node, master, saved->file));
+    return {};
 }
 
 }  // namespace redisctl::changes

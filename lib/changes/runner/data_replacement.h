@@ -13,4 +13,10 @@ namespace redisctl::changes {
 // Errors: conflict (DATA_AT_RISK).
 Result<void> check_data_replacement(Context& context, const InstanceState& state, const std::string& node);
 
+// Saves what a restarted master has and `master` may lack, beside the journals, and prints a note with the path. The
+// node must have a view, and must have accepted no write since its start: each process is saved only once.
+// Errors: conflict (DATA_AT_RISK), interrupted.
+Result<void> save_returned_master(Context& context, const InstanceState& state, const std::string& node,
+                                  const std::string& master);
+
 }  // namespace redisctl::changes
