@@ -58,6 +58,7 @@ struct SwitchInput {
     std::vector<BrokenReplica> broken;
     std::vector<MovedService> services;
     std::vector<MovedLabel> labels;
+    std::vector<MovedService> pins;  // Services that select by those labels; `to` selects the old master's pod by name
     std::optional<SentinelWatch> watch;
     bool old_lost_role = false;  // an emergency's: it answers, as a replica of nobody, and has to follow too
     bool old_worker_has_failed = false;

@@ -159,6 +159,23 @@ MovedLabel moved_label(const InstanceState& state, size_t old, size_t target, co
     return label;
 }
 
+std::vector<MovedService> services_to_pin(const InstanceState& state, const NodeState& old, const SwitchInput& input) {
+    std::vector<MovedService> pins;
+    if (!old.labels.contains(kube::pod_name_label)) return pins;
+    for (const kube::Service& service : state.services) {
+        const std::string& name = service.meta.name;
+        const bool is_moved = std::ranges::count(input.services, name, &MovedService::name) > 0;
+        if (is_moved || !fleet::selects(service.selector, old.labels)) continue;
+        MovedService pin{name, {service.selector.begin(), service.selector.end()}, {}};
+        pin.to = pin.from;
+        for (const MovedLabel& label : input.labels) pin.to.erase(label.key);
+        if (pin.to == pin.from) continue;
+        pin.to[std::string(kube::pod_name_label)] = old.pod;
+        pins.push_back(std::move(pin));
+    }
+    return pins;
+}
+
 net::HostPort customary_address(const InstanceState& state, size_t index) {
     const NodeState& self = state.nodes[index];
     const std::string& pod = self.pod;
@@ -304,6 +321,7 @@ SwitchInput switch_input_for(const InstanceState& state, const std::string& targ
     }
     // Also if the old master's pod is gone, because its replacement has the same name.
     if (target) input.services = services_to_move(state, input.target.pod, input.notes);
+    if (old) input.pins = services_to_pin(state, state.nodes[*old], input);
     if (!input.services.empty()) input.misrouted = model::replicas_behind_master_services(state);
     for (const kube::Service& service : state.services)
         if (const auto port = model::redis_port(service, state); port && service.cluster_ip != "None")

@@ -138,6 +138,7 @@ SwitchInput requested_input(const InstanceState& state, const SwitchRequest& req
     if (!request.options.move_services) {
         input.services.clear();
         input.labels.clear();
+        input.pins.clear();
         input.restored.clear();
         input.notes.emplace_back("Services and labels are not changed, because --keep-services is set");
     }

@@ -159,7 +159,11 @@ bool SwitchSteps::routes_after_promotion() const {
 void SwitchSteps::route_ahead() {
     if (routes_after_promotion()) return;
     const size_t first = plan_.steps.size();
+    // Moving a label changes the endpoints twice, and kube-proxy holds the second change back for its minSyncPeriod.
+    // A pin hides both, so that the endpoints change once, when it is removed.
+    for (const MovedService& service : input_.pins) add_pin(plan_, service);
     route_services();
+    for (const MovedService& service : input_.pins) add_unpin(plan_, service);
     await_endpoints(options_.settle.count());
     mark_rerouting(first);
 }
@@ -172,9 +176,11 @@ void SwitchSteps::mark_rerouting(size_t first) {
         const auto* label = std::get_if<PatchLabel>(&step.action);
         step.reroutes = std::holds_alternative<PatchSelector>(step.action) ||
                         (label != nullptr && label->key != kube::pod_name_label);
-        if (!step.reroutes || std::exchange(is_marked, true)) continue;
-        // This undo runs last. A pool would otherwise keep the connections that it has opened to the replica.
-        step.undo.emplace_back(CloseClients{input_.target.name, options_.settle.count() + late_clients_ms});
+        const bool is_pin = !unpin_step_of(step).empty();
+        if (!step.reroutes || is_pin || std::exchange(is_marked, true)) continue;
+        // This undo runs when the routes are back. A pool would otherwise keep its connections to the replica.
+        step.undo.emplace_back(
+            CloseClients{input_.target.name, options_.settle.count() + late_clients_ms, slowest_proxy_ms});
     }
     if (!is_marked) return;
     plan_.expected_outage +=
@@ -234,7 +240,6 @@ void SwitchSteps::move_labels() {
         if (label.services.empty()) move_label(label);
 }
 
-// No master is safer than two: a Service that selects both sends writes to the wrong one.
 void SwitchSteps::move_label(const MovedLabel& label, const std::string& id_suffix) {
     const auto set = [&](const std::string& id, std::string why, const std::string& pod, const std::string& from,
                          const std::string& to) {
@@ -247,6 +252,9 @@ void SwitchSteps::move_label(const MovedLabel& label, const std::string& id_suff
         label.replica);
     set("label-" + label.key, "Set the master label on the new master's pod.", input_.target.pod, label.new_value,
         label.master);
+    // In a planned failover only one of the two accepts writes, so a Service had better select both than neither.
+    const bool labels_target_first = plan_.mode == Mode::planned && !label.services.empty();
+    if (labels_target_first) std::iter_swap(plan_.steps.end() - 2, plan_.steps.end() - 1);
 }
 
 void SwitchSteps::begin_emergency() {
@@ -392,12 +400,22 @@ void SwitchSteps::confirm_redirection() {
         agree.essential = false;
     }
     if (!planned) return;
+    // If the Sentinels promote the target while redisctl is interrupted, `resume` skips the earlier steps.
+    for (const MovedService& service : input_.pins) {
+        if (!input_.watch || routes_after_promotion()) break;
+        Step& unpin = add_unpin(plan_, service);
+        unpin.id += "-again";
+        unpin.undo.clear();
+        unpin.essential = false;
+    }
     for (const MovedLabel& label : input_.labels)
         if (input_.has_operator || label.is_reconciled) move_label(label, "-again");
     if (!input_.watch && input_.proxy_interval_ms == 0 && services_that_lead().empty()) return;
+    CloseClients close{input_.old.name, input_.watch ? 0 : late_clients_ms};
+    if (!services_that_lead().empty()) close.repeat_ms = slowest_proxy_ms;
     Step& late = add_step(plan_, "move-late-clients",
                           "Disconnect applications that connected to the old master during the failover.",
-                          input_.old.name, CloseClients{input_.old.name, input_.watch ? 0 : late_clients_ms});
+                          input_.old.name, std::move(close));
     if (input_.watch) late.before = {sentinels_name(input_.target.name, false)};
     late.essential = false;
 }

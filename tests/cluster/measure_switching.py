@@ -67,25 +67,33 @@ class Switches(unittest.TestCase):
         self.measure("redisctl failover through port-forward, writer through the Service", self.redis.writer_inside("my-redis-2", "my-redis"))
 
     def test_3_new_connections_through_the_service(self):
-        address = self.redis.service("my-redis")["spec"]["clusterIP"]
+        commands = [["failover", "--promote", "my-redis-1"], ["return-home"]]
+        self.measure_new_connections(self.redis, "my-redis", commands)
+
+    def test_4_new_connections_through_a_label(self):
+        redis = Switched(systems.need(systems.ISMASTER), "bee", systems.PASSWORD)
+        redis.change("label sync", XDG_STATE_HOME=state_folder("measure"))
+        self.measure_new_connections(redis, "bee-redis-master", [["failover"]])
+
+    def measure_new_connections(self, redis: Switched, service: str, commands: list) -> None:
+        address = redis.service(service)["spec"]["clusterIP"]
 
         def connect() -> Client:
             return log_in(socket.create_connection((address, 6379), 3), systems.PASSWORD)
 
         state, gaps, reported = state_folder("measure"), [], []
-        for i in range(SWITCHES - SWITCHES % 2):
-            command = ["return-home"] if i % 2 else ["failover", "--promote", "my-redis-1"]
+        for command in commands * (SWITCHES // len(commands)):
             time.sleep(1.5)  # kube-proxy delays a change that follows another within a second
             with ServiceClient(connect, pooled=False) as per_write, ServiceClient(connect, pooled=True) as pooled:
                 per_write.until_it_writes()
-                done = self.redis.change(*command, XDG_STATE_HOME=state)
+                done = redis.change(*command, XDG_STATE_HOME=state)
                 self.assertEqual((done.code, done.result["lostBytes"]), (0, 0), done)
                 per_write.until_it_writes()
                 pooled.until_it_writes()
-            gaps.append(per_write.longest_gap_ms())
+            gaps.append(round(per_write.longest_gap_ms()))
             reported.append(done.result["writeOutageMs"])
-        print(f"a connection for each write: {len(gaps)} switches; gap p50 {statistics.median(gaps):.0f} ms, max {max(gaps):.0f} ms; "
-              f"redisctl said p50 {statistics.median(reported):.0f} ms, max {max(reported)} ms", flush=True)
+        print(f"a connection to {service} for each write: gap p50 {statistics.median(gaps):.0f} ms, max {max(gaps)} ms\n"
+              f"  gaps: {gaps}\n  reported: {reported}", flush=True)
 
     def test_4_bitnami_with_sentinels(self):
         redis = Switched(systems.need(systems.ISMASTER), "bee", systems.PASSWORD)

@@ -125,7 +125,7 @@ TEST_CASE("A label that an operator sets from the roles moves after the promotio
     std::string order = ids(plan_failover_command(input, {}));
     std::erase_if(order, [](char marker) { return marker == '!' || marker == '~'; });
     CAPTURE(order);
-    CHECK(order.find("hand-over unlabel-role label-role endpoints-leader move-clients") != std::string::npos);
+    CHECK(order.find("hand-over label-role unlabel-role endpoints-leader move-clients") != std::string::npos);
 }
 
 TEST_CASE("Where the Services' own addresses can be reached, a write goes through each that moves") {
@@ -245,8 +245,12 @@ TEST_CASE("A label that only tells is moved behind the switch, one that leads a 
           "probe verify hand-over!~ unlabel-role label-role move-clients repoint replicas-linked old-follows write");
     input.labels.front().services = {"redis-master"};
     CHECK(ids(plan_failover_command(input, {})) ==
-          "probe unlabel-role~ label-role~ endpoints-redis-master verify hand-over!~ move-clients repoint "
+          "probe label-role~ unlabel-role~ endpoints-redis-master verify hand-over!~ move-clients repoint "
           "replicas-linked old-follows write move-late-clients");
+    input.pins = {{"redis-master", {{"role", "master"}}, {{"statefulset.kubernetes.io/pod-name", "redis-0"}}}};
+    CHECK(ids(plan_failover_command(input, {}))
+              .starts_with("probe pin-redis-master~ label-role~ unlabel-role~ unpin-redis-master~ endpoints-"));
+    CHECK(ids(plan_emergency(input, {})).starts_with("unlabel-role~ label-role~ promote"));
 }
 
 TEST_CASE("Without a probe nothing of ours is written") {

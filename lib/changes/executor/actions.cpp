@@ -5,6 +5,7 @@
 #include "changes/executor/clients.h"
 #include "changes/executor/conditions.h"
 #include "changes/executor/divergent_writes.h"
+#include "changes/executor/late_clients.h"
 #include "changes/executor/passwords.h"
 #include "changes/executor/rerouting.h"
 #include "changes/executor/script_patch.h"
@@ -128,7 +129,9 @@ class Performer {
     }
 
     Result<void> operator()(const CloseClients& close) {
-        TRY(client_.pause(time_until_routes_settle(readings_.routes) + Millis(close.after_ms)));
+        const Millis delay = time_until_routes_settle(readings_.routes) + Millis(close.after_ms);
+        if (close.repeat_ms > 0) return close_late_clients(client_, close, delay, readings_.late);
+        TRY(client_.pause(delay));
         return close_connections(client_, close.node, &redis::ConnectedClient::is_application);
     }
 

@@ -32,6 +32,17 @@ struct RouteReadings {
     std::optional<TimePoint> routed;   // routes that were changed after the promotion led to the new master
 };
 
+// The writes that the old master has refused since its clients were disconnected (late_clients.h).
+struct LateClientReadings {
+    std::string node;                 // empty until the first poll
+    std::optional<int64_t> refusals;  // its READONLY errors at the last poll; nullopt: unknown
+    TimePoint polled = {};
+    std::optional<TimePoint> last_refusal;  // the time of the poll that showed it
+    Millis uncertainty{};                   // the refusal may have been this much earlier
+    bool is_over = false;
+    bool is_unresolved = false;  // writes were still refused at the time limit
+};
+
 // Measurements taken during a run.
 struct Readings {
     std::optional<TimePoint> window_opened;  // the fence or FAILOVER was sent
@@ -43,6 +54,7 @@ struct Readings {
     std::vector<DivergentWrites> saved;       // from the demoted masters of a split brain
     std::set<std::string> unsaved_sentinels;  // they made a change, but could not write their file
     RouteReadings routes = {};
+    LateClientReadings late = {};
 };
 
 // False only if no connection existed. A connection that broke has a reason (CLOSED, TLS).

@@ -7,6 +7,7 @@
 #include "changes/executor/conditions.h"
 #include "changes/executor/data_safeguard.h"
 #include "changes/executor/lasting_effect.h"
+#include "changes/executor/late_clients.h"
 #include "changes/executor/promotion.h"
 #include "changes/executor/rerouting.h"
 #include "changes/plan/steps.h"
@@ -19,6 +20,7 @@
 #include <algorithm>
 #include <array>
 #include <map>
+#include <ranges>
 #include <utility>
 
 namespace redisctl::changes {
@@ -87,11 +89,13 @@ class PlanExecution {
             const Step& step = plan_.steps[i];
             // A node that was not attached will never be in sync.
             if (actions_.has_data_at_risk() && std::holds_alternative<Wait>(step.action)) continue;
+            if (unneeded_.contains(step.id)) continue;
             std::optional<Error> stop = report_.committed ? std::nullopt : asked_to_stop(step);
             Result<void> done = stop ? fail(*stop) : run(step);
             if (!done && is_worth_repeating(step, done.error())) done = run(step);
             while (!done && wait_for_api_server(step, done.error())) done = run(step);
             if (actions_.is_superseded()) return superseded();
+            if (report_.committed) track_late_clients(client_, plan_, step, report_.readings.late);
             if (done) continue;
             if (!stop && interrupt::count() > 0 && stops_at_signal(step)) {
                 stop = Error{ErrorCode::interrupted, fmt::format("stopped during {}", step.id), {}, {}, {}};
@@ -106,7 +110,7 @@ class PlanExecution {
                 report_.errors.push_back(new_master_failed());
                 break;
             }
-            if (!step.essential && !stop) {
+            if (!stop && (!step.essential || drop_refused_pin(step))) {
                 add_warning(std::move(done).error());
                 continue;
             }
@@ -218,6 +222,17 @@ class PlanExecution {
         return !is_resumed_ && refusal != refused_.end() && !refusal->second.empty();
     }
 
+    // A pin only shortens the downtime, so the failover goes on if a Role or an admission policy forbids it.
+    bool drop_refused_pin(const Step& step) {
+        const std::string unpin = unpin_step_of(step);
+        if (unpin.empty() || !refused_.contains(step.id)) return false;
+        // The interrupted run may have set it.
+        if (is_resumed_ && evaluate(step.undone).truth != Truth::yes) return false;
+        begun_.erase(step.id);
+        unneeded_.insert(unpin);
+        return true;
+    }
+
     // Runs before any undo. A promotion that succeeded after all commits the switch.
     Result<void> observe_promotion() {
         const Step* commit = commit_step(plan_);
@@ -268,7 +283,7 @@ class PlanExecution {
 
     // Each patch invalidates an abandoned one of the same object, or undoes it if it has arrived meanwhile.
     void repeat_undo_patches() {
-        for (const Step& step : plan_.steps)
+        for (const Step& step : std::views::reverse(plan_.steps))
             for (const Action& action : step.undo)
                 if (begun_.contains(step.id) && is_route_patch(action)) (void)actions_.perform_undo(action);
     }
@@ -639,6 +654,7 @@ class PlanExecution {
     std::set<std::string> begun_;
     std::map<std::string, std::string> refused_;  // step id → reason of the refusal
     std::set<std::string> unanswered_;            // steps whose request may have arrived
+    std::set<std::string> unneeded_;              // see drop_refused_pin
     bool is_resumed_ = false;
     bool new_master_died_ = false, undo_unanswered_ = false, settings_reverted_ = false;
     std::optional<Deadline> network_deadline_;

@@ -14,27 +14,26 @@ namespace {
 constexpr Millis refusal_poll_interval{5}, refusal_poll_timeout{250};
 constexpr Millis shortest_endpoints_wait{500};
 
-// nullopt if the node does not answer, or does not count errors (before 6.2).
-std::optional<int64_t> count_refusals(InstanceClient& client, const std::string& node) {
-    const Answer answer = client.ask_one({node, {{"INFO", "errorstats"}}}, refusal_poll_timeout);
+}  // namespace
+
+std::optional<int64_t> count_refusals(InstanceClient& client, const std::string& node, Millis timeout) {
+    const Answer answer = client.ask_one({node, {{"INFO", "errorstats"}}}, timeout);
     if (!answer || !answer->front().text.starts_with("# Errorstats")) return std::nullopt;
     const std::string entry = redis::text_of(redis::parse_info(answer->front().text), "errorstat_READONLY");
     return entry.empty() ? 0 : parse_int(entry.substr(entry.find('=') + 1));
 }
 
-}  // namespace
-
 void note_rerouting(InstanceClient& client, const std::string& target, RouteReadings& routes) {
-    if (routes.rerouted) return;
+    if (routes.rerouted) return poll_refusals(client, routes);
     routes.target = target;
-    routes.refusals = count_refusals(client, target);
+    routes.refusals = count_refusals(client, target, refusal_poll_timeout);
     routes.rerouted = routes.last_without_refusal = SteadyClock::now();
 }
 
 void poll_refusals(InstanceClient& client, RouteReadings& routes) {
     if (!routes.refusals || routes.has_refused) return;
     const TimePoint asked = SteadyClock::now();
-    const std::optional<int64_t> count = count_refusals(client, routes.target);
+    const std::optional<int64_t> count = count_refusals(client, routes.target, refusal_poll_timeout);
     if (count == routes.refusals) routes.last_without_refusal = asked;
     routes.has_refused = count && count != routes.refusals;
 }

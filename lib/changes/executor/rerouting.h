@@ -13,7 +13,10 @@
 
 namespace redisctl::changes {
 
-// Call it before each change of a route; only the first call counts.
+// The node's READONLY errors; nullopt if it does not answer, or does not count errors (before 6.2).
+std::optional<int64_t> count_refusals(InstanceClient& client, const std::string& node, Millis timeout);
+
+// Call it before each change of a route.
 void note_rerouting(InstanceClient& client, const std::string& target, RouteReadings& routes);
 
 // Updates routes.has_refused. Does nothing if no route was changed.

@@ -3,6 +3,7 @@
 #include "changes/executor/actions.h"
 #include "changes/executor/conditions.h"
 #include "changes/executor/switch_record.h"
+#include "changes/plan/steps.h"
 #include "redis/history.h"
 #include "redis/keyspace.h"
 
@@ -259,7 +260,12 @@ bool restore_temporary_settings(InstanceClient& client, const Plan& plan, const 
         return !roles.nodes.contains(to.node) || (is_fence && keeps_fence(to.node));
     });
     Readings unused;
-    return perform(client, restore, unused) && skipped == 0;
+    const bool is_restored = perform(client, restore, unused) && skipped == 0;
+    // A pinned Service would not follow the new master's label. The patch has no effect once the pin is gone.
+    for (const Step& step : plan.steps)
+        if (begun.contains(step.id) && !unpin_step_of(step).empty())
+            for (const Action& unpin : step.undo) (void)perform(client, unpin, unused);
+    return is_restored;
 }
 
 Hint heal_with_all_nodes(const Plan& plan) {

@@ -192,6 +192,7 @@ struct HandOver {
 struct CloseClients {
     std::string node;
     int64_t after_ms = 0;
+    int64_t repeat_ms = 0;  // for at most this much longer, they are closed again while the node refuses their writes
 };
 // Aborts a running FAILOVER. Writes stay paused until the replica confirms that it was not promoted.
 struct TakeBack {

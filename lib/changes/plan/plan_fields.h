@@ -106,7 +106,8 @@ REDISCTL_ALTERNATIVE(SetBootstrapNode, "leadOperator", f("namespace", x.ns), f("
 REDISCTL_ALTERNATIVE(CopyUsers, "copyUsers", f("from", x.from), f("users", x.users), f("to", x.to),
                      f("moreRules", x.more_rules), f("droppedRules", x.dropped_rules),
                      f("onlyPasswords", x.only_passwords), f("asUser", x.as_user))
-REDISCTL_ALTERNATIVE(CloseClients, "closeClients", f("node", x.node), f("afterMs", x.after_ms))
+REDISCTL_ALTERNATIVE(CloseClients, "closeClients", f("node", x.node), f("afterMs", x.after_ms),
+                     f("repeatMs", x.repeat_ms))
 REDISCTL_ALTERNATIVE(WatchLogins, "watchLogins", f("node", x.node), f("user", x.user), f("durationMs", x.duration_ms))
 REDISCTL_ALTERNATIVE(PatchScripts, "patchScripts", f("namespace", x.ns), f("configMap", x.config_map),
                      f("files", x.files), f("line", x.line), f("pods", x.pods), f("annotation", x.annotation),

@@ -176,8 +176,11 @@ std::vector<std::string> lines_of(const Action& action) {
             },
             [](const HandOver& over) { return lines_of_hand_over(over); },
             [](const CloseClients& close) {
-                return Lines{fmt::format("after {} ms: {}> CLIENT KILL ID for each application client", close.after_ms,
-                                         close.node)};
+                Lines lines{fmt::format("after {} ms: {}> CLIENT KILL ID for each application client", close.after_ms,
+                                        close.node)};
+                if (close.repeat_ms > 0)
+                    lines.push_back(fmt::format("repeat while it refuses writes, for up to {} ms", close.repeat_ms));
+                return lines;
             },
             [](const TakeBack& back) {
                 return Lines{

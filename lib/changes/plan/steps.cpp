@@ -158,6 +158,33 @@ Step& add_route(Plan& plan, const MovedService& service, const std::string& targ
     return step;
 }
 
+void add_pin(Plan& plan, const MovedService& service) {
+    Step& step = add_step(plan, "pin-" + service.name,
+                          fmt::format("Keep Service {} on the old master while the labels move.", service.name), "",
+                          PatchSelector{service.name, service.from, service.to});
+    // There is no postcondition, because an operator may restore the selector at any time.
+    step.already = {SelectorIs{service.name, service.to}};
+    step.undo = {PatchSelector{service.name, service.to, service.from}};
+    step.undone = {SelectorIs{service.name, service.from}};
+}
+
+Step& add_unpin(Plan& plan, const MovedService& service) {
+    Step& step =
+        add_step(plan, "unpin-" + service.name,
+                 fmt::format("Restore the selector of Service {}, which now selects {}.", service.name, plan.to), "",
+                 PatchSelector{service.name, service.to, service.from});
+    step.already = step.after = {SelectorIs{service.name, service.from}};
+    step.undo = {PatchSelector{service.name, service.from, service.to}};
+    step.timeout_ms = api_step_timeout_ms;
+    return step;
+}
+
+std::string unpin_step_of(const Step& step) {
+    const auto* patch = std::get_if<PatchSelector>(&step.action);
+    const bool is_pin = patch != nullptr && step.id == "pin-" + patch->service;
+    return is_pin ? "unpin-" + patch->service : std::string();
+}
+
 std::string drift_text(const std::string& pod, const std::string& home, const std::string& operation) {
     return fmt::format("{} instead of {}, since operation {}", pod, home, operation);
 }
@@ -185,7 +212,7 @@ void add_misrouted_clients(Plan& plan, const std::set<std::string>& replicas) {
     for (const std::string& replica : replicas) {
         if (replica == plan.to) continue;
         add_step(plan, "move-clients-" + replica, "Disconnect applications that a Service had routed to this replica.",
-                 replica, CloseClients{replica, proxy_delay_ms})
+                 replica, CloseClients{replica, proxy_delay_ms, slowest_proxy_ms})
             .essential = false;
     }
 }

@@ -49,6 +49,15 @@ struct MovedService {
 
 using model::drift_annotation;
 
+// How late a kube-proxy may be. Some clusters set its minSyncPeriod to 10 s.
+inline constexpr int64_t slowest_proxy_ms = 15'000;
+
+// The two steps that give a Service the selector `to` for a moment, and restore `from`.
+void add_pin(Plan& plan, const MovedService& service);
+Step& add_unpin(Plan& plan, const MovedService& service);
+// The ID of the step that reverts this pin; empty if the step is no pin.
+std::string unpin_step_of(const Step& step);
+
 Words config_set(std::string name, std::string value);
 Words replicaof(const std::string& host, int64_t port);
 // Pauses writes and scripts for at most `longest`. Requires 6.2.

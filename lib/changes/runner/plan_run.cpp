@@ -63,13 +63,16 @@ class StepReporter final : public Observer {
 void measure_outage(const Readings& readings, OperationResult& result) {
     constexpr Millis resolution{100};
     if (!readings.window_opened || !readings.first_write) return;
+    const LateClientReadings& late = readings.late;
+    if (late.is_unresolved) return;  // for some clients it has not ended
     const RouteReadings& routes = readings.routes;
     const TimePoint began = first_refusal(routes).value_or(*readings.window_opened);
-    const TimePoint ended = std::max(*readings.first_write, routes.routed.value_or(*readings.first_write));
+    const TimePoint ended =
+        std::max({*readings.first_write, routes.routed.value_or(began), late.last_refusal.value_or(began)});
     result.outage_ms = std::chrono::ceil<Millis>(ended - began).count();
     result.outage_is_bound =
         *readings.first_write - readings.last_blocked.value_or(*readings.window_opened) > resolution ||
-        *readings.window_opened - began > resolution;
+        *readings.window_opened - began > resolution || late.uncertainty > resolution;
 }
 
 std::string describe_saved_writes(const DivergentWrites& one) {

@@ -78,7 +78,7 @@ class Switching(AskingCluster):
             names = [step["step"] for step in result["steps"]]
             opens = next(names.index(name) for name in ("hold", "fence", "hand-over") if name in names)
             waited_for = result["steps"][opens:names.index("write") + 1]
-            rerouted = next((i for i, name in enumerate(names[:opens]) if name.startswith(("route-", "unlabel-", "label-"))), opens)
+            rerouted = next((i for i, name in enumerate(names[:opens]) if name.startswith(("route-", "pin-", "unlabel-", "label-"))), opens)
             longest = math.ceil(sum(step["tookMs"] or 0 for step in result["steps"][rerouted:opens] + waited_for)) + 50
             # If the Sentinels answer late, the result is an upper bound: the whole pause, which slow round trips lengthen.
             if result["writeOutageIsBound"]:
