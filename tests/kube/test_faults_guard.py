@@ -1,11 +1,12 @@
 """redisctl guard and its Lease: without it nothing is attached, the loss of it is said and ends the guard, and two never guard at once."""
+import shutil
 import signal
 import time
 import unittest
 
 import speed
 from cluster import refused
-from servers import eventually
+from servers import Server, eventually
 from switching import FIRST, SECOND, THIRD, Switching
 
 LEASE = "redisctl-guard-my-redis"
@@ -43,6 +44,48 @@ class Guard(Switching):
 
     def assert_not_attached(self, pod: str = FIRST) -> None:
         self.assertEqual(self.server(pod).info()["role"], "master")
+
+
+class ReturningMaster(Guard):
+    def come_back_with_unseen_write(self) -> None:
+        """Its file has a write that the master lacks, and no replication history."""
+        with Server() as other:
+            other.command("SET", "only-here", "1")
+            other.command("SAVE")
+            self.server(FIRST).dump = (other.folder / "dump.rdb").read_bytes()
+        self.come_back()
+
+    def saved(self) -> list:
+        return [file.read_bytes() for file in self.state.rglob("*.rdb")]
+
+    def test_data_that_cannot_be_compared_is_saved(self):
+        running = self.watching()
+        self.come_back_with_unseen_write()
+        running.until_event("attach", "done")
+        self.until_attached()
+        self.assertEqual([b"only-here" in file for file in self.saved()], [True])
+        self.assertIn(str(next(self.state.rglob("*.rdb"))), running.stderr())
+
+    def test_data_that_the_master_has_is_not_saved(self):
+        running = self.watching()
+        self.server(FIRST).command("SAVE")
+        self.come_back()
+        running.until_event("attach", "done")
+        self.assertEqual(self.saved(), [])
+
+    def test_it_stays_a_master_until_it_can_be_saved(self):
+        running = self.watching()
+        journals = self.state / "redisctl" / "ops"
+        shutil.rmtree(journals)
+        journals.touch()
+        self.come_back_with_unseen_write()
+        running.until_event("alarm", "failed")
+        self.assertEqual({event["error"]["code"] for event in running.events() if event["step"] == "alarm"}, {"DATA_AT_RISK"})
+        self.assertEqual(self.server(FIRST).command("GET", "only-here"), b"1")
+        self.assert_not_attached()
+        journals.unlink()
+        running.until_event("attach", "done", seconds=40)
+        self.assertEqual([b"only-here" in file for file in self.saved()], [True])
 
 
 class LeaseIsLost(Guard):
