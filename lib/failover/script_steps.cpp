@@ -135,8 +135,9 @@ bool is_killed_by_probe(const InstanceState& state, const NodeState& node) {
     const kube::Pod* pod = kube::pod_named(state.pods, node.pod);
     if (pod == nullptr || node.name == state.masters.current || node.view) return false;
     if (node.terminating || node.worker.has_failed() || !model::is_gone(*node.error())) return false;
-    // The kubelet counts a restart only when the new container runs.
-    const bool was_restarted = node.restarts > 0 || (pod->phase == "Running" && !pod->ready);
+    // The pod's status is older than the failed request, and counts a restart only when the new container runs.
+    const bool has_just_stopped = node.error()->code == ErrorCode::unreachable && !node.error()->in_tunnel;
+    const bool was_restarted = node.restarts > 0 || (pod->phase == "Running" && has_just_stopped);
     const std::vector<DependentProbe> probes = rules::dependent_probes(state, *pod);
     return was_restarted && std::ranges::count(probes, "liveness", &DependentProbe::kind) > 0;
 }

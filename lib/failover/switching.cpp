@@ -13,6 +13,7 @@
 #include "failover/script_steps.h"
 #include "kube/ownership.h"
 #include "model/addresses.h"
+#include "model/data_ranking.h"
 #include "model/home.h"
 #include "model/join.h"
 #include "model/workers.h"
@@ -218,6 +219,14 @@ class Switch {
         if (options_.to_home)
             failover::add_script_updates(plan, failover::script_patches(state, state.masters.current));
         if (plan.steps.empty()) return change_.nothing_to_do();
+        // With the original scripts, such a node would copy the initial master at its next restart.
+        for (const NodeState& node : state.nodes) {
+            const bool is_stray = node.is_replica() && node.master_node != plan.master && node.view->link_up != true;
+            const bool may_be_newer = is_stray || (!node.view && node.name == model::designated_master(state));
+            if (may_be_newer)
+                plan.checks.push_back({"other-nodes", changes::Verdict::block, node.name, "it may have newer data",
+                                       "it replicates from " + plan.master, Hint("heal")});
+        }
         for (changes::Step& step : plan.steps) step.essential = true;
         return change_.run(std::move(plan), {});
     }

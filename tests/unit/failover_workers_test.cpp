@@ -224,6 +224,16 @@ TEST_CASE("Probes are suspended before an emergency failover is planned, unless 
     CHECK_FALSE(recovers());
 }
 
+TEST_CASE("Replicas that are killed after their pods were listed are waited for") {
+    fleet::Listed listed = chart_on_workers();
+    for (kube::Pod& one : listed.pods) one.ready = true;
+    LostWorker lost(std::move(listed));
+    lost.silence(lost_master);
+    for (const std::string& name : both_replicas())
+        lost.silence(name, {ErrorCode::unreachable, "port 6379", "connection refused", "", "PORT_REFUSED"});
+    CHECK(recovery_without_master(lost.state).awaited == both_replicas());
+}
+
 TEST_CASE("--failed names the master after its pod is gone") {
     LostWorker lost;
     lost.state.nodes.erase(lost.state.nodes.begin());
