@@ -200,6 +200,9 @@ class Promoted(Shop):
         self.shop.kill(new)
         eventually("it is back", lambda: self.shop.roles()[new], 90)
         self.assertEqual((self.shop.roles()[new], self.shop.ask(new, "GET", "kept")), (f"{new}?", b"1"))
+        patched = self.shop.patched_scripts()
+        self.check_result(self.change("return-home"), 6, "refused", False)
+        self.assertEqual(self.shop.patched_scripts(), patched)
 
     def test_a_patch_after_a_reset_of_the_scripts_changes_the_pod(self):
         """Otherwise the kubelet updates the files only at its next sync, by default a minute later."""
