@@ -41,7 +41,8 @@ void pod_fields(Fields& out, const fleet::Node& node, const kube::Pod* found, co
     using output::Tone;
     const kube::Pod& pod = or_empty(found);
     const auto owner = pod.meta.owners.empty() ? kube::OwnerReference{} : pod.meta.owners.front();
-    const Cell phase = node.not_running ? Cell(node.not_running->reason, Tone::bad) : pod.phase;
+    Cell phase = node.not_running ? Cell(node.not_running->reason, Tone::bad) : pod.phase;
+    if (node.terminating) phase = Cell("Terminating", Tone::bad);
     const Cell ready = pod.ready ? Cell("yes", Tone::good) : Cell("no", Tone::bad);
 
     out.add("name", node.name).column("NODE");

@@ -26,7 +26,7 @@ const NodeState* serving_master(const InstanceState& state) {
 
 int64_t count_replicas_elsewhere(const InstanceState& state, const std::string& k8s_node) {
     return std::ranges::count_if(state.nodes, [&](const NodeState& node) {
-        const bool is_connected = node.is_replica() && node.view->link_up == true;
+        const bool is_connected = node.is_connected_replica() && !node.terminating;
         return is_connected && node.master_node == state.masters.agreed && node.k8s_node != k8s_node;
     });
 }

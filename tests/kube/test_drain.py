@@ -83,6 +83,11 @@ class Evacuate(Draining):
             self.cluster.change("pods", pod, lambda one: one["spec"].update(nodeName="machine-0"))
         self.assert_says(self.evacuate("machine-0", code=6, outcome="refused"), "CHECK_FAILED", NAME, "replica-elsewhere")
 
+    def test_terminating_replicas_do_not_count(self):
+        for pod in SECOND, THIRD:
+            self.cluster.change("pods", pod, lambda one: one["metadata"].update(deletionTimestamp="2026-01-01T00:00:00Z"))
+        self.assert_says(self.evacuate("machine-0", code=6, outcome="refused"), "CHECK_FAILED", NAME, "replica-elsewhere")
+
     def test_all_replicas_are_cordoned(self):
         for number in 1, 2:
             set_node(self.cluster, f"machine-{number}", unschedulable=True)
