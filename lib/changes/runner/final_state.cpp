@@ -4,6 +4,7 @@
 #include "changes/executor/conditions.h"
 #include "changes/executor/supersession.h"
 #include "changes/executor/switch_record.h"
+#include "changes/plan/steps.h"
 #include "redis/history.h"
 #include "redis/keyspace.h"
 
@@ -36,6 +37,9 @@ std::vector<Condition> routes_to(const Plan& plan, const std::string& master) {
         if (const auto* endpoints = std::get_if<AwaitEndpoints>(&step.action); endpoints && master == plan.to)
             conditions.emplace_back(EndpointsAre{endpoints->service, endpoints->pod});
     }
+    // A pinned Service ends with the selector that it had, which the user's Role may not be allowed to read.
+    for (const Step& step : plan.steps)
+        if (!unpin_step_of(step).empty()) selectors.erase(std::get<PatchSelector>(step.action).service);
     for (const auto& [service, selector] : selectors) conditions.emplace_back(SelectorIs{service, selector});
     for (const auto& [name, names] : sentinels)
         conditions.emplace_back(SentinelsName{names, name, master, std::ssize(names) / 2 + 1});
