@@ -30,7 +30,7 @@ Result<void> add_ephemeral_container(Client& client, const EphemeralContainer& c
 
 struct EphemeralState {
     std::optional<int64_t> exit_code;
-    std::string pending;  // why it has no exit code yet
+    std::string pending;           // why it has no exit code yet
     std::string start_error = {};  // the kubelet's words, if it cannot run the command
 };
 // Errors: as above.

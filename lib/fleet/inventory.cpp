@@ -19,14 +19,8 @@ namespace redisctl::fleet {
 namespace {
 
 // Keys that say which of a system's pods, not which system, where their value is a role.
-constexpr std::array role_keys = {"isMaster",
-                                  "isPrimary",
-                                  "redisfailovers-role",
-                                  "redis-role",
-                                  "role",
-                                  "component",
-                                  "app.kubernetes.io/role",
-                                  "app.kubernetes.io/component"};
+constexpr std::array role_keys = {"isMaster", "isPrimary", "redisfailovers-role",    "redis-role",
+                                  "role",     "component", "app.kubernetes.io/role", "app.kubernetes.io/component"};
 constexpr std::array role_values = {"true", "master", "primary", "leader", "slave", "replica", "secondary", "follower"};
 
 template <class List>

@@ -20,6 +20,8 @@ def trap(*parts: bytes, then=None):
             then(ws)
 
     return run
+# The Kubernetes node of a silent pod is read.
+WORKER = ("/api/v1/nodes/n1", Answer(200, {"kind": "Node", "status": {"conditions": [{"type": "Ready", "status": "True"}]}}))
 
 
 class PortForward(Looking):
@@ -51,6 +53,7 @@ class PortForward(Looking):
         """One pod is well, the other's port-forward is not: exit 7, the first is printed, the second has its sentence."""
         plain = self.enterContext(Server())
         api = self.fake(pod("redis-0"), pod("redis-1")).forward("redis-0", bridge(plain.port)).forward("redis-1", behaviour, refused)
+        api.on(*WORKER, optional=True)
         answer = self.look(api, "--json", "--timeout", "2s", code=7)
         speed.at_most(answer.seconds, 5, "a broken port-forward with --timeout 2s")
         error = self.error_of(answer, "redis-1")
@@ -131,7 +134,7 @@ class PortForward(Looking):
     def test_300_dead_pods(self):
         plain = self.enterContext(Server())
         pods = [pod(f"redis-{i}") for i in range(301)]
-        api = self.fake(*pods).forward("redis-0", bridge(plain.port))
+        api = self.fake(*pods).forward("redis-0", bridge(plain.port)).on(*WORKER)
         for dead in range(1, 301):
             api.forward(f"redis-{dead}", hold)
         # Asked one after another, they would take 20 minutes and exceed the test's limit on the process.

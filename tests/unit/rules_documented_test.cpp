@@ -55,7 +55,8 @@ TEST_CASE("Every code that a finding can have is explained, and no other") {
                       : ours      ? "\"([A-Z]+(?:_[A-Z]+)+)\""
                              : "\"((?:HAPROXY|CLIENTS|BACKUP|DRILL|UPGRADE|SNAPSHOT_AS|DELETE|MANIFEST)_[A-Z_]+)\""));
         }
-    for (const char* reason : {"NOT_RUNNING", "DIAGNOSTIC_MODE", "BACKUP_UNREADABLE"}) codes.erase(reason);
+    for (const char* reason : {"NOT_RUNNING", "DIAGNOSTIC_MODE", "BACKUP_UNREADABLE", "CLIENTS_ON_REPLICA"})
+        codes.erase(reason);
     // Reasons of errors and of refused writes, and the words of a hint.
     for (const char* reason :
          {"MISCONF", "NO_KUBECONFIG", "OOM", "PAUSED", "CONNECT_TIMEOUT", "BUSY", "SCRIPT", "KILL", "TLS", "FILE", "N"})
