@@ -76,8 +76,8 @@ class RecoveryTasks {
 
     Task recreate(const NodeState& node) {
         const auto run = [this, &node](TaskRun& running) -> Result<void> {
-            const Result<void> deleted = kube::delete_pod(*context_.client(), node.ns, node.pod, node.uid,
-                                                          Deadline::after(recovery_request_timeout), kube::Grace::own);
+            Result<void> deleted = kube::delete_pod(*context_.client(), node.ns, node.pod, node.uid,
+                                                    Deadline::after(recovery_request_timeout), kube::Grace::own);
             if (deleted) running.mark_changed();
             if (deleted || deleted.error().code == ErrorCode::interrupted) return deleted;
             // The Role for a failover does not allow it.
