@@ -16,6 +16,8 @@
 #include "model/data_ranking.h"
 #include "model/home.h"
 #include "model/join.h"
+#include "model/routes.h"
+#include "model/services.h"
 #include "model/workers.h"
 #include "observe/measurements.h"
 #include "observe/observe.h"
@@ -93,10 +95,11 @@ class Switch {
 
             if (const auto* nothing = std::get_if<decision::NothingToDo>(&next)) {
                 if (!nothing->note.empty()) context_.messages().note(nothing->note);
+                if (!options_.failed.empty()) warn_of_stale_services(state, state.masters.current);
                 return restore_scripts(state);
             }
             if (std::holds_alternative<decision::AlreadyReplaced>(next))
-                return replaced_by_sentinels({state.masters.current, progress_.elapsed});
+                return replaced_by_sentinels(state, {state.masters.current, progress_.elapsed});
             if (const auto* refuse = std::get_if<decision::Refuse>(&next)) return change_.refuse(refuse->why);
             if (auto* execute = std::get_if<decision::Execute>(&next)) return run_plan(state, std::move(execute->plan));
             if (const auto* recover = std::get_if<decision::RecoverReplicas>(&next)) {
@@ -113,7 +116,7 @@ class Switch {
                 continue;
             }
             TRY_ASSIGN(const Waited waited, wait_for_sentinels(state, std::get<decision::AwaitSentinels>(next)));
-            if (!waited.master.empty()) return replaced_by_sentinels(waited);
+            if (!waited.master.empty()) return replaced_by_sentinels(state, waited);
         }
     }
 
@@ -247,7 +250,22 @@ class Switch {
         return waited;
     }
 
-    Result<changes::Ended> replaced_by_sentinels(const Waited& waited) {
+    // Sentinels move no label or selector, so their failover alone may not restore writes.
+    void warn_of_stale_services(const InstanceState& state, const std::string& master) {
+        const NodeState* node = state.node(master);
+        if (node == nullptr || !options_.move_services) return;
+        for (const kube::Service* service : model::master_services(state)) {
+            if (model::unmatched_keys(service->selector, node->labels).empty()) continue;
+            result_.report.warnings.push_back(
+                {ErrorCode::conflict,
+                 fmt::format("Service {} did not select the master {} when it was read; writes through it fail until "
+                             "it does",
+                             service->meta.name, master),
+                 "", Hint("heal", "--apply"), "OTHER_MASTER"});
+        }
+    }
+
+    Result<changes::Ended> replaced_by_sentinels(const InstanceState& state, const Waited& waited) {
         result_.engine = changes::engines::sentinel;
         result_.mode = Mode::emergency;
         result_.from = progress_.failed_master;
@@ -259,6 +277,7 @@ class Switch {
                  Hint("switchover", "--promote", options_.promote), "OTHER_MASTER"});
         context_.messages().note(fmt::format("the Sentinels made {} the master after {:.1f} s", waited.master,
                                              static_cast<double>(waited.took.count()) / 1000.0));
+        warn_of_stale_services(state, waited.master);
         result_.report.outcome = changes::Outcome::noop;
         result_.lost_reason =
             "the Sentinels performed the failover, so it is unknown which of the old master's last writes never "

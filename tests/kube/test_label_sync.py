@@ -53,6 +53,17 @@ class LabelSync(Changing):
         self.assertEqual(self.labels(), ["true", None, None])
         self.assert_led()
 
+    def test_a_failover_that_comes_too_late_warns_of_the_stale_label(self):
+        def warnings():
+            running = self.start("failover", "--kubeconfig", self.config, "--via", "port-forward", "--accept-data-loss", "--failed", SECOND, "--confirm", NAME)
+            return self.finished(running, 0, "noop").result["warnings"]
+
+        self.label(second="true")
+        self.assertEqual({(warning["code"], *warning["hint"].split()[1:3]) for warning in warnings()}, {("OTHER_MASTER", "heal", "--apply")})
+        self.finished(self.start("heal", "--apply", "--yes", "--kubeconfig", self.config, "--via", "port-forward"), 0, "done")
+        self.assert_led()
+        self.assertEqual(warnings(), [])
+
     def test_two_have_it(self):
         """Half of the writes go to a replica. The wrong one loses it first."""
         self.label(first="true", second="true", third="false")
