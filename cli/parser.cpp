@@ -332,7 +332,7 @@ Result<TypedFlags> fill(Invocation& invocation, std::span<const char* const> arg
     return typed;
 }
 
-// Only the servers know whether the argument is a replica, so changes/runner/instance_argument checks it.
+// Only the servers know whether the argument is a replica, so runner/instance_argument checks it.
 void record_instance_argument(Invocation& invocation, const std::string& name) {
     Globals& globals = invocation.flags.globals;
     const std::string flag = master_choice_flag(invocation.spec.options);

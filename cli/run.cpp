@@ -4,7 +4,6 @@
 #include "base/reasons.h"
 #include "base/shell_words.h"
 #include "base/version.h"
-#include "changes/runner/read_only.h"
 #include "cli/called_as.h"
 #include "cli/complete.h"
 #include "cli/exit_codes.h"
@@ -18,6 +17,7 @@
 #include "output/output.h"
 #include "output/terminal.h"
 #include "report/result_view.h"
+#include "runner/read_only.h"
 #include "session/context.h"
 
 #include <fmt/format.h>

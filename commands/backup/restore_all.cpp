@@ -4,12 +4,12 @@
 #include "base/reasons.h"
 #include "base/text.h"
 #include "changes/executor/live_instance_client.h"
-#include "changes/runner/recheck.h"
 #include "commands/backup/restore_config.h"
 #include "commands/backup/restore_flags.h"
 #include "commands/command.h"
 #include "commands/flags.h"
 #include "observe/observe.h"
+#include "runner/recheck.h"
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>

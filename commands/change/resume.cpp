@@ -1,4 +1,4 @@
-#include "changes/runner/resume.h"
+#include "runner/resume.h"
 
 #include "commands/command.h"
 #include "report/console.h"

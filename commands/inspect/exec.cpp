@@ -1,7 +1,6 @@
 #include "base/input_text.h"
 #include "base/json_values.h"
 #include "base/text.h"
-#include "changes/runner/read_only.h"
 #include "commands/command.h"
 #include "commands/flags.h"
 #include "commands/inspect/prompt.h"
@@ -12,6 +11,7 @@
 #include "redis/sensitive.h"
 #include "report/consent.h"
 #include "report/node_rows.h"
+#include "runner/read_only.h"
 #include "session/node_names.h"
 
 #include <fmt/format.h>

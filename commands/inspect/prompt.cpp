@@ -2,10 +2,10 @@
 
 #include "backup/private_folder.h"
 #include "base/interrupt.h"
-#include "changes/runner/read_only.h"
 #include "commands/inspect/forward_target.h"
 #include "fleet/relay.h"
 #include "output/output.h"
+#include "runner/read_only.h"
 
 #include <fmt/core.h>
 #include <sys/wait.h>

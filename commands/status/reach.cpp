@@ -1,7 +1,6 @@
 #include "base/input_text.h"
 #include "base/text.h"
 #include "base/time.h"
-#include "changes/runner/read_only.h"
 #include "client_config/upstream_from_instance.h"
 #include "commands/command.h"
 #include "commands/flags.h"
@@ -9,6 +8,7 @@
 #include "observe/roles.h"
 #include "report/answer.h"
 #include "report/fields.h"
+#include "runner/read_only.h"
 #include "session/node_container.h"
 
 #include <fmt/format.h>

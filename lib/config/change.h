@@ -2,11 +2,11 @@
 #pragma once
 
 #include "base/result.h"
-#include "changes/runner/change.h"
 #include "fleet/node.h"
 #include "observe/roles.h"
 #include "redis/node_view.h"
 #include "redis/value.h"
+#include "runner/change.h"
 #include "session/context.h"
 
 #include <functional>

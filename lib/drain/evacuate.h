@@ -3,9 +3,9 @@
 #pragma once
 
 #include "base/result.h"
-#include "changes/runner/change.h"
-#include "changes/runner/observer.h"
 #include "failover/switch_options.h"
+#include "runner/change.h"
+#include "runner/observer.h"
 #include "session/context.h"
 
 #include <functional>

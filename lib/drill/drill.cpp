@@ -1,7 +1,6 @@
 #include "drill/drill.h"
 
 #include "base/text.h"
-#include "changes/runner/change.h"
 #include "drill/address_tracker.h"
 #include "drill/client.h"
 #include "drill/fault.h"
@@ -15,6 +14,7 @@
 #include "fleet/dialer.h"
 #include "model/home.h"
 #include "model/services.h"
+#include "runner/change.h"
 
 #include <fmt/core.h>
 

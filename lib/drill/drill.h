@@ -4,10 +4,10 @@
 
 #include "base/result.h"
 #include "base/time.h"
-#include "changes/runner/observer.h"
 #include "drill/record.h"
 #include "drill/verdict.h"
 #include "net/endpoint.h"
+#include "runner/observer.h"
 #include "session/context.h"
 
 #include <optional>

@@ -3,12 +3,12 @@
 
 #include "base/result.h"
 #include "base/time.h"
-#include "changes/runner/task_run.h"
 #include "drill/drill.h"
 #include "drill/isolation.h"
 #include "drill/plan.h"
 #include "drill/shell_fault.h"
 #include "fleet/node.h"
+#include "runner/task_run.h"
 #include "session/context.h"
 
 #include <functional>

@@ -4,10 +4,10 @@
 
 #include "base/result.h"
 #include "base/time.h"
-#include "changes/runner/change.h"
 #include "drill/guards.h"
 #include "fleet/node.h"
 #include "model/instance_state.h"
+#include "runner/change.h"
 #include "session/context.h"
 
 #include <string>

@@ -3,10 +3,10 @@
 
 #include "base/result.h"
 #include "base/time.h"
-#include "changes/runner/documents.h"
 #include "drill/drill.h"
 #include "fleet/node.h"
 #include "model/instance_state.h"
+#include "runner/documents.h"
 
 #include <vector>
 

@@ -3,10 +3,10 @@
 #include "changes/executor/actions.h"
 #include "changes/executor/live_instance_client.h"
 #include "changes/plan/steps.h"
-#include "changes/runner/data_replacement.h"
-#include "changes/runner/task_run.h"
 #include "failover/master_address.h"
 #include "kube/changes.h"
+#include "runner/data_replacement.h"
+#include "runner/task_run.h"
 #include "session/node_container.h"
 
 #include <fmt/core.h>

@@ -2,8 +2,8 @@
 // target and its mode depend on what the recovered replicas show.
 #pragma once
 
-#include "changes/runner/change.h"
 #include "failover/replica_recovery.h"
+#include "runner/change.h"
 #include "session/context.h"
 
 namespace redisctl::failover {

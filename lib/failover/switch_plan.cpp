@@ -1,7 +1,6 @@
 #include "failover/switch_plan.h"
 
 #include "changes/plan/engines.h"
-#include "changes/runner/other_choice.h"
 #include "failover/candidates.h"
 #include "failover/checks/pre_checks_parts.h"
 #include "failover/election.h"
@@ -18,6 +17,7 @@
 #include "redis/history.h"
 #include "redis/keyspace.h"
 #include "rules/broken_replicas.h"
+#include "runner/other_choice.h"
 
 #include <fmt/core.h>
 

@@ -4,9 +4,9 @@
 #include "changes/executor/clients.h"
 #include "changes/executor/data_safeguard.h"
 #include "changes/executor/live_instance_client.h"
-#include "changes/runner/data_replacement.h"
 #include "failover/attach_task.h"
 #include "redis/node_view.h"
+#include "runner/data_replacement.h"
 
 #include <fmt/core.h>
 

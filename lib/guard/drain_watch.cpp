@@ -3,11 +3,11 @@
 #include "base/interrupt.h"
 #include "base/text.h"
 #include "changes/lock/lease_lock.h"
-#include "changes/runner/change_event.h"
 #include "drain/drain_checks.h"
 #include "failover/node_selection.h"
 #include "kube/drain_signs.h"
 #include "kube/reads.h"
+#include "runner/change_event.h"
 
 #include <fmt/core.h>
 

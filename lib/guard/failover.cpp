@@ -3,7 +3,6 @@
 #include "base/reasons.h"
 #include "changes/lock/lease_lock.h"
 #include "changes/plan/replaceable.h"
-#include "changes/runner/resume.h"
 #include "failover/access_needed.h"
 #include "failover/candidates.h"
 #include "failover/checks/pre_checks_parts.h"
@@ -11,6 +10,7 @@
 #include "heal/heal.h"
 #include "kube/reads.h"
 #include "model/surviving_data.h"
+#include "runner/resume.h"
 #include "session/journal_directory.h"
 
 #include <fmt/core.h>

@@ -4,12 +4,12 @@
 
 #include "base/result.h"
 #include "base/time.h"
-#include "changes/runner/change.h"
-#include "changes/runner/instance_lock.h"
-#include "changes/runner/observer.h"
 #include "fleet/node.h"
 #include "guard/outage.h"
 #include "observe/observe.h"
+#include "runner/change.h"
+#include "runner/instance_lock.h"
+#include "runner/observer.h"
 #include "session/context.h"
 
 #include <map>

@@ -7,8 +7,6 @@
 #include "changes/lock/lease_lock.h"
 #include "changes/plan/journal.h"
 #include "changes/plan/steps.h"
-#include "changes/runner/change_event.h"
-#include "changes/runner/instance_lock.h"
 #include "failover/attach_task.h"
 #include "guard/attach.h"
 #include "guard/drain_watch.h"
@@ -20,6 +18,8 @@
 #include "observe/guard_presence.h"
 #include "observe/observe.h"
 #include "observe/roles.h"
+#include "runner/change_event.h"
+#include "runner/instance_lock.h"
 #include "session/views.h"
 
 #include <fmt/core.h>

@@ -5,9 +5,9 @@
 
 #include "base/result.h"
 #include "base/time.h"
-#include "changes/runner/change.h"
-#include "changes/runner/documents.h"
-#include "changes/runner/observer.h"
+#include "runner/change.h"
+#include "runner/documents.h"
+#include "runner/observer.h"
 #include "session/context.h"
 
 #include <optional>

@@ -1,13 +1,13 @@
 #include "harden/service_tasks.h"
 
 #include "base/hint.h"
-#include "changes/runner/task_run.h"
 #include "kube/changes.h"
 #include "kube/request.h"
 #include "model/data_ranking.h"
 #include "model/hardening.h"
 #include "model/routes.h"
 #include "redis/keyspace.h"
+#include "runner/task_run.h"
 
 #include <fmt/format.h>
 

@@ -2,10 +2,10 @@
 #pragma once
 
 #include "base/result.h"
-#include "changes/runner/task.h"
 #include "harden/release.h"
 #include "kube/client.h"
 #include "model/instance_state.h"
+#include "runner/task.h"
 
 #include <vector>
 

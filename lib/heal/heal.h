@@ -4,9 +4,9 @@
 #include "base/result.h"
 #include "base/time.h"
 #include "changes/executor/instance_client.h"
-#include "changes/runner/change.h"
-#include "changes/runner/observer.h"
 #include "heal/heal_planner.h"
+#include "runner/change.h"
+#include "runner/observer.h"
 #include "session/context.h"
 
 #include <optional>

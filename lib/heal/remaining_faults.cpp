@@ -1,6 +1,6 @@
 #include "heal/remaining_faults.h"
 
-#include "changes/runner/new_findings.h"
+#include "runner/new_findings.h"
 
 #include <algorithm>
 #include <functional>

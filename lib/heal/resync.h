@@ -3,8 +3,8 @@
 #pragma once
 
 #include "base/result.h"
-#include "changes/runner/change.h"
 #include "model/instance_state.h"
+#include "runner/change.h"
 #include "session/context.h"
 
 #include <string>

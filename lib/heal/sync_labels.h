@@ -3,8 +3,8 @@
 #pragma once
 
 #include "base/result.h"
-#include "changes/runner/change.h"
-#include "changes/runner/observer.h"
+#include "runner/change.h"
+#include "runner/observer.h"
 #include "session/context.h"
 
 #include <string>

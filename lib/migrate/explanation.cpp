@@ -1,9 +1,9 @@
 #include "migrate/explanation.h"
 
 #include "changes/plan/same_system.h"
-#include "changes/runner/new_findings.h"
 #include "migrate/history.h"
 #include "rules/findings.h"
+#include "runner/new_findings.h"
 #include "session/identity.h"
 
 #include <fmt/core.h>

@@ -3,7 +3,6 @@
 #include "base/reasons.h"
 #include "base/text.h"
 #include "changes/lock/lease_lock.h"
-#include "changes/runner/wait.h"
 #include "failover/attach_task.h"
 #include "failover/checks/pre_checks.h"
 #include "guard/attach.h"
@@ -18,6 +17,7 @@
 #include "rebuild/rebuild_checks.h"
 #include "redis/keyspace.h"
 #include "rules/links/links.h"
+#include "runner/wait.h"
 #include "session/node_container.h"
 #include "session/node_names.h"
 

@@ -3,9 +3,9 @@
 
 #include "base/exit_code.h"
 #include "base/result.h"
-#include "changes/runner/change.h"
-#include "changes/runner/observer.h"
 #include "output/output.h"
+#include "runner/change.h"
+#include "runner/observer.h"
 #include "session/context.h"
 
 #include <functional>

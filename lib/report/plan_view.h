@@ -2,8 +2,8 @@
 #pragma once
 
 #include "base/result.h"
-#include "changes/runner/documents.h"
 #include "output/output.h"
+#include "runner/documents.h"
 
 #include <string>
 

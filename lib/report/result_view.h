@@ -3,8 +3,8 @@
 
 #include "base/exit_code.h"
 #include "base/result.h"
-#include "changes/runner/documents.h"
 #include "output/output.h"
+#include "runner/documents.h"
 
 #include <string>
 #include <string_view>

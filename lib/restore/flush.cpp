@@ -2,13 +2,13 @@
 
 #include "base/interrupt.h"
 #include "base/text.h"
-#include "changes/runner/task_run.h"
 #include "observe/info_fields.h"
 #include "observe/observe.h"
 #include "redis/command_facts.h"
 #include "redis/info_fields.h"
 #include "redis/reply_error.h"
 #include "restore/unlink_keys.h"
+#include "runner/task_run.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

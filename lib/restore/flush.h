@@ -2,11 +2,11 @@
 #pragma once
 
 #include "base/result.h"
-#include "changes/runner/task.h"
 #include "fleet/node.h"
 #include "observe/roles.h"
 #include "redis/node_view.h"
 #include "redis/value.h"
+#include "runner/task.h"
 #include "session/context.h"
 
 #include <cstdint>

@@ -1,10 +1,10 @@
 #include "restore/load_aof.h"
 
 #include "base/text.h"
-#include "changes/runner/wait.h"
 #include "redis/info_fields.h"
 #include "restore/loading.h"
 #include "restore/local_server.h"
+#include "runner/wait.h"
 
 #include <fmt/core.h>
 

@@ -5,7 +5,6 @@
 #include "base/new_password.h"
 #include "base/reasons.h"
 #include "base/text.h"
-#include "changes/runner/wait.h"
 #include "kube/own_objects.h"
 #include "kube/recorded_event.h"
 #include "kube/request.h"
@@ -13,6 +12,7 @@
 #include "kube/temporary/helper_run.h"
 #include "redis/config_file.h"
 #include "restore/loading.h"
+#include "runner/wait.h"
 
 #include <fmt/core.h>
 

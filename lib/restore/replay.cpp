@@ -4,8 +4,8 @@
 #include "base/interrupt.h"
 #include "base/reasons.h"
 #include "base/text.h"
-#include "changes/runner/wait.h"
 #include "restore/replay_sender.h"
+#include "runner/wait.h"
 
 #include <fmt/core.h>
 

@@ -1,10 +1,10 @@
 #include "restore/replay_sender.h"
 
 #include "base/text.h"
-#include "changes/runner/wait.h"
 #include "redis/info_fields.h"
 #include "redis/node_view.h"
 #include "redis/reply_error.h"
+#include "runner/wait.h"
 
 #include <fmt/core.h>
 

@@ -1,7 +1,7 @@
 // Sends the writes that only a demoted master had, which `heal` or a switch has saved, to the master.
 #pragma once
 
-#include "changes/runner/change.h"
+#include "runner/change.h"
 #include "session/context.h"
 
 #include <string>

@@ -4,12 +4,12 @@
 
 #include "backup/find.h"
 #include "base/result.h"
-#include "changes/runner/change.h"
-#include "changes/runner/observer.h"
 #include "observe/roles.h"
 #include "restore/checks.h"
 #include "restore/journal.h"
 #include "restore/result.h"
+#include "runner/change.h"
+#include "runner/observer.h"
 #include "storage/file.h"
 
 #include <functional>

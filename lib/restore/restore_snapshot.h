@@ -3,9 +3,9 @@
 
 #include "base/result.h"
 #include "base/time.h"
-#include "changes/runner/change.h"
-#include "changes/runner/observer.h"
 #include "restore/restore.h"
+#include "runner/change.h"
+#include "runner/observer.h"
 #include "session/context.h"
 
 #include <string>

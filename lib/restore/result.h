@@ -1,9 +1,9 @@
 // What came of a restore.
 #pragma once
 
-#include "changes/runner/documents.h"
 #include "restore/replay.h"
 #include "restore/verify.h"
+#include "runner/documents.h"
 
 #include <nlohmann/json_fwd.hpp>
 

@@ -4,10 +4,10 @@
 #include "base/interrupt.h"
 #include "base/reasons.h"
 #include "changes/lock/host_lock.h"
-#include "changes/runner/task_run.h"
 #include "redis/reply_error.h"
 #include "restore/restore.h"
 #include "restore/unlink_keys.h"
+#include "runner/task_run.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "base/result.h"
-#include "changes/runner/task_run.h"
 #include "fleet/node.h"
+#include "runner/task_run.h"
 #include "session/context.h"
 
 #include <cstdint>

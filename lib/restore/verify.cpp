@@ -1,8 +1,8 @@
 #include "restore/verify.h"
 
 #include "base/reasons.h"
-#include "changes/runner/wait.h"
 #include "model/data_difference.h"
+#include "runner/wait.h"
 
 #include <fmt/core.h>
 

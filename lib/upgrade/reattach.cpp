@@ -4,13 +4,13 @@
 #include "changes/executor/conditions.h"
 #include "changes/executor/data_safeguard.h"
 #include "changes/executor/live_instance_client.h"
-#include "changes/runner/data_replacement.h"
 #include "failover/save_steps.h"
 #include "heal/heal.h"
 #include "redis/history.h"
 #include "redis/keyspace.h"
 #include "redis/reply_error.h"
 #include "redis/sentinel_view.h"
+#include "runner/data_replacement.h"
 
 #include <fmt/core.h>
 

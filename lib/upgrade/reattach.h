@@ -4,11 +4,11 @@
 #include "base/result.h"
 #include "base/secret.h"
 #include "base/time.h"
-#include "changes/runner/observer.h"
-#include "changes/runner/task_run.h"
 #include "fleet/fleet.h"
 #include "fleet/node.h"
 #include "model/instance_state.h"
+#include "runner/observer.h"
+#include "runner/task_run.h"
 #include "session/context.h"
 
 #include <optional>

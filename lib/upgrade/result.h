@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/hint.h"
-#include "changes/runner/documents.h"
+#include "runner/documents.h"
 #include "upgrade/rolling_update.h"
 
 namespace redisctl {

@@ -1,7 +1,6 @@
 #include "upgrade/rolling_update.h"
 
 #include "base/interrupt.h"
-#include "changes/runner/data_replacement.h"
 #include "failover/attach_task.h"
 #include "guard/attach.h"
 #include "guard/guard.h"
@@ -9,6 +8,7 @@
 #include "model/home.h"
 #include "rules/broken_replicas.h"
 #include "rules/sentinel_links.h"
+#include "runner/data_replacement.h"
 #include "upgrade/baseline.h"
 #include "upgrade/readiness.h"
 #include "upgrade/reattach.h"

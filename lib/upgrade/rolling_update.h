@@ -3,10 +3,10 @@
 #pragma once
 
 #include "base/result.h"
-#include "changes/runner/change.h"
-#include "changes/runner/observer.h"
 #include "model/instance_state.h"
 #include "observe/roles.h"
+#include "runner/change.h"
+#include "runner/observer.h"
 #include "session/context.h"
 #include "upgrade/named_restart.h"
 #include "upgrade/record.h"

@@ -4,8 +4,8 @@
 
 #include "base/result.h"
 #include "changes/plan/check.h"
-#include "changes/runner/task.h"
 #include "redis/rdb_version.h"
+#include "runner/task.h"
 #include "session/context.h"
 #include "upgrade/rolling_update.h"
 

@@ -2,7 +2,6 @@
 
 #include "base/interrupt.h"
 #include "base/text.h"
-#include "changes/runner/task_run.h"
 #include "failover/checks/check_names.h"
 #include "failover/checks/pre_checks_parts.h"
 #include "kube/failover_template.h"
@@ -10,6 +9,7 @@
 #include "kube/resource.h"
 #include "kube/revision.h"
 #include "observe/operators.h"
+#include "runner/task_run.h"
 
 #include <fmt/format.h>
 

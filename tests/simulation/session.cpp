@@ -1,15 +1,15 @@
 #include "session.h"
 
-#include "changes/runner/continuation.h"
-#include "changes/runner/final_state.h"
-#include "changes/runner/plan_run.h"
-#include "changes/runner/recheck.h"
-#include "changes/runner/watchdog.h"
 #include "failover/decision.h"
 #include "heal/diagnosis.h"
 #include "heal/heal.h"
 #include "heal/heal_planner.h"
 #include "observation.h"
+#include "runner/continuation.h"
+#include "runner/final_state.h"
+#include "runner/plan_run.h"
+#include "runner/recheck.h"
+#include "runner/watchdog.h"
 
 #include <fmt/core.h>
 

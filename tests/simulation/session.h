@@ -3,10 +3,10 @@
 #pragma once
 
 #include "changes/plan/journal.h"
-#include "changes/runner/change.h"
 #include "client.h"
 #include "failover/switch_options.h"
 #include "model/instance_state.h"
+#include "runner/change.h"
 
 #include <optional>
 #include <string>

@@ -1,4 +1,4 @@
-#include "changes/runner/new_findings.h"
+#include "runner/new_findings.h"
 
 #include <doctest/doctest.h>
 

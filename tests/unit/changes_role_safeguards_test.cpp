@@ -1,6 +1,6 @@
 #include "changes/executor/data_safeguard.h"
 #include "changes/plan/steps.h"
-#include "changes/runner/final_state.h"
+#include "runner/final_state.h"
 #include "tests/unit/stub_instance_client.h"
 
 #include <doctest/doctest.h>

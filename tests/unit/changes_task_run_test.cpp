@@ -1,4 +1,4 @@
-#include "changes/runner/task_run.h"
+#include "runner/task_run.h"
 
 #include <doctest/doctest.h>
 

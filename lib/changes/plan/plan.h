@@ -469,7 +469,7 @@ struct Plan {
     std::vector<DivergentWrites> unshared;  // when several masters are merged
     std::vector<Step> steps;
     // Alternatives from the point of no return on, if a Sentinel promotes another replica
-    // (changes/runner/other_choice.h).
+    // (runner/other_choice.h).
     std::vector<Plan> instead;
     std::string wanted;  // in an alternative: the node that the user asked for
 };

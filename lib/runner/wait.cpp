@@ -1,4 +1,4 @@
-#include "changes/runner/wait.h"
+#include "runner/wait.h"
 
 #include "base/interrupt.h"
 

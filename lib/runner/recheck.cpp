@@ -1,11 +1,11 @@
-#include "changes/runner/recheck.h"
+#include "runner/recheck.h"
 
 #include "base/interrupt.h"
 #include "changes/executor/conditions.h"
 #include "changes/executor/divergent_writes.h"
 #include "changes/executor/promotion_safeguard.h"
-#include "changes/runner/broken_nodes.h"
 #include "redis/keyspace.h"
+#include "runner/broken_nodes.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -1,4 +1,4 @@
-#include "changes/runner/returned_clients.h"
+#include "runner/returned_clients.h"
 
 #include "base/text.h"
 #include "redis/client_list.h"

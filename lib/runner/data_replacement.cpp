@@ -1,4 +1,4 @@
-#include "changes/runner/data_replacement.h"
+#include "runner/data_replacement.h"
 
 #include "backup/backup_save.h"
 #include "base/sha256.h"

@@ -4,7 +4,7 @@
 
 #include "base/result.h"
 #include "changes/executor/executor.h"
-#include "changes/runner/documents.h"
+#include "runner/documents.h"
 
 #include <string>
 

@@ -1,4 +1,4 @@
-#include "changes/runner/skipped_work.h"
+#include "runner/skipped_work.h"
 
 #include "base/reasons.h"
 #include "base/text.h"

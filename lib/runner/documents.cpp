@@ -1,4 +1,4 @@
-#include "changes/runner/documents.h"
+#include "runner/documents.h"
 
 #include "base/interrupt.h"
 #include "base/json_values.h"

@@ -1,4 +1,4 @@
-#include "changes/runner/plan_run.h"
+#include "runner/plan_run.h"
 
 #include "base/interrupt.h"
 #include "base/reasons.h"
@@ -6,12 +6,12 @@
 #include "changes/executor/divergent_writes.h"
 #include "changes/executor/rerouting.h"
 #include "changes/executor/supersession.h"
-#include "changes/runner/final_state.h"
-#include "changes/runner/other_choice.h"
-#include "changes/runner/proof.h"
-#include "changes/runner/returned_clients.h"
-#include "changes/runner/skipped_work.h"
 #include "rules/emergency_findings.h"
+#include "runner/final_state.h"
+#include "runner/other_choice.h"
+#include "runner/proof.h"
+#include "runner/returned_clients.h"
+#include "runner/skipped_work.h"
 
 #include <fmt/core.h>
 

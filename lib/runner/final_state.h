@@ -4,8 +4,8 @@
 #include "changes/executor/executor.h"
 #include "changes/executor/instance_client.h"
 #include "changes/plan/plan.h"
-#include "changes/runner/documents.h"
 #include "model/instance_state.h"
+#include "runner/documents.h"
 
 namespace redisctl::changes {
 

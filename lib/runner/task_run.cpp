@@ -1,7 +1,7 @@
-#include "changes/runner/task_run.h"
+#include "runner/task_run.h"
 
 #include "base/interrupt.h"
-#include "changes/runner/wait.h"
+#include "runner/wait.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>

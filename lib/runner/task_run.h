@@ -5,9 +5,9 @@
 #include "changes/executor/executor.h"
 #include "changes/lock/lock.h"
 #include "changes/plan/journal.h"
-#include "changes/runner/observer.h"
-#include "changes/runner/task.h"
 #include "net/loop.h"
+#include "runner/observer.h"
+#include "runner/task.h"
 
 #include <functional>
 #include <span>

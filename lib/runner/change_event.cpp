@@ -1,4 +1,4 @@
-#include "changes/runner/change_event.h"
+#include "runner/change_event.h"
 
 #include "base/interrupt.h"
 #include "base/json_values.h"

@@ -1,4 +1,4 @@
-#include "changes/runner/instance_lock.h"
+#include "runner/instance_lock.h"
 
 #include "base/text.h"
 #include "changes/lock/host_lock.h"

@@ -5,9 +5,9 @@
 #include "base/result.h"
 #include "base/time.h"
 #include "changes/plan/journal.h"
-#include "changes/runner/documents.h"
 #include "kube/client.h"
 #include "kube/request.h"
+#include "runner/documents.h"
 #include "session/context.h"
 
 #include <memory>

@@ -1,4 +1,4 @@
-#include "changes/runner/final_state.h"
+#include "runner/final_state.h"
 
 #include "base/reasons.h"
 #include "changes/executor/conditions.h"

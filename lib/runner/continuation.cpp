@@ -1,10 +1,10 @@
-#include "changes/runner/continuation.h"
+#include "runner/continuation.h"
 
 #include "base/reasons.h"
 #include "changes/executor/conditions.h"
 #include "changes/executor/supersession.h"
 #include "changes/plan/engines.h"
-#include "changes/runner/other_choice.h"
+#include "runner/other_choice.h"
 
 #include <fmt/core.h>
 

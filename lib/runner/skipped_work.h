@@ -4,7 +4,7 @@
 
 #include "changes/executor/instance_client.h"
 #include "changes/plan/plan.h"
-#include "changes/runner/documents.h"
+#include "runner/documents.h"
 
 #include <string>
 

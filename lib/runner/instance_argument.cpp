@@ -1,4 +1,4 @@
-#include "changes/runner/instance_argument.h"
+#include "runner/instance_argument.h"
 
 #include "base/hint.h"
 #include "base/text.h"

@@ -1,9 +1,9 @@
-#include "changes/runner/new_findings.h"
+#include "runner/new_findings.h"
 
 #include "base/interrupt.h"
-#include "changes/runner/broken_nodes.h"
 #include "observe/roles.h"
 #include "rules/worker_findings.h"
+#include "runner/broken_nodes.h"
 
 #include <fmt/core.h>
 

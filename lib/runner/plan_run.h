@@ -2,7 +2,7 @@
 #pragma once
 
 #include "changes/executor/instance_client.h"
-#include "changes/runner/change.h"
+#include "runner/change.h"
 
 #include <optional>
 #include <string>

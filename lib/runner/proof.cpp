@@ -1,4 +1,4 @@
-#include "changes/runner/proof.h"
+#include "runner/proof.h"
 
 #include "base/json_values.h"
 #include "changes/executor/conditions.h"

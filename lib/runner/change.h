@@ -8,11 +8,11 @@
 #include "changes/lock/lock.h"
 #include "changes/plan/journal.h"
 #include "changes/plan/plan.h"
-#include "changes/runner/documents.h"
-#include "changes/runner/observer.h"
-#include "changes/runner/task.h"
-#include "changes/runner/task_run.h"
 #include "model/instance_state.h"
+#include "runner/documents.h"
+#include "runner/observer.h"
+#include "runner/task.h"
+#include "runner/task_run.h"
 #include "session/context.h"
 
 #include <nlohmann/json.hpp>

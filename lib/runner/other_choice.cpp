@@ -1,4 +1,4 @@
-#include "changes/runner/other_choice.h"
+#include "runner/other_choice.h"
 
 #include "changes/executor/conditions.h"
 #include "changes/plan/steps.h"

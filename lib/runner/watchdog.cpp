@@ -1,4 +1,4 @@
-#include "changes/runner/watchdog.h"
+#include "runner/watchdog.h"
 
 #include "base/platform.h"
 #include "base/time.h"

@@ -4,8 +4,8 @@
 #include "base/exit_code.h"
 #include "changes/executor/executor.h"
 #include "changes/plan/plan.h"
-#include "changes/runner/proof.h"
-#include "changes/runner/task.h"
+#include "runner/proof.h"
+#include "runner/task.h"
 
 #include <nlohmann/json.hpp>
 

@@ -1,4 +1,4 @@
-#include "changes/runner/read_only.h"
+#include "runner/read_only.h"
 
 #include <string>
 
