@@ -87,6 +87,20 @@ Option database_option(std::optional<int64_t>& database) {
     return {"--db,--database", "N", "Database number (default: 0)", DatabaseNumber{&database}};
 }
 
+Result<net::HostPort> read_serve_address(const std::string& text) {
+    constexpr std::string_view default_host = "127.0.0.1";
+    const std::string_view whole(text);
+    const size_t colon = whole.rfind(':');
+    const std::string_view port = colon == std::string_view::npos ? whole : whole.substr(colon + 1);
+    std::string_view host = colon == std::string_view::npos || colon == 0 ? default_host : whole.substr(0, colon);
+    if (host.size() > 2 && host.front() == '[' && host.back() == ']') host = host.substr(1, host.size() - 2);
+    const auto number = parse_int(port);
+    if (!number || *number < 0 || *number > 65535)
+        return fail(ErrorCode::usage, fmt::format("--serve: invalid address '{}'", printable(text)), {},
+                    "use --serve 127.0.0.1:9121 or --serve 9121; port 0 picks a free port");
+    return net::HostPort{std::string(host), static_cast<uint16_t>(*number)};
+}
+
 Positional nodes_to_show(std::vector<std::string>& names) {
     return {"NODE", "Nodes to show (default: all)", &names, false, true};
 }

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "base/time.h"
 #include "commands/command.h"
+#include "net/endpoint.h"
 
 #include <cstdint>
 #include <optional>
@@ -28,6 +29,9 @@ Result<void> read_duration(const std::string& text, Duration& value) {
     TRY_ASSIGN(value, parse_duration(text));
     return {};
 }
+
+// The [ADDRESS:]PORT of --serve. Errors: usage.
+Result<net::HostPort> read_serve_address(const std::string& text);
 
 // "NODE…", for commands that show all nodes by default. `names` must outlive parsing.
 Positional nodes_to_show(std::vector<std::string>& names);

@@ -18,6 +18,7 @@ namespace {
 struct GuardFlags {
     guard::GuardOptions options;
     std::string failover_after;  // the confirmation repeats it as typed
+    std::string serve;
 };
 
 // Prints one sentence per event, without step durations.
@@ -28,7 +29,7 @@ class GuardConsole final : public Console {
     Result<void> agree(const std::string& instance, const changes::Consent& consent) override {
         if (!failover_after_.empty())
             output_.note(
-                fmt::format("if the master of {} is down for {}, its pod is deleted and a replica becomes the master; "
+                fmt::format("if the master of {} is down for {}, it is fenced and a replica becomes the master; "
                             "any writes that have not reached a replica are lost",
                             instance, failover_after_));
         return ask(instance, consent, "",
@@ -42,7 +43,7 @@ class GuardConsole final : public Console {
         if (report.error)
             output_.note(fmt::format("{} {}: {}", report.id, printable(report.node), printable(report.error->message)));
         else if (!sentence.empty())
-            (void)output_.write(sentence + "\n");
+            (void)output_.write(fmt::format("{} {}\n", rfc3339_now(), sentence));
         if (report.id == "alarm") output_.error(*report.error);
     }
 
@@ -53,6 +54,9 @@ class GuardConsole final : public Console {
 Result<ExitCode> run(Context& context, const GuardFlags& flags) {
     guard::GuardOptions options = flags.options;
     TRY(read_duration(flags.failover_after, options.failover_after));
+    if (!flags.serve.empty()) {
+        TRY_ASSIGN(options.serve, read_serve_address(flags.serve));
+    }
     TRY(drain::validate_overrides(options.overrides));
     if (context.globals().change.step)
         return fail(ErrorCode::usage, "--step cannot be used with guard", "guard runs unattended",
@@ -74,13 +78,16 @@ void bind_guard(Spec& spec) {
          "Promote a replica when the master has been down this long; only in Kubernetes without Sentinels "
          "(default: never)",
          &flags->failover_after},
-        {"--master-service", "NAME", "Keep this Service pointed at the Sentinels' master; create it if needed",
+        {"--master-service", "NAME", "Keep this Service pointed at the master; create it if needed",
          &flags->options.master_service},
         {"--no-evacuate", "", "Do not hold back evictions, or switch over before a drain",
          &flags->options.ignores_drains},
+        {"--standby", "", "While another guard runs, wait to take over from it", &flags->options.stands_by},
+        {"--save-dir", "DIR", "Copy saved writes to this directory or s3:// URL", &flags->options.save_directory},
+        {"--serve", "[ADDRESS:]PORT", "Serve /livez, /readyz and /metrics (default address: 127.0.0.1)", &flags->serve},
         override_option(flags->options.overrides)};
     spec.examples = {"redisctl guard", "redisctl guard --instance my-redis --yes --json",
-                     "redisctl guard --interval 500ms", "redisctl guard --failover-after 30s --yes",
+                     "redisctl guard --standby --serve 0.0.0.0:9122 --yes", "redisctl guard --failover-after 30s --yes",
                      "redisctl guard --master-service redis-writes --yes"};
     spec.run = [flags](Context& context) { return run(context, *flags); };
 }

@@ -25,7 +25,6 @@ namespace redisctl {
 namespace {
 
 constexpr std::string_view metrics_path = "/metrics", text_type = "text/plain; version=0.0.4; charset=utf-8";
-constexpr std::string_view default_host = "127.0.0.1";
 // Prometheus waits for 10 s by default; a silent node shall not cost it the others.
 constexpr Millis scrape_in{5'000};
 
@@ -168,25 +167,12 @@ Result<ExitCode> print(Context& context, const MetricsOptions& options) {
     return print_shown(context, document, answered);
 }
 
-Result<net::HostPort> address_of(const std::string& text) {
-    const std::string_view whole(text);
-    const size_t colon = whole.rfind(':');
-    const std::string_view port = colon == std::string_view::npos ? whole : whole.substr(colon + 1);
-    std::string_view host = colon == std::string_view::npos || colon == 0 ? default_host : whole.substr(0, colon);
-    if (host.size() > 2 && host.front() == '[' && host.back() == ']') host = host.substr(1, host.size() - 2);
-    const auto number = parse_int(port);
-    if (!number || *number < 0 || *number > 65535)
-        return fail(ErrorCode::usage, fmt::format("--serve: invalid address '{}'", printable(text)), {},
-                    "use --serve 127.0.0.1:9121 or --serve 9121; port 0 picks a free port");
-    return net::HostPort{std::string(host), static_cast<uint16_t>(*number)};
-}
-
 // Each scrape observes again, so the metrics are current and an idle exporter sends nothing.
 Result<ExitCode> serve(Context& context, const MetricsOptions& options) {
     if (output::is_document(context.output().settings().format))
         return fail(ErrorCode::usage, "--serve cannot be used with -o",
                     "the metrics are always served in Prometheus format", "leave out -o");
-    TRY_ASSIGN(const net::HostPort address, address_of(options.serve));
+    TRY_ASSIGN(const net::HostPort address, read_serve_address(options.serve));
     context.begin_operation("metrics");
     // An error in the first observation is permanent, such as a wrong target.
     TRY(collect(context, options));

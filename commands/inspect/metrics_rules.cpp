@@ -56,6 +56,18 @@ Json rule(std::string_view alert, const std::string& expression, std::string_vie
     return out;
 }
 
+// These fire only for instances whose guard serves metrics, or has done so within a day.
+void add_guard_rules(Json& rules) {
+    rules.push_back(rule("RedisGuardAlarm", "max by (namespace, instance, code) (redisctl_guard_alarm)", "2m",
+                         "critical", "has a problem that its guard cannot repair: {{ $labels.code }}", "status"));
+    rules.push_back(rule("RedisGuardNotObserving",
+                         "time() - max by (namespace, instance) "
+                         "(max_over_time(redisctl_guard_last_observation_timestamp_seconds[1d])) > 180",
+                         "2m", "critical", "has no working guard", "doctor"));
+    rules.push_back(rule("RedisGuardCannotFence", "max by (namespace, instance) (redisctl_guard_can_fence) == 0", "30m",
+                         "warning", "would need a person if the master's Kubernetes node failed", "doctor"));
+}
+
 Json rules_of(uint64_t max_bytes, Millis max_age) {
     Json rules = Json::array();
     std::string reported;
@@ -89,6 +101,7 @@ Json rules_of(uint64_t max_bytes, Millis max_age) {
     rules.push_back(rule("RedisBackupTooOld",
                          fmt::format("time() - redisctl_last_backup_timestamp_seconds > {}", max_age.count() / 1000),
                          "10m", "warning", "has no recent complete backup", "backup rdb"));
+    add_guard_rules(rules);
     // This alert cannot name an instance: without any metrics, there are no labels.
     Json missing{{"alert", "RedisMetricsMissing"}, {"expr", "absent(redisctl_up)"}, {"for", "10m"}};
     missing["labels"] = {{"severity", "critical"}};

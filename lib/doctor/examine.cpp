@@ -101,6 +101,7 @@ void examine_instance(Context& context, const InstanceState& state, std::vector<
     const std::vector<rules::FaultyLink> faulty = rules::faulty_links(state);
     add_new(findings, rules::find_about_condition(state, around));
     replace_data_findings(findings, rules::find_about_candidates(state, faulty));
+    add_new(findings, observe::find_about_guard(context.client(), state));
     explain_unfinished_upgrades(context, state, findings);
     add_new(findings, observe::find_abandoned_budget(context.client(), state));
     rules::Findings about_scripts(state);

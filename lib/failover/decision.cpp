@@ -284,6 +284,11 @@ Result<Decision> with_failed_master(const InstanceState& state, const SwitchRequ
 
 void find_failed_master(InstanceState& state, const SwitchOptions& options) {
     find_lost_master(state);
+    // A guard has recorded the master. The replicas that it has detached no longer show which node that was.
+    const bool is_named_by_guard = options.emergency_only && !options.failed.empty();
+    const bool is_open = !state.has_master() && state.node(state.masters.current) == nullptr;
+    if (is_named_by_guard && is_open && state.view_of(options.failed) == nullptr)
+        state.masters.current = options.failed;
     if (!state.masters.current.empty()) return;
     if (const NodeState* emptied = model::find_emptied_master(state).master) {
         state.masters.current = emptied->name;

@@ -1,8 +1,10 @@
 #include "fleet/finder.h"
 
 #include "base/text.h"
+#include "fleet/grouping.h"
 #include "fleet/helpers.h"
 #include "fleet/process.h"
+#include "kube/reads.h"
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>
@@ -97,20 +99,40 @@ Result<void> select_instance(Inventory& inventory, const Selection& selection,
     return {};
 }
 
+// The EndpointSlices of the Services that can lead to one of these pods.
+Result<std::vector<kube::EndpointSlice>> read_slices_for_pods(kube::Client& client,
+                                                              const std::vector<kube::Service>& services,
+                                                              const std::vector<kube::Pod>& pods, Deadline deadline) {
+    std::vector<kube::Reading<kube::Page<kube::EndpointSlice>>> readings;
+    for (const kube::Service& service : services) {
+        const auto is_selected = [&](const kube::Pod& pod) { return selects(service.selector, pod.meta.labels); };
+        if (service.selector.empty() || std::ranges::any_of(pods, is_selected))
+            readings.push_back(kube::read_endpoint_slices_of(client, service.meta.ns, service.meta.name, deadline));
+    }
+    std::vector<kube::EndpointSlice> slices;
+    for (auto& reading : readings) {
+        TRY_ASSIGN(const auto page, kube::await(client, reading, deadline));
+        slices.insert(slices.end(), page.items.begin(), page.items.end());
+    }
+    return slices;
+}
+
 }  // namespace
 
 Result<Found> find_in_kubernetes(kube::Client& client, const Selection& selection, Deadline deadline) {
     const auto is_relevant = [](const kube::Pod& pod) { return !processes(pod).empty() || may_be_helper(pod); };
-    const auto pods = kube::list_pods(client, selection.ns, "", is_relevant);
+    const auto pods = kube::list_pods(client, selection.ns, selection.pod_scope, is_relevant);
     // The API server evaluates the selector, but it must not hide the Sentinels of the servers that it selects.
     const auto selected =
         selection.selector.empty() ? nullptr : kube::list_pods(client, selection.ns, selection.selector, is_relevant);
     const auto services = selection.services ? kube::list_services(client, selection.ns) : nullptr;
-    const auto slices = selection.services ? kube::list_endpoint_slices(client, selection.ns) : nullptr;
+    const bool lists_all_slices = selection.services && selection.pod_scope.empty();
+    const auto slices = lists_all_slices ? kube::list_endpoint_slices(client, selection.ns) : nullptr;
     if (selection.port_forwards) client.warm(warm_connections);
     std::vector<kube::Fetch*> fetches{pods->fetch.get()};
     if (selected) fetches.push_back(selected->fetch.get());
-    if (services) fetches.insert(fetches.end(), {services->fetch.get(), slices->fetch.get()});
+    if (services) fetches.push_back(services->fetch.get());
+    if (slices) fetches.push_back(slices->fetch.get());
     const auto pending = [&] { return std::ranges::find(fetches, false, &kube::Fetch::done); };
     const Result<void> listed_all = client.loop().run([&] { return pending() == fetches.end(); }, deadline);
     if (!listed_all && listed_all.error().code == ErrorCode::timeout && pending() != fetches.end())
@@ -123,7 +145,11 @@ Result<Found> find_in_kubernetes(kube::Client& client, const Selection& selectio
     listed.services_known = selection.services;
     if (selection.services) {
         Result<std::vector<kube::Service>> known_services = services->take();
-        Result<std::vector<kube::EndpointSlice>> known_slices = slices->take();
+        Result<std::vector<kube::EndpointSlice>> known_slices;
+        if (slices)
+            known_slices = slices->take();
+        else if (known_services)
+            known_slices = read_slices_for_pods(client, *known_services, listed.pods, deadline);
         listed.services_known = known_services && known_slices;
         if (listed.services_known) {
             listed.services = std::move(*known_services);

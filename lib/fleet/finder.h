@@ -26,6 +26,9 @@ struct Selection {
     bool part_of_name = false;  // a part of it is enough, where only one has it
     bool port_forwards = true;  // connections to the API server will be wanted
     bool services = true;       // Services and EndpointSlices are wanted as witnesses
+    // A label selector that all pods of the instance match. Other pods and their endpoints are then not listed at all,
+    // at the price of a second round trip.
+    std::string pod_scope = {};
 };
 
 struct Found {

@@ -65,6 +65,8 @@ class Fleet {
     bool has_abandoned_change(const Node& node) const;
     // The fastest answer of this node so far; zero before the first.
     Micros round_trip(const Node& node) const;
+    // While this fails, a change sends nothing more, not even its undo. A guard ties it to its own Lease.
+    std::function<Result<void>()> check_authority = [] { return Result<void>(); };
     // What CLIENT LIST shows for connections made from now on.
     void rename(std::string client_name);
 

@@ -2,7 +2,6 @@
 
 #include "base/time.h"
 #include "changes/executor/clients.h"
-#include "changes/executor/data_safeguard.h"
 #include "changes/executor/live_instance_client.h"
 #include "failover/attach_task.h"
 #include "redis/node_view.h"
@@ -10,55 +9,22 @@
 
 #include <fmt/core.h>
 
-#include <algorithm>
-
 namespace redisctl::guard {
 
 namespace {
 
 constexpr Millis request_timeout{2'000};
-constexpr const char* write_pause_ms = "2000";  // covers the last check of a second master
-
-const fleet::Node* find_node(const InstanceState& state, const std::string& name) {
-    const auto found = std::ranges::find(state.nodes, name, &fleet::Node::name);
-    return found == state.nodes.end() ? nullptr : &*found;
-}
 
 }  // namespace
 
-std::map<std::string, Result<OwnWrites>> ask_own_writes(fleet::Fleet& fleet, const InstanceState& state,
-                                                        const std::vector<std::string>& nodes, bool pause) {
-    std::vector<fleet::Call> calls;
-    for (const std::string& name : nodes) {
-        std::vector<redis::Request> requests = own_writes_requests();
-        // Redis before 6.2 rejects the pause; the check then runs without it.
-        if (pause) requests.insert(requests.begin(), {"CLIENT", "PAUSE", write_pause_ms, "WRITE"});
-        calls.push_back({find_node(state, name), std::move(requests)});
-    }
-    std::map<std::string, Result<OwnWrites>> writes;
-    if (calls.empty()) return writes;
-    std::vector<fleet::Outcome> outcomes = fleet.exec(calls, Deadline::after(request_timeout));
-    for (size_t i = 0; i < nodes.size(); i++) {
-        Result<std::vector<redis::Value>>& replies = outcomes[i].replies;
-        if (replies && pause) replies->erase(replies->begin());
-        calls[i].requests = {called_commands_request(replies ? *replies : std::vector<redis::Value>())};
-    }
-    std::vector<fleet::Outcome> described = fleet.exec(calls, Deadline::after(request_timeout));
-    for (size_t i = 0; i < nodes.size(); i++) {
-        Result<std::vector<redis::Value>>& replies = outcomes[i].replies;
-        if (replies && described[i].replies) replies->push_back(std::move(described[i].replies->front()));
-        writes.emplace(nodes[i], replies ? read_own_writes(*replies) : fail(replies.error()));
-    }
-    return writes;
-}
-
-Result<changes::LinkState> attach(Context& context, const InstanceState& state, const Guard& guard,
-                                  const Judgement::Attach& target) {
+Result<changes::LinkState> attach(Context& context, const InstanceState& state, const GuardRecord& record,
+                                  const Attachment& target) {
     // The save needs no write pause: the check below fails if the process has ever accepted a write.
     if (target.was_master && !target.was_compared)
-        TRY(changes::save_returned_master(context, state, target.node, guard.master()));
+        TRY(changes::save_returned_master(context, state, target.node, record.master));
     fleet::Fleet& fleet = context.fleet();
-    const fleet::Node* node = find_node(state, target.node);
+    TRY(fleet.check_authority());
+    const fleet::Node* node = state.node(target.node);
     std::vector<changes::Words> with;
     if (target.was_master) {
         const auto writes = ask_own_writes(fleet, state, {target.node}, true);
@@ -73,22 +39,16 @@ Result<changes::LinkState> attach(Context& context, const InstanceState& state, 
         with.push_back({"CLIENT", "UNPAUSE"});
     }
     const std::vector<fleet::Call> calls{{node, redis::node_view_requests()},
-                                         {find_node(state, guard.master()), redis::node_view_requests()}};
+                                         {state.node(record.master), redis::node_view_requests()}};
     const std::vector<fleet::Outcome> views = fleet.exec(calls, Deadline::after(request_timeout));
     TRY_ASSIGN(const redis::NodeView view, views[0].replies.and_then(redis::parse_node_view));
     TRY_ASSIGN(const redis::NodeView master, views[1].replies.and_then(redis::parse_node_view));
     if (view.run_id != target.run_id || master.role != redis::Role::master)
         return fail(ErrorCode::conflict,
-                    fmt::format("{} or {} changed state in the meantime", target.node, guard.master()));
-    const bool is_disconnected_replica = !target.was_master && view.link_up != true;
-    const changes::DataExpectation expected{.source_restarted = master.run_id != guard.master_run_id(),
-                                            .needs_common_history = target.lost_master_role,
-                                            .demotion_is_planned = target.was_master,
-                                            .source_may_be_behind = is_disconnected_replica && !target.was_compared};
-    if (std::string cause = changes::data_at_risk(target.node, view, guard.master(), master, expected); !cause.empty())
-        return fail(Error{ErrorCode::conflict, fmt::format("{} was not attached to {}", target.node, guard.master()),
-                          std::move(cause), Hint("heal"), changes::data_at_risk_reason});
-    TRY_ASSIGN(const changes::LinkState link, attach_to_master(context, state, target.node, guard.master(), with));
+                    fmt::format("{} or {} changed state in the meantime", target.node, record.master));
+    if (std::optional<Error> risk = risk_of_attachment(record, target, view, master)) return fail(std::move(*risk));
+    TRY_ASSIGN(const changes::LinkState link,
+               failover::attach_to_master(context, state, target.node, record.master, with));
     if (target.was_master) {
         // Most clients do not reconnect after READONLY.
         changes::LiveInstanceClient client(context.loop(), fleet, state, context.client());

@@ -121,8 +121,8 @@ void DrainWatch::collect_evacuation() {
                                                  evacuation_error_->message, evacuation_error_->cause));
 }
 
-std::vector<Judgement::Alarm> DrainWatch::alarms() const {
-    std::vector<Judgement::Alarm> alarms;
+std::vector<Alarm> DrainWatch::alarms() const {
+    std::vector<Alarm> alarms;
     if (evacuation_error_) alarms.push_back({failover::k8s_node_selector(evacuated_node_), *evacuation_error_});
     if (api_error_ && api_error_->code != ErrorCode::interrupted) alarms.push_back({hold_.name(), *api_error_});
     return alarms;

@@ -6,8 +6,8 @@
 #include "changes/executor/executor.h"
 #include "drain/evacuation_process.h"
 #include "fleet/node.h"
+#include "guard/alarms.h"
 #include "guard/eviction_hold.h"
-#include "guard/guard.h"
 #include "session/context.h"
 
 #include <functional>
@@ -28,7 +28,7 @@ class DrainWatch {
 
     // Call it after each poll. `master`: empty while it is unknown.
     void on_poll(const InstanceState& state, const std::string& master);
-    std::vector<Judgement::Alarm> alarms() const;
+    std::vector<Alarm> alarms() const;
     bool has_moved_master() const { return has_moved_master_; }
 
     // Waits for a running evacuation. Keeps the budget during a drain, which may be what evicts this guard.

@@ -1,47 +1,245 @@
 #include "guard/outage.h"
 
+#include "base/hint.h"
+#include "base/reasons.h"
+#include "failover/candidates.h"
 #include "failover/checks/emergency_checks.h"
-#include "model/instance_state.h"
+#include "model/hardening.h"
+#include "model/self_fence.h"
+#include "model/surviving_data.h"
 #include "model/workers.h"
+#include "rules/broken_replicas.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
 namespace redisctl::guard {
 
 namespace {
 
-// Uses the same evidence as an emergency failover.
-Outage::Remedy remedy_for(const InstanceState& state) {
-    using Remedy = Outage::Remedy;
-    const auto answers = [](const NodeState& node) { return node.view.has_value(); };
-    if (state.has_master()) return Remedy::none;
-    // A node that does not answer may be the master.
-    if (state.masters.current.empty()) return std::ranges::all_of(state.nodes, answers) ? Remedy::heal : Remedy::none;
-    // Without a path to the master, the other witnesses decide.
-    const NodeState* master = state.node(state.masters.current);
-    bool dead = master != nullptr && model::has_no_path(*master) && model::is_gone(*master->error());
-    bool confirmed = false;
-    for (const Evidence& evidence : hear_evidence(state)) {
-        if (evidence.says_dead == SaysDead::no) return Remedy::none;
-        (evidence.witness == "redisctl" ? dead : confirmed) |= evidence.says_dead == SaysDead::yes;
+// A replica that lost its link this long before the outage began has stale data.
+constexpr Millis link_margin{300'000};
+// A master that has run for longer has too many new writes to be replaced without a person.
+constexpr int64_t replaceable_uptime_seconds = 900;
+
+class OutageDecision {
+  public:
+    explicit OutageDecision(const Situation& situation)
+        : situation_(situation),
+          state_(situation.state),
+          record_(situation.record),
+          master_(state_.node(record_.master)),
+          lasted_(situation.now - record_.outage_since.value_or(situation.now)) {
+        if (const auto entry = record_.nodes.find(record_.master); entry != record_.nodes.end())
+            recorded_ = entry->second;
     }
-    if (!dead) return Remedy::none;
-    return confirmed ? Remedy::failover : Remedy::wait;
-}
+
+    Reconciliation decide() {
+        const bool is_silent = !record_.master.empty() && state_.view_of(record_.master) == nullptr;
+        if (situation_.failover_after && is_silent) replace_silent_master();
+        if (situation_.failover_after && !is_silent) restore_best_data();
+        if (out_.alarms.empty()) out_.alarms.push_back({subject(), no_master_error()});
+        return std::move(out_);
+    }
+
+  private:
+    const std::string& subject() const { return record_.master.empty() ? state_.name : record_.master; }
+    bool is_due(Millis lead = Millis(0)) const { return lasted_ + lead >= *situation_.failover_after; }
+
+    std::string what_happened() const {
+        const std::vector<std::string>& masters = state_.masters.claimed;
+        if (record_.master.empty() && masters.empty()) return "no node is a master";
+        if (record_.master.empty())
+            return fmt::format("another node may have better data than {}", fmt::join(masters, " or "));
+        const redis::NodeView* view = state_.view_of(record_.master);
+        if (view == nullptr) return record_.master + " does not respond";
+        if (view->run_id == record_.master_run_id) return record_.master + " is no longer the master";
+        return record_.master + " was restarted";
+    }
+
+    Error no_master_error() const {
+        Error error{ErrorCode::conflict, fmt::format("{} has no master", state_.name), what_happened(), Hint("heal"),
+                    "NO_MASTER"};
+        if (!situation_.failover_after) error.cause += "; the guard never promotes a node";
+        for (const Finding& finding : state_.findings) {
+            const bool is_about_data = finding.code == "MASTER_EMPTIED" || finding.code == "MASTER_OUTDATED";
+            if (is_about_data) error.message = finding.message;
+            if ((is_about_data || finding.code == "NO_MASTER") && !finding.hint.empty()) error.hint = finding.hint;
+        }
+        return error;
+    }
+
+    // By the same evidence as an emergency failover. A master that a replica still hears must not lose that replica.
+    bool is_confirmed_down() const {
+        if (master_ != nullptr && !model::is_gone(*master_->error())) return false;
+        InstanceState assumed = state_;
+        assumed.masters.current = record_.master;
+        if (failover::open_link(assumed)) return false;
+        bool has_witness = has_stopped();
+        for (const failover::Evidence& evidence : failover::hear_evidence(assumed)) {
+            if (evidence.says_dead == failover::SaysDead::no) return false;
+            has_witness |= evidence.witness != "redisctl" && evidence.says_dead == failover::SaysDead::yes;
+        }
+        return has_witness;
+    }
+
+    bool is_pod_gone() const {
+        return master_ == nullptr || (!recorded_.pod_uid.empty() && master_->uid != recorded_.pod_uid);
+    }
+    bool has_stopped() const { return master_ == nullptr || rules::is_stopped(state_, *master_, *master_->error()); }
+    bool can_delete_pod() const {
+        return master_ == nullptr || (!master_->terminating && !master_->worker.has_failed());
+    }
+
+    // Until Kubernetes reports a worker as NotReady, a silent machine is the only sign that a deletion would not end.
+    bool prefers_deletion() const {
+        return can_delete_pod() && (is_pod_gone() || has_stopped() || master_->error()->reason == reasons::no_answer);
+    }
+
+    // Returns whether any replica has yet to be detached.
+    bool detach_replicas() {
+        action::Detach detach;
+        for (const NodeState& node : state_.nodes) {
+            if (!node.is_replica() || redis::is_parked(*node.view) || node.view->loading == true) continue;
+            const bool has_working_link = node.view->link_up == true && state_.view_of(node.master_node) != nullptr;
+            if (!has_working_link) detach.replicas.push_back(node.name);
+        }
+        if (detach.replicas.empty()) return false;
+        out_.actions.emplace_back(std::move(detach));
+        return true;
+    }
+
+    // Measured by the replicas, so that it holds whichever guard has detached them. nullopt: one is still attached.
+    std::optional<Millis> time_until_fenced() const {
+        Millis left(0);
+        for (const NodeState& node : state_.nodes) {
+            if (!node.is_replica() || state_.view_of(node.master_node) != nullptr) continue;
+            const redis::NodeView& view = *node.view;
+            if (!redis::is_parked(view)) return std::nullopt;
+            const std::chrono::seconds unlinked(view.link_down_seconds.value_or(view.uptime_seconds.value_or(0)));
+            left = std::max(left, model::fence_delay(recorded_.fence) - unlinked);
+        }
+        return left;
+    }
+
+    void replace_silent_master() {
+        if (!is_confirmed_down()) return;
+        const std::string why_unfenced = model::why_not_self_fencing(state_, record_.master, recorded_.fence);
+        const bool uses_fence = why_unfenced.empty() && !prefers_deletion();
+        const bool can_replace = uses_fence || can_delete_pod();
+        if (!can_replace && is_due()) out_.alarms.push_back({subject(), not_gone_error(why_unfenced)});
+
+        // The start hook of a hardened release protects the replicas' data itself, and waits while one is detached.
+        const Millis lead = uses_fence ? model::fence_delay(recorded_.fence) : Millis(0);
+        const bool must_detach = !model::is_hardened(state_) || (can_replace && is_due(lead));
+        if (must_detach && detach_replicas()) return;
+        if (!can_replace || !is_due()) return;
+
+        const std::optional<Millis> fenced_in = uses_fence ? time_until_fenced() : Millis(0);
+        if (!fenced_in) return;
+        if (!state_.has_master())
+            out_.actions.emplace_back(action::FailOver{.deletes_pod = !uses_fence, .fenced_in = *fenced_in});
+        else if (uses_fence || has_stopped())
+            keep_best_node(*fenced_in);  // the chart has started another master meanwhile
+    }
+
+    Error not_gone_error(const std::string& why_unfenced) const {
+        std::string cause = fmt::format("{} is being deleted, and its process may still run", master_->pod);
+        if (master_->worker.has_failed()) cause = model::describe_worker(*master_);
+        return {ErrorCode::conflict,
+                fmt::format("{} is not replaced, because it may still accept writes", record_.master),
+                cause + "; " + why_unfenced,
+                "make sure that the pod's Kubernetes node is powered off, then run: " +
+                    Hint("failover", "--accept-data-loss", "--failed", record_.master),
+                "NOT_GONE"};
+    }
+
+    // The old master's process is gone, or is a replica, so there is nothing to fence.
+    void restore_best_data() {
+        const auto hears_unknown_master = [&](const NodeState& node) {
+            return node.is_replica() && model::has_live_link(*node.view) && state_.view_of(node.master_node) == nullptr;
+        };
+        const auto is_established_master = [](const NodeState& node) {
+            const bool is_serving = node.is_master() && node.view->wanted_replicas != redis::fencing_minimum;
+            return is_serving && node.view->uptime_seconds > replaceable_uptime_seconds;
+        };
+        if (std::ranges::any_of(state_.nodes, hears_unknown_master) || is_start_hook_at_work(state_, record_)) return;
+        if (std::ranges::any_of(state_.nodes, is_established_master)) return;
+
+        // A demotion is somebody's decision, so only a choice that loses nothing may undo it.
+        const bool was_demoted = master_ != nullptr && master_->view->run_id == record_.master_run_id;
+        if (was_demoted && !state_.has_master()) {
+            if (is_due()) out_.actions.emplace_back(action::Heal{"", subject()});
+            return;
+        }
+
+        const bool all_respond = state_.missing_pods == 0 && std::ranges::none_of(state_.nodes, &NodeState::error);
+        if (record_.master.empty() && !all_respond) return;
+        // Only a promotion ends the start hook's wait for detached replicas.
+        if (model::is_hardened(state_) && (!is_due() || best_node().empty())) return;
+        if (detach_replicas()) return;
+        if (all_respond || state_.has_master() || is_due()) keep_best_node(Millis(0));
+    }
+
+    // Empty if the data does not decide.
+    std::string best_node() const {
+        const auto is_loading = [](const NodeState& node) { return node.view && node.view->loading == true; };
+        if (std::ranges::any_of(state_.nodes, is_loading)) return {};
+        std::vector<std::string> best = rank_with_record(state_, record_, situation_.now).best;
+        std::erase_if(best, [&](const std::string& name) { return !may_become_master(*state_.node(name)); });
+        if (best.empty()) return {};
+        // The Services lead there already.
+        return std::ranges::count(best, record_.master) > 0 ? record_.master : best.front();
+    }
+
+    bool may_become_master(const NodeState& node) const {
+        if (node.terminating || (node.is_replica() && node.view->priority == 0)) return false;
+        if (state_.missing_pods == 0 && std::ranges::none_of(state_.nodes, &NodeState::error)) return true;
+        // Without all nodes, only a replica that followed the master to the end shows how new the data must be.
+        return std::ranges::any_of(state_.nodes, [&](const NodeState& witness) {
+            if (!witness.is_replica() || !witness.view->link_down_seconds) return false;
+            return std::chrono::seconds(*witness.view->link_down_seconds) <= lasted_ + link_margin;
+        });
+    }
+
+    void keep_best_node(Millis fenced_in) {
+        std::string best = best_node();
+        if (!best.empty()) out_.actions.emplace_back(action::Heal{std::move(best), subject(), fenced_in});
+    }
+
+    const Situation& situation_;
+    const InstanceState& state_;
+    const GuardRecord& record_;
+    const NodeState* const master_;  // nullptr if its pod does not exist
+    const Millis lasted_;
+    model::RecordedNode recorded_;  // the master's entry
+    Reconciliation out_;
+};
 
 }  // namespace
 
-void Outage::observe(const InstanceState& state, TimePoint now) {
-    remedy_ = remedy_for(state);
-    if (remedy_ == Remedy::none)
-        since_.reset();
-    else if (!since_)
-        since_ = now;
+Reconciliation reconcile_outage(const Situation& situation) {
+    return OutageDecision(situation).decide();
 }
 
-Millis Outage::lasted(TimePoint now) const {
-    return since_ ? std::chrono::duration_cast<Millis>(now - *since_) : Millis(0);
+failover::SwitchOptions failover_options(const Situation& situation, const action::FailOver& action,
+                                         TimePoint steady_now) {
+    const GuardRecord& record = situation.record;
+    const auto to_steady = [&](WallTime time) { return steady_now - (situation.now - time); };
+    failover::SwitchOptions options;
+    options.accept_data_loss = true;
+    options.emergency_only = true;
+    options.failed = record.master;
+    options.delete_old_pod = action.deletes_pod;
+    options.promote = failover::best_restarted_replica(situation.state);  // no user is there to choose
+    options.linked_since = to_steady(record.outage_since.value_or(situation.now)) - link_margin;
+    for (const auto& [name, node] : record.nodes)
+        if (node.linked_at) options.linked_at[name] = to_steady(*node.linked_at);
+    return options;
 }
 
 }  // namespace redisctl::guard

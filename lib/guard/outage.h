@@ -1,37 +1,15 @@
-// Tracks how long an instance has had no master, and what would end the outage. Pure.
+// The guard's decision while the recorded master is silent, has restarted, or has lost its role. Pure.
 #pragma once
 
-#include "base/time.h"
 #include "failover/switch_options.h"
-#include "fleet/node.h"
-#include "model/instance_state.h"
-#include "model/join.h"
-
-#include <optional>
+#include "guard/decision.h"
 
 namespace redisctl::guard {
 
-using namespace failover;
+Reconciliation reconcile_outage(const Situation& situation);
 
-class Outage {
-  public:
-    enum class Remedy {
-        none,      // a master exists, a replica still hears it, or it only rejects redisctl
-        wait,      // the master does not answer, but no other witness reports it dead
-        failover,  // the master is dead
-        heal,      // all nodes answer, and none is the master
-    };
-
-    void observe(const InstanceState& state, TimePoint now);
-    // Call it after a failed poll: the state during the gap is unknown.
-    void forget() { *this = {}; }
-
-    Remedy remedy() const { return remedy_; }
-    Millis lasted(TimePoint now) const;
-
-  private:
-    Remedy remedy_ = Remedy::none;
-    std::optional<TimePoint> since_;
-};
+// The request for the emergency failover. `steady_now` is the moment of situation.now.
+failover::SwitchOptions failover_options(const Situation& situation, const action::FailOver& action,
+                                         TimePoint steady_now);
 
 }  // namespace redisctl::guard

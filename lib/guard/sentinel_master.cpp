@@ -132,6 +132,7 @@ Result<bool> MasterService::point_at(const InstanceState& state, const fleet::No
     TRY(read(state));
     if (is_pointed()) return false;
 
+    TRY(context_.fleet().check_authority());
     kube::Client& client = *context_.client();
     const Deadline deadline = Deadline::after(master_service_timeout);
     const kube::Labels selector{{pod_name_key, master.pod}};

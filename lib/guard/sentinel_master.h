@@ -1,5 +1,4 @@
-// The guard beside Sentinels: it learns the master from them, and can keep a Service pointed at that master for clients
-// without Sentinel support. It changes no role.
+// The master that the Sentinels have elected, and the Service of --master-service.
 #pragma once
 
 #include "base/result.h"

@@ -31,7 +31,7 @@ std::string describe_loss(const DivergentWrites& one) {
 }
 
 model::RankingEvidence ranking_evidence(const HealInput& input) {
-    model::RankingEvidence evidence{.longest_link_age = input.longest_link_age};
+    model::RankingEvidence evidence;
     for (const DivergentWrites& one : input.divergent_writes)
         evidence.has_extra_writes[{one.node, one.versus}] = may_hold_writes(one) || !one.whole;
     return evidence;
@@ -105,10 +105,7 @@ class MasterChooser {
         const NodeState& best = *state_.node(ranking.best.front());
         // Clients use the masters, so only the user may replace them by a replica.
         if (state_.has_master()) return best.is_master();
-        if (ranking.confidence == Confidence::proven) return true;
-        // The guard accepts the same loss as in an emergency failover.
-        const std::optional<int64_t>& down = best.view->link_down_seconds;
-        return input_.longest_link_age && down && std::chrono::seconds(*down) <= *input_.longest_link_age;
+        return ranking.confidence == Confidence::proven;
     }
 
     static std::vector<std::string> offered_by(const model::DataRanking& ranking) {

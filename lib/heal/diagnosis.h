@@ -25,7 +25,6 @@ struct HealInput {
     std::vector<std::string> paused;                // masters that hold writes back with CLIENT PAUSE
     std::optional<SwitchRecord> record = {};        // of an unfinished switch, from any machine
     bool record_is_running = false;
-    std::optional<Millis> longest_link_age = {};  // from HealRequest::linked_since
 };
 
 struct Diagnosis {

@@ -29,6 +29,17 @@ namespace {
 
 constexpr size_t journals_searched_by_heal = 20;
 
+Result<void> check_same_processes(const InstanceState& before, const InstanceState& now) {
+    for (const NodeState& node : now.nodes) {
+        if (!node.view) continue;
+        const redis::NodeView* earlier = before.view_of(node.name);
+        if (earlier != nullptr && earlier->run_id == node.view->run_id && earlier->role == node.view->role) continue;
+        return fail(Error{ErrorCode::conflict, fmt::format("{} has changed since the master was chosen", node.name), "",
+                          Hint("heal"), outdated_choice_reason});
+    }
+    return {};
+}
+
 class Heal {
   public:
     Heal(Context& context, const HealRequest& request, ChangeObserver& observer, TaskRun* parent)
@@ -48,6 +59,7 @@ class Heal {
         if (const auto unread = no_node_read(state); unread && state.nodes.empty())
             return Healed{change_.refuse(*unread), {}};
         if (const Error* denied = denied_everywhere(state)) return fail(*denied);
+        if (request_.decided_on != nullptr) TRY(check_same_processes(*request_.decided_on, state));
         LiveInstanceClient client(context_.loop(), context_.fleet(), state, context_.client());
         TRY_ASSIGN(const HealInput input, gather_input(client, state));
         Diagnosis diagnosis = diagnose(state, input);
@@ -136,8 +148,6 @@ class Heal {
     Result<HealInput> gather_input(InstanceClient& client, const InstanceState& state) {
         HealInput input;
         input.keep = request_.keep;
-        if (request_.linked_since)
-            input.longest_link_age = std::chrono::floor<Millis>(SteadyClock::now() - *request_.linked_since);
         const std::vector<std::string> masters = state.masters.claimed;
         for (const fleet::Stranger& foreign : state.strangers)
             if (foreign.node.name == request_.keep)

@@ -15,11 +15,13 @@
 
 namespace redisctl::heal {
 
+inline constexpr const char* outdated_choice_reason = "CHOICE_OUTDATED";
+
 struct HealRequest {
     HealOptions options;  // heal() sets its operation and directory
     std::string keep;     // the node that must be the master; empty: heal chooses
-    // Without a master, choose a replica that was linked since then, although a restarted node may have later writes.
-    std::optional<TimePoint> linked_since;
+    // The state in which a program has chosen `keep`. The heal is refused if a process or a role has changed since.
+    const InstanceState* decided_on = nullptr;
 };
 
 struct Healed {

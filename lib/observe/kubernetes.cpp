@@ -114,7 +114,7 @@ Result<void> read_kubernetes(kube::Client& client, const AccessNeeded& needed, I
     }
     for (auto& [name, reading] : machines) found.k8s_nodes.emplace(name, taken(reading, waited));
     if (Result<kube::Lease> held = taken(lease, waited); held)
-        found.lock_holder = LeaseLock::may_have_expired(*held) ? "" : held->holder;
+        found.lock_holder = LeaseLock::live_holder(*held);
     else if (held.error().code == ErrorCode::not_found)
         found.lock_holder = std::string();
     else

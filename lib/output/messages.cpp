@@ -57,7 +57,8 @@ void Messages::progress(std::string_view text) {
 // There is nowhere left to tell that stderr cannot be written.
 void Messages::say(std::string_view text) {
     progress({});
-    (void)write_all(settings_.err_fd, text);
+    const std::string time = shows_times_ ? rfc3339_now() + " " : "";
+    (void)write_all(settings_.err_fd, time + std::string(text));
 }
 
 }  // namespace redisctl::output

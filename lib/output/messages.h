@@ -48,6 +48,9 @@ class Messages {
     // that is said otherwise. Not with -q, and nothing where stderr is no terminal.
     void progress(std::string_view text);
 
+    // From now on, each error and note begins with the time. For the log of a long-running command.
+    void show_times() { shows_times_ = true; }
+
     const Settings& settings() const { return settings_; }
 
   protected:
@@ -57,6 +60,7 @@ class Messages {
 
   private:
     bool progress_ = false;
+    bool shows_times_ = false;
 };
 
 }  // namespace redisctl::output

@@ -6,7 +6,7 @@
 #include "failover/attach_task.h"
 #include "failover/checks/pre_checks.h"
 #include "guard/attach.h"
-#include "guard/guard.h"
+#include "guard/master_tracking.h"
 #include "kube/changes.h"
 #include "model/data_difference.h"
 #include "observe/crash_loop.h"
@@ -236,7 +236,7 @@ class Rebuild {
     }
 
     Result<void> verify(changes::TaskRun& run) {
-        guard_.observe(state(), {});
+        guard::update_record(record_, state(), model::wall_clock_now());
         std::optional<Error> disk_fault;
         Result<void> verified = run.wait_until(node_.name + " has not recovered", options_.timeout, [&] {
             const Result<Observation> seen = observe::roles_of_one(context_);
@@ -287,14 +287,14 @@ class Rebuild {
     }
 
     std::string missing_as_replica(const InstanceState& state, const NodeState& node) {
-        guard_.observe(state, {});
-        const NodeState* master = state.node(guard_.master());
+        guard::update_record(record_, state, model::wall_clock_now());
+        const NodeState* master = state.node(record_.master);
         if (master == nullptr || !master->is_master()) return "the master is unknown";
         if (master == &node) return "it has become the master";
         // Its start command may make it a master, or a replica of the initial master pod.
         if (node.master_node != master->name) {
             const Result<changes::LinkState> attached =
-                guard::attach(context_, state, guard_, {node.name, node.view->run_id, node.is_master()});
+                guard::attach(context_, state, record_, {node.name, node.view->run_id, node.is_master()});
             return attached ? "it is being attached to " + master->name : attached.error().message;
         }
         if (node.view->sync_in_progress == true) return "it is syncing from " + master->name;
@@ -314,7 +314,7 @@ class Rebuild {
     fleet::Node node_;
     DataFiles files_;
     std::string source_;  // the master; empty if the node starts from its own files, or empty
-    guard::Guard guard_;
+    model::GuardRecord record_;
     bool has_tried_service_ = false;
     Deadline next_diagnosis_ = Deadline::after(link_diagnosis_interval);
     std::vector<std::string> achieved_;

@@ -33,6 +33,14 @@ class Metrics {
     // When the newest whole backup was made, in seconds since 1970; 0: there is none.
     void add_last_backup(int64_t time, const MetricLabels& labels);
 
+    // `help` must be a literal.
+    void add_gauge(const std::string& name, std::string_view help, MetricLabels labels, double value) {
+        add(name, help, Type::gauge, std::move(labels), value);
+    }
+    void add_counter(const std::string& name, std::string_view help, MetricLabels labels, double value) {
+        add(name, help, Type::counter, std::move(labels), value);
+    }
+
     struct Sample {
         std::string name;
         MetricLabels labels;

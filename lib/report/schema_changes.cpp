@@ -86,7 +86,7 @@ Json step_status() {
 Members event_members() {
     return {{"operation", text()},           {"seq", integer()},       {"step", text()},
             {"status", step_status()},       {"node", text_or_null()}, {"tookMs", number_or_null()},
-            {"error", or_null(ref("Error"))}};
+            {"error", or_null(ref("Error"))}, {"time", text()}};
 }
 
 Members result_members() {

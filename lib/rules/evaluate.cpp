@@ -5,6 +5,7 @@
 #include "rules/hardening_findings.h"
 #include "rules/listed_replicas.h"
 #include "rules/pod_causes.h"
+#include "rules/saved_writes.h"
 #include "rules/worker_findings.h"
 
 #include <algorithm>
@@ -47,6 +48,7 @@ InstanceState evaluate(InstanceState state, const std::vector<model::ProxyAnswer
     find_about_nodes(findings, state, graph);
     find_about_listed_replicas(findings, state, graph);
     find_about_surroundings(findings, state);
+    find_saved_writes(findings, state);
     state.findings = findings.take();
     if (!state.masters.unselected.empty() || follows_another_system(state, graph))
         std::erase_if(state.findings, follows_from_external_master);

@@ -2,6 +2,7 @@
 
 #include "base/interrupt.h"
 #include "base/json_values.h"
+#include "base/text.h"
 #include "output/document.h"
 
 namespace redisctl::changes {
@@ -78,6 +79,7 @@ Json event_document(const std::string& operation, int seq, const StepReport& ste
     Json json = envelope("Event");
     json["operation"] = operation;
     json["seq"] = seq;
+    json["time"] = rfc3339_micros_now();
     json.update(step_report_json(step));
     return json;
 }

@@ -190,6 +190,7 @@ Result<fleet::Found> Context::find(Services services) {
         fleet::Selection selection;
         selection.ns = globals_.all_namespaces ? "" : wiring_->client->config().ns;
         selection.selector = globals_.selector;
+        selection.pod_scope = pod_scope;
         selection.instance = globals_.instance;
         selection.part_of_name = globals_.part_of_name;
         selection.choose = [this](const std::vector<std::string>& names) { return choose_at_terminal(output_, names); };

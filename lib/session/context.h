@@ -67,6 +67,8 @@ class Context {
 
     // Whether observe::roles() also asks for the slow log and the latency events, in the same round trip.
     bool reads_stalls = false;
+    // For the next find(): see fleet::Selection::pod_scope.
+    std::string pod_scope;
 
     // Before find(): a second system, which observe::roles() joins with the target.
     // Nothing is given in it where both are plain hosts (add_hosts).

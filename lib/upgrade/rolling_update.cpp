@@ -3,7 +3,7 @@
 #include "base/interrupt.h"
 #include "failover/attach_task.h"
 #include "guard/attach.h"
-#include "guard/guard.h"
+#include "guard/master_tracking.h"
 #include "kube/changes.h"
 #include "model/home.h"
 #include "rules/broken_replicas.h"
@@ -228,8 +228,8 @@ class Roll {
     // A new pod has only what its start command gives it: that may name an earlier master, and lack the credentials.
     // Unless the old pod was an in-sync replica, its volume may hold writes that the master lacks.
     void repair_replaced(changes::TaskRun& run) {
-        const NodeState* master = state().node(guard_.master());
-        if (master == nullptr || !master->is_master() || !guard_.suspects().empty()) return;
+        const NodeState* master = state().node(record_.master);
+        if (master == nullptr || !master->is_master() || !guard::second_masters(state(), record_).empty()) return;
         if (!may_attach_to(state(), master->name)) return;
         for (auto& [name, replaced] : replaced_) {
             const NodeState* seen = state().node(name);
@@ -357,14 +357,14 @@ class Roll {
     void attach_second_masters(changes::TaskRun& run) {
         const std::string home = model::home_pod(state(), state().system);
         if (!home.empty()) home_ = home;
-        guard_.observe(state(), {});
-        if (!may_attach_to(state(), guard_.master())) return;
-        const auto writes = guard::ask_own_writes(context_.fleet(), state(), guard_.suspects());
-        for (guard::Judgement::Attach& one : guard_.judge(writes).attach) {
+        guard::update_record(record_, state(), model::wall_clock_now());
+        if (!may_attach_to(state(), record_.master)) return;
+        const auto writes = guard::ask_own_writes(context_.fleet(), state(), guard::second_masters(state(), record_));
+        for (guard::Attachment& one : guard::judge_returning_nodes(state(), record_, writes).attachments) {
             if (!one.was_master && home.empty()) continue;
             one.was_compared = one.node == compared_ && is_first_process(one.node);
             const auto attach = [&](changes::TaskRun&) -> Result<void> {
-                TRY(guard::attach(context_, state(), guard_, one));
+                TRY(guard::attach(context_, state(), record_, one));
                 return {};
             };
             const Result<void> attached = run.run_one({.id = "attach-" + one.node,
@@ -411,7 +411,7 @@ class Roll {
         bool has_tried_service = false;
     };
     std::map<std::string, ReplacedPod> replaced_;  // by node
-    guard::Guard guard_;
+    model::GuardRecord record_;
     std::string home_;
     std::string compared_;  // the node that is being replaced, if the master had all its data
     bool said_when_ = false;

@@ -209,7 +209,7 @@ class GuardThatFailsOver(Chart):
         self.redis.delete("my-redis-0")
 
         def refusal():
-            return next((event["error"] for event in events_of(guard) if event["step"] == "alarm" and "old-pod" in event["error"]["message"]), None)
+            return next((event["error"] for event in events_of(guard) if event["step"] == "alarm" and event["error"]["code"] == "NOT_GONE"), None)
 
         error = eventually("it says why", refusal, 90)
         self.assertIn("my-redis-0 is being deleted, and its process may still run", error["cause"])

@@ -266,10 +266,10 @@ class Cluster(Fake):
         return Answer(200, found) if found else status(404, "NotFound", f'{kind} "{name}" not found')
 
     def list(self, kind: str, query: dict):
-        key, _, value = query.get("labelSelector", ["="])[0].partition("=")
-        things = [each for each in self.all(kind) if not key or each["metadata"].get("labels", {}).get(key) == value]
+        terms = [term.partition("=")[::2] for term in query.get("labelSelector", ["="])[0].split(",")]
+        things = [each for each in self.all(kind) if all(not key or each["metadata"].get("labels", {}).get(key) == value for key, value in terms)]
         if "watch" in query:
-            return lambda request: self.watch(request, KINDS[kind], (key, value), int(query["resourceVersion"][0]), float(query["timeoutSeconds"][0]))
+            return lambda request: self.watch(request, KINDS[kind], terms[0], int(query["resourceVersion"][0]), float(query["timeoutSeconds"][0]))
         return Answer(200, {"kind": f"{KINDS[kind]}List", "apiVersion": "v1", "metadata": {"resourceVersion": str(self.version)}, "items": things})
 
     def watch(self, request, kind: str, label: tuple, version: int, seconds: float) -> None:

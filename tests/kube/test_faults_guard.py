@@ -163,8 +163,8 @@ class LeaseIsLost(Guard):
         last = self.cluster.get("leases", LEASE)["spec"]
         # The Lease's lifetime is a safety limit, not a measure of speed: after it another guard may act.
         unrenewed = time.monotonic() - valid_since[0]
-        self.assertLess(unrenewed, 30, "it was still ours")
-        speed.at_most(unrenewed, 30, "last renewal of the Lease until the alarm")
+        self.assertLess(unrenewed, last["leaseDurationSeconds"], "it was still ours")
+        speed.at_most(unrenewed, 12, "last renewal of the Lease until the alarm")
         event = next(each for each in running.events() if each["step"] == "alarm")
         self.assertIn("leases", event["error"]["message"], event)
         self.come_back()
@@ -198,7 +198,7 @@ class LeaseIsLost(Guard):
 
 class Two(Guard):
     def test_only_one_of_two_guards(self):
-        """The second sees for 30 s that the first lives, and goes."""
+        """The second sees for the lifetime of the Lease that the first lives, and goes."""
         first = self.watching()
         second = self.guard()
         self.come_back()

@@ -73,6 +73,18 @@ class Rules(Asking):
         source = Path(__file__).read_text()
         self.assertEqual([name for name in self.rules() if f'{{("{name}", ' not in source], [])
 
+    def test_a_guard_that_has_an_alarm_stops_or_cannot_fence(self):
+        def scrapes(count: int, **gauges) -> list:
+            labels = {"namespace": "shop", "instance": "cache"}
+            steady = {"redisctl_up": [(labels, 1)]} | {f"redisctl_guard_{name}": [(labels, value)] for name, value in gauges.items()}
+            return [steady | {"redisctl_guard_last_observation_timestamp_seconds": [(labels, at * SCRAPE)]} for at in range(count)]
+
+        without_guard = {"redisctl_up": scrapes(1)[0]["redisctl_up"]}
+        self.assertEqual(self.fired(scrapes(130, can_fence=1)), set())
+        self.assertEqual(self.fired(scrapes(130, can_fence=0)), {("RedisGuardCannotFence", "")})
+        self.assertEqual(self.fired(scrapes(12, alarm=1)), {("RedisGuardAlarm", "")})
+        self.assertEqual(self.fired(scrapes(4) + [without_guard] * 24), {("RedisGuardNotObserving", "")})
+
     def test_a_dead_replica_that_only_the_sentinels_remember(self):
         with Instance() as council:
             council.replicas[0].stop()

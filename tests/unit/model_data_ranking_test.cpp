@@ -1,4 +1,4 @@
-#include "guard/guard.h"
+#include "guard/master_tracking.h"
 #include "model/data_ranking.h"
 #include "model/home.h"
 #include "tests/support/world.h"
@@ -94,9 +94,9 @@ TEST_CASE("A reset selector does not speak for an emptied master") {
     SUBCASE("without it") {
         for (kube::Service& service : world.instance().services) service.meta.annotations.clear();
     }
-    guard::Guard guard;
-    guard.observe(world.look(), "redis-0");
-    CHECK(guard.master() == "redis-1");
+    model::GuardRecord record;
+    guard::update_record(record, world.look(), model::wall_clock_now());
+    CHECK(record.master == "redis-1");
 }
 
 TEST_CASE("Masters that may both have accepted writes are not ranked by a few keys") {
@@ -129,9 +129,9 @@ TEST_CASE("The only master does not outrank the promoted pod that restarted as a
     world.restart("redis-2", 1'000, "redis-1");
     CHECK(world.rank().best == Names{"redis-1"});
     CHECK(finding(world.look(), "MASTER_OUTDATED"));
-    guard::Guard guard;
-    guard.observe(world.look(), "redis-0");
-    CHECK(guard.master().empty());
+    model::GuardRecord record;
+    guard::update_record(record, world.look(), model::wall_clock_now());
+    CHECK(record.master.empty());
 }
 
 TEST_CASE("Probe keys do not make a node better") {

@@ -25,6 +25,7 @@ tl::unexpected<Error> LiveInstanceClient::no_kubernetes() {
 }
 
 Result<const fleet::Node*> LiveInstanceClient::find(const std::string& name) const {
+    TRY(fleet_.check_authority());
     if (const ProcessState* process = instance_.process(name)) return process;
     return fail(ErrorCode::not_found, fmt::format("node {} no longer exists", name));
 }
@@ -130,6 +131,7 @@ Result<void> LiveInstanceClient::invalidate_abandoned_patch(ObjectKind kind, con
 // A patch that a proxy delivers after its undo would pass its own tests again, so it also tests the resourceVersion.
 Result<void> LiveInstanceClient::patch(ObjectKind kind, const std::string& name,
                                        const std::vector<kube::PatchOp>& ops) {
+    TRY(fleet_.check_authority());
     constexpr int most_attempts = 5;
     if (!client_) return no_kubernetes();
     TRY(invalidate_abandoned_patch(kind, name));
@@ -152,6 +154,7 @@ Result<void> LiveInstanceClient::patch(ObjectKind kind, const std::string& name,
 }
 
 Result<void> LiveInstanceClient::annotate(const std::string& name, const std::map<std::string, std::string>& values) {
+    TRY(fleet_.check_authority());
     if (!client_) return no_kubernetes();
     TRY_ASSIGN(const kube::Service found, service(name));
     std::vector<kube::PatchOp> ops;
@@ -191,6 +194,7 @@ Result<void> LiveInstanceClient::await_endpoints(
 }
 
 Result<void> LiveInstanceClient::delete_pod(const std::string& name, const std::string& uid) {
+    TRY(fleet_.check_authority());
     if (!client_) return no_kubernetes();
     return kube::delete_pod(*client_, instance_.ns, name, uid, Deadline::after(api_request_timeout));
 }
@@ -202,6 +206,7 @@ Result<kube::ConfigMapTexts> LiveInstanceClient::config_map(const std::string& n
 }
 
 Result<void> LiveInstanceClient::patch_config_map(const std::string& name, const std::vector<kube::PatchOp>& ops) {
+    TRY(fleet_.check_authority());
     if (!client_) return no_kubernetes();
     TRY(kube::guarded_patch(*client_, kube::resource::config_maps, instance_.ns, name, ops,
                             Deadline::after(api_request_timeout)));
@@ -209,6 +214,7 @@ Result<void> LiveInstanceClient::patch_config_map(const std::string& name, const
 }
 
 Result<void> LiveInstanceClient::merge_patch(const MergePatch& patch) {
+    TRY(fleet_.check_authority());
     const Result<const fleet::Node*> node = find(patch.node);
     kube::Client* client = node ? fleet_.client_of(**node) : client_;
     if (!client) return no_kubernetes();

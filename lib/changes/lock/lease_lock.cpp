@@ -15,7 +15,6 @@ namespace redisctl::changes {
 
 namespace {
 
-constexpr const char* operation_annotation = "redisctl.io/operation";
 constexpr Millis lease_request_timeout{2'000};
 constexpr Millis lease_release_timeout{3'000};
 constexpr Millis lease_poll_interval{1'000};
@@ -26,16 +25,9 @@ Deadline lease_request_deadline() {
     return Deadline::after(lease_request_timeout);
 }
 
-std::string note_of(const kube::Lease& lease) {
-    const auto found = lease.meta.annotations.find(operation_annotation);
+std::string note_of(const kube::Lease& lease, const LeaseTerms& terms) {
+    const auto found = lease.meta.annotations.find(terms.note_annotation);
     return found == lease.meta.annotations.end() ? std::string() : found->second;
-}
-
-void set_note(kube::Lease& lease, const std::string& note) {
-    if (note.empty())
-        lease.meta.annotations.erase(operation_annotation);
-    else
-        lease.meta.annotations[operation_annotation] = note;
 }
 
 // The write may or may not have happened; only reading the Lease shows which.
@@ -80,15 +72,19 @@ bool LeaseLock::may_have_expired(const kube::Lease& lease) {
     return age > duration_of(lease) || age < -rounding;
 }
 
+std::string LeaseLock::live_holder(const kube::Lease& lease) {
+    return may_have_expired(lease) ? std::string() : lease.holder;
+}
+
 Result<LockHolder> LeaseLock::peek(kube::Client& client, const std::string& ns, const std::string& instance,
-                                   Deadline deadline) {
+                                   Deadline deadline, const LeaseTerms& terms) {
     TRY_ASSIGN(const std::optional<kube::Lease> lease, find_lease(client, ns, lease_name(instance), deadline));
-    return lease ? LockHolder{lease->holder, note_of(*lease)} : LockHolder{};
+    return lease ? LockHolder{live_holder(*lease), note_of(*lease, terms)} : LockHolder{};
 }
 
 Result<std::unique_ptr<LeaseLock>> LeaseLock::acquire(kube::Client& client, const std::string& ns,
                                                       const std::string& instance, const std::string& holder,
-                                                      const Takeover& takeover) {
+                                                      const Takeover& takeover, const LeaseTerms& terms) {
     const std::string name = lease_name(instance);
     const TimePoint began = SteadyClock::now();
     TimePoint seen_at = began;
@@ -100,7 +96,7 @@ Result<std::unique_ptr<LeaseLock>> LeaseLock::acquire(kube::Client& client, cons
         const TimePoint asked = SteadyClock::now();
         // An earlier write succeeded, but its response was lost.
         if (found && found->holder == holder)
-            return std::unique_ptr<LeaseLock>(new LeaseLock(client, *found, instance, began));
+            return std::unique_ptr<LeaseLock>(new LeaseLock(client, *found, instance, began, terms));
         if (found && found->holder + found->renewed != seen_version) {
             seen_version = found->holder + found->renewed;
             seen_at = asked;
@@ -111,7 +107,7 @@ Result<std::unique_ptr<LeaseLock>> LeaseLock::acquire(kube::Client& client, cons
             const bool is_watched = takeover.wait && (takeover.any || may_have_expired(*found));
             // A renewal shows that its holder runs; with `any` it may still release the Lease in time.
             const bool is_alive = versions > 1 && (!takeover.any || asked - began >= duration_of(*found));
-            if (!is_watched || is_alive) return fail(lease_held_error(instance, *found));
+            if (!takeover.stands_by && (!is_watched || is_alive)) return fail(lease_held_error(instance, *found));
             if (!std::exchange(notified, true)) takeover.wait(found->holder);
             TRY(client.loop().pause(
                 Deadline::after(lease_poll_interval).earlier(Deadline(seen_at + duration_of(*found)))));
@@ -123,23 +119,29 @@ Result<std::unique_ptr<LeaseLock>> LeaseLock::acquire(kube::Client& client, cons
         next.meta.labels["app.kubernetes.io/managed-by"] = "redisctl";
         next.transitions += found ? 1 : 0;
         next.holder = holder;
-        next.duration_seconds = lock_lifetime.count() / 1000;
+        next.duration_seconds = terms.lifetime.count() / 1000;
         next.acquired = next.renewed = rfc3339_micros_now();
         Result<kube::Lease> taken = found ? kube::update_lease(client, next, Deadline::never())
                                           : kube::create_lease(client, next, Deadline::never());
-        if (taken) return std::unique_ptr<LeaseLock>(new LeaseLock(client, std::move(*taken), instance, asked));
+        if (taken) {
+            std::unique_ptr<LeaseLock> lock(new LeaseLock(client, std::move(*taken), instance, asked, terms));
+            if (found) lock->previous_holder_ = found->holder;
+            return lock;
+        }
         if (!must_reread(taken.error()) || ++conflicts == max_conflicts) return fail(std::move(taken).error());
     }
 }
 
-LeaseLock::LeaseLock(kube::Client& client, kube::Lease lease, std::string instance, TimePoint asked)
+LeaseLock::LeaseLock(kube::Client& client, kube::Lease lease, std::string instance, TimePoint asked,
+                     const LeaseTerms& terms)
     : client_(client),
       lease_(std::move(lease)),
       instance_(std::move(instance)),
       holder_(lease_.holder),
+      terms_(terms),
       sent_(asked),
       renewed_(asked),
-      renew_at_(asked + lock_renewal_period) {
+      renew_at_(asked + terms_.renewal_period) {
     client_.loop().add(*this);
 }
 
@@ -148,7 +150,7 @@ LeaseLock::~LeaseLock() {
     write_now();
     // No retry for an unfinished change, because its watchdog waits for this process to end.
     const Deadline end = Deadline::after(lease_release_timeout);
-    while (failure_ && !lost_ && note_of(lease_).empty() && !end.passed()) {
+    while (failure_ && !lost_ && noted().empty() && !end.passed()) {
         renew_at_ = Deadline::never();
         if (!client_.loop().pause(Deadline::after(lease_poll_interval))) break;
         write_now();
@@ -177,15 +179,15 @@ void LeaseLock::take_answer(Result<kube::Lease> answer) {
         lease_.meta.resource_version = answer->meta.resource_version;
         failure_.reset();
         renewed_ = sent_;
-        renew_at_ = Deadline(sent_ + lock_renewal_period);
+        renew_at_ = Deadline(sent_ + terms_.renewal_period);
     } else if (answer->holder != holder_) {
         lost_ =
             lock_lost(instance_, answer->holder.empty() ? std::string("another program released it")
                                                         : fmt::format("it is held by {}", printable(answer->holder)));
     } else {
-        const std::string note = note_of(lease_);
+        const std::string note = noted();
         lease_.meta = std::move(answer->meta);
-        set_note(lease_, note);
+        note_later(note);
         is_retry_ = true;
         start_write();
     }
@@ -213,17 +215,37 @@ void LeaseLock::write_now() {
     (void)client_.loop().run(is_idle, Deadline::never());
 }
 
+bool LeaseLock::has_time_left() const {
+    return SteadyClock::now() - renewed_ < 2 * terms_.lifetime / 3;
+}
+
+Result<void> LeaseLock::validity() const {
+    if (lost_) return fail(*lost_);
+    if (has_time_left()) return {};
+    if (failure_) return fail(*failure_);
+    return fail(ErrorCode::timeout, fmt::format("the lock on {} was not renewed in time", instance_));
+}
+
 Result<void> LeaseLock::check() {
-    const auto has_time_left = [this] { return SteadyClock::now() - renewed_ < 2 * lock_lifetime / 3; };
     // While the API server fails, a step that blocks writes must not wait for it again.
     if (!lost_ && (failure_ ? !has_time_left() : SteadyClock::now() - renewed_ > lock_confirmed_for)) write_now();
-    if (lost_) return fail(*lost_);
-    return failure_ && !has_time_left() ? fail(*failure_) : Result<void>{};
+    return validity();
+}
+
+std::string LeaseLock::noted() const {
+    return note_of(lease_, terms_);
+}
+
+void LeaseLock::note_later(const std::string& text) {
+    if (text.empty())
+        lease_.meta.annotations.erase(terms_.note_annotation);
+    else
+        lease_.meta.annotations[terms_.note_annotation] = text;
 }
 
 void LeaseLock::note(const std::string& plan) {
-    if (plan == note_of(lease_)) return;
-    set_note(lease_, plan);
+    if (plan == noted()) return;
+    note_later(plan);
     write_now();
 }
 

@@ -18,8 +18,14 @@ namespace redisctl::changes {
 
 // The holder of an instance's lock, and its operation.
 struct LockHolder {
-    std::string holder;  // "user@host/pid/operation"; empty: it is free
+    std::string holder;  // "user@host/pid/operation"; empty: it is free, or has expired
     std::string note;    // the text of note(); it outlives the holder of an unfinished change
+};
+
+struct LeaseTerms {
+    Millis lifetime = lock_lifetime;
+    Millis renewal_period = lock_renewal_period;
+    const char* note_annotation = "redisctl.io/operation";
 };
 
 class LeaseLock final : public Lock, private net::Task {
@@ -28,13 +34,16 @@ class LeaseLock final : public Lock, private net::Task {
     // last holder noted stays until the next note(). Errors: refused (LOCKED), naming the holder; those of the API.
     static Result<std::unique_ptr<LeaseLock>> acquire(kube::Client& client, const std::string& ns,
                                                       const std::string& instance, const std::string& holder,
-                                                      const Takeover& takeover);
+                                                      const Takeover& takeover, const LeaseTerms& terms = {});
     // Its renewal time is too old or in the future. Either its holder has vanished or its clock differs from ours; only
     // watching it tells which.
     static bool may_have_expired(const kube::Lease& lease);
+    // Empty if the Lease is free, or may have expired. Only acquire() needs certainty.
+    static std::string live_holder(const kube::Lease& lease);
+
     // A Lease that does not exist is free.
     static Result<LockHolder> peek(kube::Client& client, const std::string& ns, const std::string& instance,
-                                   Deadline deadline);
+                                   Deadline deadline, const LeaseTerms& terms = {});
     // "redisctl-<instance>", as a valid object name.
     static std::string lease_name(const std::string& instance);
 
@@ -43,11 +52,18 @@ class LeaseLock final : public Lock, private net::Task {
 
     // A renewal that fails is no error while a third of the lifetime is left.
     Result<void> check() override;
-    // The annotation redisctl.io/operation. If the request fails, the next renewal writes it.
+    // As check(), but by the renewals so far, without a request.
+    Result<void> validity() const;
+    // If the request fails, the next renewal writes it.
     void note(const std::string& plan) override;
+    // Leaves the writing to the next renewal.
+    void note_later(const std::string& text);
+    std::string noted() const;
+    // From whom the Lease was taken; empty if it was free.
+    const std::string& previous_holder() const { return previous_holder_; }
 
   private:
-    LeaseLock(kube::Client& client, kube::Lease lease, std::string instance, TimePoint asked);
+    LeaseLock(kube::Client& client, kube::Lease lease, std::string instance, TimePoint asked, const LeaseTerms& terms);
     void advance() override;
     net::Interest interest() const override { return {}; }
     Deadline deadline() const override { return request_ || lost_ ? Deadline::never() : renew_at_; }
@@ -55,10 +71,13 @@ class LeaseLock final : public Lock, private net::Task {
     void start_write();
     void take_answer(Result<kube::Lease> answer);
     void write_now();
+    bool has_time_left() const;
 
     kube::Client& client_;
     kube::Lease lease_;  // the desired state
     const std::string instance_, holder_;
+    const LeaseTerms terms_;
+    std::string previous_holder_;
     std::unique_ptr<kube::Request> request_;
     bool is_reading_ = false, is_retry_ = false;
     TimePoint sent_, renewed_;  // of the last write, and of the last one that succeeded

@@ -23,7 +23,8 @@ struct Takeover {
     // If set, a Lease that may have expired is watched for its lifetime, and taken unless it is renewed. Called once
     // before that wait.
     std::function<void(const std::string& holder)> wait = {};
-    bool any = false;  // watch every Lease, also one that looks fresh
+    bool any = false;        // watch every Lease, also one that looks fresh
+    bool stands_by = false;  // keep watching while its holder renews it
 };
 
 class Lock {

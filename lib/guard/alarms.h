@@ -1,0 +1,44 @@
+// The guard's alarms: the findings of `status`, and why the guard cannot repair them. Pure.
+#pragma once
+
+#include "base/error.h"
+#include "base/time.h"
+#include "model/instance_state.h"
+
+#include <map>
+#include <string>
+#include <vector>
+
+namespace redisctl::guard {
+
+struct Alarm {
+    std::string node;  // or another subject, such as a Service; empty for a failed poll
+    Error error;
+    // A finding is raised only once it has lasted, and while no other alarm names its cause.
+    bool is_finding = false;
+};
+
+// The critical findings, under the codes that the guard has always used for them.
+std::vector<Alarm> alarms_from_findings(const InstanceState& state);
+
+// The open alarms, one for each subject. An alarm is reported when it begins, changes and ends, not at every poll.
+class AlarmLog {
+  public:
+    struct Changes {
+        std::vector<Alarm> raised;
+        std::vector<std::string> cleared;
+    };
+
+    // After a complete observation. Of several alarms for one subject, the first counts.
+    Changes replace(const std::vector<Alarm>& alarms, TimePoint now);
+    // Clears nothing, so it also suits a failed poll.
+    Changes add(const std::vector<Alarm>& alarms);
+
+    const std::map<std::string, Error>& open() const { return open_; }
+
+  private:
+    std::map<std::string, Error> open_;
+    std::map<std::string, TimePoint> first_seen_;
+};
+
+}  // namespace redisctl::guard

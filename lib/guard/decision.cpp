@@ -1,0 +1,140 @@
+#include "guard/decision.h"
+
+#include "base/hint.h"
+#include "base/reasons.h"
+#include "failover/attach_task.h"
+#include "failover/checks/reversal_checks.h"
+#include "failover/master_address.h"
+#include "fleet/grouping.h"
+#include "guard/outage.h"
+#include "model/role_labels.h"
+#include "model/services.h"
+#include "model/surviving_data.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+namespace redisctl::guard {
+
+namespace {
+
+// A controller that reverts a selector does so within seconds, and deployments are further apart.
+constexpr int64_t most_route_repairs = 5;
+constexpr std::chrono::minutes route_repair_gap{2}, route_repair_pause{30};
+// After that, a second master with the clients is more than a restart that the guard has just missed.
+constexpr int64_t recent_restart_seconds = 120;
+
+// Whether `heal` may save this second master's writes to a file, and demote it.
+bool may_depose(const Situation& situation, const Alarm& alarm) {
+    if (!situation.failover_after) return false;
+    const NodeState& node = *situation.state.node(alarm.node);
+    if (node.view->wanted_replicas == redis::fencing_minimum) return true;
+    if (alarm.error.reason != reasons::diverged && alarm.error.reason != reasons::unrelated) return false;
+    const bool has_served_clients =
+        routed_node(situation.state) == node.name && node.view->uptime_seconds > recent_restart_seconds;
+    if (!has_served_clients) return true;
+    return rank_with_record(situation.state, situation.record, situation.now).is_best(situation.record.master);
+}
+
+// A working link to anything else is somebody's decision, such as a chain or a migration.
+bool is_stray_replica(const InstanceState& state, const NodeState& node, const NodeState& master) {
+    if (!node.is_replica() || node.view->loading == true) return false;
+    // A connection through a Service stays with the old master until repl-timeout.
+    const bool has_dead_link =
+        node.view->link_up == true && !model::has_live_link(*node.view) && node.view->replid != master.view->replid;
+    if (has_dead_link) return true;
+    if (node.master_node == master.name || failover::follows_master_service(state, node)) return false;
+    if (std::ranges::count(state.masters.claimed, node.master_node) > 0) return false;
+    return node.view->link_up != true && node.view->sync_in_progress != true;
+}
+
+void reconcile_nodes(const Situation& situation, const NodeState& master, Reconciliation& out) {
+    const InstanceState& state = situation.state;
+    ReturningNodes returning = judge_returning_nodes(state, situation.record, situation.writes);
+    for (const NodeState& node : state.nodes) {
+        const bool is_listed = std::ranges::count(returning.attachments, node.name, &Attachment::node) > 0;
+        if (!is_listed && is_stray_replica(state, node, master))
+            returning.attachments.push_back(attachment_of_replica(situation.record, node));
+    }
+
+    // `heal` demotes every second master, so all of them must qualify.
+    const auto qualifies = [&](const Alarm& alarm) { return may_depose(situation, alarm); };
+    const bool may_heal = situation.failover_after && std::ranges::all_of(returning.alarms, qualifies);
+    out.alarms = std::move(returning.alarms);
+    for (const Attachment& target : returning.attachments) {
+        const redis::NodeView& view = *state.view_of(target.node);
+        if (std::optional<Error> risk = risk_of_attachment(situation.record, target, view, *master.view))
+            out.alarms.push_back({target.node, std::move(*risk)});
+        else
+            out.actions.emplace_back(action::Attach{target});
+    }
+    if (may_heal && !out.alarms.empty()) out.actions.emplace_back(action::Heal{master.name, out.alarms.front().node});
+}
+
+// A master Service that selects another pod, or none; empty if there is no such Service.
+std::string misrouted_service(const InstanceState& state, const NodeState& master) {
+    for (const kube::Service* service : model::master_services(state))
+        if (!service->selector.empty() && !fleet::selects(service->selector, master.labels)) return service->meta.name;
+    return {};
+}
+
+Error reverted_routes_error(const InstanceState& state, const NodeState& master) {
+    std::string hint = "make the deployment tool ignore the selector: " + Hint("harden");
+    for (const changes::Check& check : failover::gitops_checks(state, master.name)) hint = check.hint;
+    return {ErrorCode::conflict, fmt::format("the Services or role labels do not lead to the master {}", master.name),
+            fmt::format("something has reverted {} repairs in a row, so the guard has paused them", most_route_repairs),
+            hint + "\nuntil then, to restore writes: " + Hint("return-home"), "SERVICE_REVERTED"};
+}
+
+void reconcile_routes(const Situation& situation, const NodeState& master, Reconciliation& out) {
+    const InstanceState& state = situation.state;
+    const bool has_wrong_label = !model::wrong_labels(state).empty();
+    const bool is_misrouted = !misrouted_service(state, master).empty();
+    if (!has_wrong_label && !is_misrouted) return;
+
+    const GuardRecord& record = situation.record;
+    const bool is_paused =
+        record.route_repairs >= most_route_repairs && record.route_repaired_at > situation.now - route_repair_pause;
+    if (is_paused) {
+        out.alarms.push_back({state.name, reverted_routes_error(state, master)});
+        return;
+    }
+    if (has_wrong_label) out.actions.emplace_back(action::RepairRoutes{.by_labels = true});
+    if (is_misrouted) out.actions.emplace_back(action::RepairRoutes{});
+}
+
+Reconciliation reconcile_with_master(const Situation& situation, const NodeState& master) {
+    const InstanceState& state = situation.state;
+    Reconciliation out;
+    reconcile_nodes(situation, master, out);
+    if (state.only_master() == nullptr) return out;
+
+    reconcile_routes(situation, master, out);
+    const bool is_left_fenced = master.view->wanted_replicas == redis::fencing_minimum;
+    if (is_left_fenced || situation.record.has_abandoned_change)
+        out.actions.emplace_back(action::Heal{master.name, state.name});
+    if (!out.actions.empty() || routed_node(state) != master.name) return out;
+
+    for (const NodeState& node : state.nodes)
+        if (failover::needs_service(state, node.name, master.name))
+            out.actions.emplace_back(action::FollowService{node.name});
+    return out;
+}
+
+}  // namespace
+
+Reconciliation reconcile(const Situation& situation) {
+    const NodeState* master = live_master(situation.state, situation.record);
+    return master != nullptr ? reconcile_with_master(situation, *master) : reconcile_outage(situation);
+}
+
+void count_route_repair(GuardRecord& record, WallTime now) {
+    const bool follows_closely = record.route_repaired_at > now - route_repair_gap;
+    record.route_repairs = follows_closely ? record.route_repairs + 1 : 1;
+    record.route_repaired_at = now;
+}
+
+}  // namespace redisctl::guard

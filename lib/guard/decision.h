@@ -1,0 +1,69 @@
+// What the guard does about one observation of an instance without Sentinels. Pure.
+#pragma once
+
+#include "guard/alarms.h"
+#include "guard/master_tracking.h"
+#include "guard/returning_nodes.h"
+
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+namespace redisctl::guard {
+
+namespace action {
+
+struct Attach {
+    Attachment target;
+};
+
+// Keeps the replicas from copying a master that returns with older data, and from defeating its self-fence.
+struct Detach {
+    std::vector<std::string> replicas;
+};
+
+struct FailOver {
+    bool deletes_pod = false;
+    Millis fenced_in{0};  // nothing may change before that
+};
+
+struct Heal {
+    std::string keep;     // empty: `heal` chooses, or refuses
+    std::string subject;  // of the alarm if it fails
+    Millis fenced_in{0};
+};
+
+struct RepairRoutes {
+    bool by_labels = false;
+};
+
+struct FollowService {
+    std::string replica;
+};
+
+}  // namespace action
+
+using Action = std::variant<action::Attach, action::Detach, action::FailOver, action::Heal, action::RepairRoutes,
+                            action::FollowService>;
+
+struct Reconciliation {
+    // The most urgent first. The guard runs one and observes again; it skips those that have just failed.
+    std::vector<Action> actions;
+    std::vector<Alarm> alarms;
+};
+
+struct Situation {
+    const InstanceState& state;
+    const GuardRecord& record;  // updated with this state
+    WallTime now;
+    std::optional<Millis> failover_after;  // nullopt: no node is promoted, and no write is discarded
+    OwnWritesByNode writes = {};           // of second_masters()
+};
+
+Reconciliation reconcile(const Situation& situation);
+
+// Call it after a RepairRoutes that has changed something.
+void count_route_repair(GuardRecord& record, WallTime now);
+
+}  // namespace redisctl::guard

@@ -1,0 +1,230 @@
+#include "guard/master_tracking.h"
+
+#include "model/data_comparison.h"
+#include "model/hardening.h"
+#include "model/self_fence.h"
+#include "model/surviving_data.h"
+
+#include <algorithm>
+#include <chrono>
+#include <optional>
+
+namespace redisctl::guard {
+
+namespace {
+
+// Anything may have happened while no guard was watching.
+constexpr std::chrono::hours record_lifetime{1};
+// A restarted master may still have all data, so only a replica that was linked until then is preferred to it.
+constexpr Millis restart_link_margin{30'000};
+// The hook needs a few seconds, unless it waits for a peer or a person.
+constexpr int64_t start_hook_seconds = 15;
+
+bool is_loading_data(const NodeState& node) {
+    return node.view && node.view->loading == true;
+}
+
+InstanceState as_before_detachment(InstanceState state, const GuardRecord& record) {
+    if (state.node(record.master) == nullptr) return state;
+    for (NodeState& node : state.nodes) {
+        if (!node.is_replica() || !redis::is_parked(*node.view)) continue;
+        node.master_node = record.master;
+        node.view->master_host = record.master;
+    }
+    return state;
+}
+
+bool has_lost_data(const InstanceState& state, const GuardRecord& record, const NodeState& master) {
+    const InstanceState attached = as_before_detachment(state, record);
+    const auto has_more = [&](const NodeState& node) {
+        return node.view && model::has_data_that_master_lost(*node.view, *master.view);
+    };
+    return std::ranges::any_of(attached.nodes, has_more) || model::better_than_master(attached) != nullptr;
+}
+
+// Of several masters, the first of:
+//   1. the one that the last failover designated,
+//   2. the winner of the data ranking,
+//   3. the one that the Services route to, which is last because a deployment resets their selectors.
+// If another node has better data than that choice, there is none.
+const NodeState* choose_among_masters(const InstanceState& state) {
+    const model::DataRanking ranking = model::rank_data(state, model::data_holders(state));
+    const std::vector<std::string>& candidates = ranking.best.empty() ? ranking.choices : ranking.best;
+    std::string chosen = model::designated_master(state);
+    if (chosen.empty()) chosen = ranking.best.size() == 1 ? ranking.best.front() : routed_node(state);
+    const bool is_candidate = std::ranges::count(candidates, chosen) > 0 && state.node(chosen)->is_master();
+    return is_candidate ? state.node(chosen) : nullptr;
+}
+
+// A replica that somebody has promoted and given the clients, as a failover does.
+const NodeState* routed_successor(const InstanceState& state, const GuardRecord& record) {
+    const NodeState* routed = state.node(routed_node(state));
+    if (routed == nullptr || !routed->is_master()) return nullptr;
+    const bool is_chosen = !is_new_process(record, *routed) || routed->name == model::designated_master(state);
+    const bool is_temporary = routed->view->wanted_replicas == redis::fencing_minimum;
+    return is_chosen && !is_temporary && routed->name != record.master ? routed : nullptr;
+}
+
+bool may_accept_only_master(const InstanceState& state, const GuardRecord& record, const NodeState& master,
+                            WallTime now) {
+    if (is_loading_data(master)) return false;
+    // `heal` promotes a fenced replica in order to save its data.
+    if (master.view->wanted_replicas == redis::fencing_minimum) return record.master.empty();
+    if (!is_new_process(record, master)) return true;
+    if (has_lost_data(state, record, master)) return false;
+    if (master.name == record.master) return true;
+
+    const bool has_silent_rival = state.masters.current != master.name;
+    if (record.master.empty()) return !has_silent_rival || routed_node(state) == master.name;
+    const auto follows_it = [&](const NodeState& node) {
+        return !node.view || &node == &master || (node.is_connected_replica() && node.master_node == master.name);
+    };
+    const bool is_in_use = routed_node(state) == master.name && std::ranges::all_of(state.nodes, follows_it);
+    if (is_in_use) return true;
+    // A silent master may still accept writes, and its volume may have the newest data.
+    if (state.view_of(record.master) == nullptr || std::ranges::any_of(state.nodes, is_loading_data)) return false;
+    return rank_with_record(state, record, now).is_best(master.name);
+}
+
+const NodeState* accepted_master(const InstanceState& state, const GuardRecord& record, WallTime now) {
+    if (const NodeState* successor = routed_successor(state, record)) return successor;
+    if (const NodeState* master = live_master(state, record)) return master;
+    // To copy a replica's data, the hook makes that replica a master for a moment.
+    if (!state.has_master() || is_start_hook_at_work(state, record)) return nullptr;
+    const NodeState* only = state.only_master();
+    if (only == nullptr) return choose_among_masters(state);
+    return may_accept_only_master(state, record, *only, now) ? only : nullptr;
+}
+
+// The master has failed before any guard saw it in that role.
+void record_silent_master(GuardRecord& record, const InstanceState& state) {
+    const NodeState* recorded = state.node(record.master);
+    const bool has_handed_over =
+        recorded != nullptr && recorded->is_replica() && recorded->view->run_id == record.master_run_id;
+    if (!record.master.empty() && !has_handed_over) return;
+    if (state.has_master() || state.masters.current.empty()) return;
+    record.master = state.masters.current;
+    record.master_run_id = record.nodes[record.master].run_id;
+}
+
+void record_nodes(GuardRecord& record, const InstanceState& state, WallTime now) {
+    const NodeState* master = live_master(state, record);
+    for (const NodeState& node : state.nodes) {
+        // A master that is not accepted keeps the entry from before its restart.
+        if (!node.view || (node.is_master() && &node != master)) continue;
+        model::RecordedNode& entry = record.nodes[node.name];
+        entry.run_id = node.view->run_id;
+        entry.pod_uid = node.uid;
+        const bool died_during_poll = node.view->good_replicas && !node.settings;
+        if (!died_during_poll) entry.fence = model::self_fence_of(state, node);
+        if (node.is_master()) entry.was_master = true;
+        if (!node.is_connected_replica()) continue;
+        entry.was_master = false;
+        if (master != nullptr) entry.linked_at = now;
+    }
+    // The pods of a Deployment never have the same name twice.
+    std::erase_if(record.nodes, [&](const auto& entry) {
+        const bool is_recent = entry.second.linked_at > now - record_lifetime;
+        return state.node(entry.first) == nullptr && !entry.second.was_master && !is_recent;
+    });
+}
+
+// The shortest time for which a replica has not heard its master; nullopt if none can tell.
+std::optional<std::chrono::seconds> silence_of_master(const InstanceState& state) {
+    std::optional<std::chrono::seconds> shortest;
+    for (const NodeState& node : state.nodes) {
+        if (!node.is_replica() || redis::is_parked(*node.view) || state.view_of(node.master_node) != nullptr) continue;
+        const redis::NodeView& view = *node.view;
+        const std::optional<int64_t> seconds = view.link_up == true ? view.last_io_seconds : view.link_down_seconds;
+        if (seconds && (!shortest || *seconds < shortest->count())) shortest = std::chrono::seconds(*seconds);
+    }
+    return shortest;
+}
+
+// An outage begins when neither a guard nor a replica hears the master. Failed polls and a change of guards do not
+// restart it.
+void record_outage(GuardRecord& record, const InstanceState& state, WallTime now) {
+    if (live_master(state, record) != nullptr) return record.outage_since.reset();
+    if (!record.outage_since) {
+        const WallTime last_heard = now - silence_of_master(state).value_or(std::chrono::seconds(0));
+        record.outage_since = std::max(last_heard, record.observed_at.value_or(now));
+    }
+    for (const NodeState& node : state.nodes) {
+        const bool has_link = node.is_connected_replica() && state.view_of(node.master_node) == nullptr;
+        if (!has_link) continue;
+        const WallTime heard_at = now - std::chrono::seconds(node.view->last_io_seconds.value_or(0));
+        record.outage_since = std::max(*record.outage_since, heard_at);
+    }
+    record.outage_since = std::min(*record.outage_since, now);  // the previous guard's clock may be ahead
+}
+
+}  // namespace
+
+void update_record(GuardRecord& record, const InstanceState& state, WallTime now) {
+    if (record.observed_at && now - *record.observed_at > record_lifetime + record.interval) record = {};
+    if (const NodeState* master = accepted_master(state, record, now))
+        record_promotion(record, *master);
+    else
+        record_silent_master(record, state);
+    record_nodes(record, state, now);
+    record_outage(record, state, now);
+    record.observed_at = now;
+}
+
+void record_promotion(GuardRecord& record, const NodeState& node) {
+    if (!node.view) return;  // the next observation finds the new master
+    if (!record.master.empty() && record.master != node.name) {
+        model::RecordedNode& deposed = record.nodes[record.master];
+        deposed.run_id.clear();
+        deposed.was_master = true;
+    }
+    record.master = node.name;
+    record.master_run_id = node.view->run_id;
+    record.outage_since.reset();
+}
+
+const NodeState* live_master(const InstanceState& state, const GuardRecord& record) {
+    const NodeState* node = state.node(record.master);
+    const bool is_live = node != nullptr && node->is_master() && node->view->run_id == record.master_run_id;
+    return is_live ? node : nullptr;
+}
+
+std::vector<std::string> second_masters(const InstanceState& state, const GuardRecord& record) {
+    if (live_master(state, record) == nullptr) return {};
+    std::vector<std::string> names = state.masters.claimed;
+    std::erase(names, record.master);
+    return names;
+}
+
+bool is_new_process(const GuardRecord& record, const NodeState& node) {
+    const auto entry = record.nodes.find(node.name);
+    return entry == record.nodes.end() || entry->second.run_id != node.view->run_id;
+}
+
+std::string routed_node(const InstanceState& state) {
+    std::string node;
+    for (const ServiceState& service : state.routes) {
+        if (service.type != "master") continue;
+        if (service.ready.size() != 1 || (!node.empty() && node != service.ready.front())) return {};
+        node = service.ready.front();
+    }
+    return node;
+}
+
+model::DataRanking rank_with_record(const InstanceState& state, const GuardRecord& record, WallTime now) {
+    const InstanceState attached = as_before_detachment(state, record);
+    const Millis outage = now - record.outage_since.value_or(now);
+    return model::rank_data(attached, model::data_holders(attached),
+                            {.longest_link_age = outage + restart_link_margin});
+}
+
+bool is_start_hook_at_work(const InstanceState& state, const GuardRecord& record) {
+    const NodeState* node = state.node(record.master);
+    if (node == nullptr || !node->is_replica() || node->view->run_id == record.master_run_id) return false;
+    const auto is_detached = [](const NodeState& one) { return one.is_replica() && redis::is_parked(*one.view); };
+    if (!model::is_hardened(state) || std::ranges::any_of(state.nodes, is_detached)) return false;
+    const bool is_copying = node->view->loading == true || node->view->sync_in_progress == true;
+    return is_copying || node->view->uptime_seconds < start_hook_seconds;
+}
+
+}  // namespace redisctl::guard

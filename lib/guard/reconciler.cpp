@@ -1,0 +1,233 @@
+#include "guard/reconciler.h"
+
+#include "base/interrupt.h"
+#include "base/reasons.h"
+#include "guard/startup.h"
+#include "observe/guard_presence.h"
+#include "observe/guard_record_format.h"
+#include "output/messages.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <functional>
+#include <iterator>
+#include <utility>
+
+namespace redisctl::guard {
+
+namespace {
+
+// A master that returns accepts writes until the guard has judged it, so the polls are faster after an outage begins.
+constexpr Millis fast_interval{200}, fast_period{60'000};
+constexpr Millis master_service_interval{200};
+// An observation waits for the silent master, and would delay the move of the Service to its successor.
+constexpr Millis interval_during_election{15'000};
+// A standby guard on another Kubernetes node may reach the servers.
+constexpr Millis longest_blindness{15'000};
+
+}  // namespace
+
+Reconciler::Reconciler(Context& context, const GuardOptions& options, const InstanceState& first, Poller& poller,
+                       changes::LeaseLock& lease, GuardLog& log)
+    : context_(context),
+      options_(options),
+      poller_(poller),
+      lease_(lease),
+      log_(log),
+      is_beside_sentinels_(is_beside_sentinels(first)),
+      record_(observe::parse_guard_record(lease.noted()).value_or(GuardRecord())) {
+    if (!options.ignores_drains)
+        drains_.emplace(context, first, options.overrides, std::bind_front(&GuardLog::notify, &log));
+    if (!options.master_service.empty()) service_.emplace(context, options.master_service);
+    context.fleet().check_authority = [&lease] { return lease.validity(); };
+    log.status.is_active = true;
+}
+
+Reconciler::~Reconciler() {
+    context_.fleet().check_authority = [] { return Result<void>(); };
+    log_.status.is_active = false;
+    if (drains_ && drains_->has_moved_master()) log_.status.changes++;
+}
+
+Result<void> Reconciler::run() {
+    record_.blind_because = "it has not observed the instance yet";
+    store_record();
+    do {
+        log_.status.progressed_at = SteadyClock::now();
+        is_outdated_ = false;
+        const Result<void> held = lease_.check();
+        if (!held && held.error().reason == reasons::lock_lost) return fail(held.error());
+        if (held)
+            poll();
+        else
+            poll_failed(held.error());
+        store_record();
+        if (options_.stands_by && yield_at_.passed()) return {};
+    } while (pause());
+    stop();
+    return {};
+}
+
+// False if the guard must stop.
+bool Reconciler::pause() {
+    Millis interval = fast_until_.passed() ? options_.interval : std::min(options_.interval, fast_interval);
+    if (is_outdated_) interval = Millis(0);
+    const std::string master = log_.status.master;
+    const bool follows = is_beside_sentinels_ && service_ && latest_;
+    const NodeState* node = follows ? latest_->state().node(master) : nullptr;
+    if (node != nullptr && !node->view && node->error()->code == ErrorCode::timeout)
+        interval = std::max(interval, interval_during_election);
+
+    for (const Deadline end = Deadline::after(interval);;) {
+        const Deadline wake = follows ? end.earlier(Deadline::after(master_service_interval)) : end;
+        if (!context_.loop().pause(wake) || interrupt::count() > 0) return false;
+        if (end.passed() || log_.status.master != master) return true;
+        if (lease_.check()) follow_sentinels();
+    }
+}
+
+void Reconciler::poll() {
+    Result<Observation> seen = poller_.poll();
+    if (interrupt::count() > 0) return;
+    if (!seen) return poll_failed(seen.error());
+    latest_ = std::move(*seen);
+    const InstanceState& state = latest_->state();
+    if (const std::optional<Error> why = why_incomplete(state)) {
+        yield_at_ = yield_at_.earlier(Deadline::after(longest_blindness));
+        return poll_failed(*why);
+    }
+    yield_at_ = Deadline::never();
+    if (const Result<void> held = lease_.validity(); !held) return poll_failed(held.error());
+
+    if (is_beside_sentinels_)
+        record_.observed_at = model::wall_clock_now();
+    else
+        update_record(record_, state, model::wall_clock_now());
+    record_.blind_because.clear();
+    store_record();
+    log_.status.observed_at = record_.observed_at;
+    log_.status.is_ready = true;
+
+    // Someone else may have changed the Service. point_service() reports an error that matters.
+    if (service_) (void)service_->read(state);
+    const std::string master = is_beside_sentinels_ ? elected_master(state.sentinels) : record_.master;
+    report_master(state, master);
+
+    std::vector<Alarm> alarms;
+    if (is_beside_sentinels_)
+        point_service(state, master);
+    else
+        reconcile_roles(state, alarms);
+    if (is_outdated_) return;
+
+    if (service_error_) alarms.push_back({service_->name(), *service_error_});
+    if (drains_) {
+        drains_->on_poll(state, log_.status.master);
+        std::ranges::move(drains_->alarms(), std::back_inserter(alarms));
+    }
+    if (std::optional<Alarm> alarm = saved_writes_.on_poll(state)) alarms.push_back(std::move(*alarm));
+    std::ranges::move(alarms_from_findings(state), std::back_inserter(alarms));
+    if (interrupt::count() == 0) log_.replace_alarms(alarms);
+}
+
+void Reconciler::poll_failed(const Error& error) {
+    if (error.code == ErrorCode::interrupted) return;
+    record_.blind_because = error.message;
+    log_.status.is_ready = false;
+    log_.status.failed_polls++;
+    log_.add_alarms({{"", error}});
+}
+
+void Reconciler::reconcile_roles(const InstanceState& state, std::vector<Alarm>& alarms) {
+    Situation situation{state, record_, *record_.observed_at, options_.failover_after};
+    situation.writes = ask_own_writes(context_.fleet(), state, second_masters(state, record_));
+    Reconciliation next = reconcile(situation);
+
+    const NodeState* master = live_master(state, record_);
+    if (master != nullptr) report_fencing(state, *master);
+    const bool is_new_outage = record_.outage_since > situation.now - fast_period;
+    if (is_new_outage && options_.failover_after) fast_until_ = Deadline::after(fast_period);
+    if (master != nullptr && point_service(state, master->name)) {
+        is_outdated_ = true;
+        return;
+    }
+
+    alarms = repairs_.failures(situation, next.actions);
+    std::ranges::move(next.alarms, std::back_inserter(alarms));
+    // The repair can take a while, and one that keeps failing must not hide its alarm.
+    const auto raise_alarms = [&] { log_.add_alarms(alarms); };
+    is_outdated_ = repairs_.run_first(situation, next.actions, raise_alarms);
+    if (is_outdated_) saved_writes_.expect_files();
+
+    // A running change passes through such states.
+    if (!is_outdated_ && !alarms.empty() && repairs_.is_locked_by_another(state))
+        for (Alarm& alarm : alarms) alarm.is_finding = true;
+}
+
+// Returns whether it has moved the Service.
+bool Reconciler::point_service(const InstanceState& state, const std::string& master) {
+    const NodeState* node = state.node(master);
+    if (!service_ || node == nullptr) return false;
+    const Result<bool> moved = service_->point_at(state, *node);
+    service_error_ = moved ? std::nullopt : std::optional(moved.error());
+    if (!moved.value_or(false)) return false;
+    log_.notify({"service", master, changes::StepStatus::done, {}, {}},
+                fmt::format("Service {} now routes to {}", service_->name(), master));
+    record_change(context_, log_, state, "guard service", {});
+    return true;
+}
+
+void Reconciler::follow_sentinels() {
+    const std::string elected = ask_elected_master(context_, latest_->found.inventory.instances.front());
+    report_master(latest_->state(), elected);
+    point_service(latest_->state(), elected);
+}
+
+void Reconciler::report_master(const InstanceState& state, const std::string& master) {
+    const std::string before = log_.status.master;
+    if (!master.empty()) log_.status.master = master;
+    if (!std::exchange(has_announced_watch_, true)) {
+        if (drains_) drains_->on_poll(state, master);  // a script may start its drain as soon as it reads this event
+        log_.notify({"watch", master, changes::StepStatus::started, {}, {}},
+                    fmt::format("watching {} every {} ms", state.full_name(), options_.interval.count()));
+    } else if (log_.status.master != before) {
+        const std::string instead = before.empty() ? "" : ", not " + before;
+        log_.notify({"master", master, changes::StepStatus::done, {}, {}},
+                    fmt::format("{} is the master now{}", master, instead));
+    }
+}
+
+void Reconciler::report_fencing(const InstanceState& state, const NodeState& master) {
+    if (!options_.failover_after) return;
+    const Finding forecast = observe::fencing_forecast(state, master);
+    const bool can_fence = forecast.severity == Severity::info;
+    if (std::exchange(log_.status.can_fence, can_fence) == can_fence) return;
+    context_.messages().note(forecast.message);
+    if (!forecast.hint.empty()) context_.messages().note("to change that: " + forecast.hint);
+}
+
+void Reconciler::store_record() {
+    record_.holder = changes::holder_identity(context_.environment(), log_.operation());
+    record_.interval = options_.interval;
+    record_.failover_after = options_.failover_after;
+    const bool is_urgent =
+        record_.master_run_id != stored_.master_run_id || record_.blind_because != stored_.blind_because;
+    if (is_urgent && lease_.validity())
+        lease_.note(observe::guard_record_text(record_));
+    else
+        lease_.note_later(observe::guard_record_text(record_));
+    stored_ = record_;
+}
+
+void Reconciler::stop() {
+    if (drains_ && lease_.validity()) drains_->stop();
+    if (!latest_) return;
+    const interrupt::Patience until_second_signal(2);
+    if (const std::optional<Alarm> alarm = saved_writes_.on_poll(latest_->state())) log_.add_alarms({*alarm});
+    const auto is_detached = [](const NodeState& node) { return node.is_replica() && redis::is_parked(*node.view); };
+    if (record_.outage_since && std::ranges::any_of(latest_->state().nodes, is_detached))
+        context_.messages().note("the replicas stay detached for the next guard; without one, run: " + Hint("status"));
+}
+
+}  // namespace redisctl::guard

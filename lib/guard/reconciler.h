@@ -1,0 +1,64 @@
+// The work of the guard that holds the Lease: observe, decide, repair, report. Everything that a decision depends on is
+// in the observation or in the record on the Lease.
+#pragma once
+
+#include "changes/lock/lease_lock.h"
+#include "guard/drain_watch.h"
+#include "guard/guard_log.h"
+#include "guard/options.h"
+#include "guard/poller.h"
+#include "guard/repairs.h"
+#include "guard/saved_writes_keeper.h"
+#include "guard/sentinel_master.h"
+#include "session/context.h"
+
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace redisctl::guard {
+
+class Reconciler {
+  public:
+    // `first`: any earlier state of the instance.
+    Reconciler(Context& context, const GuardOptions& options, const InstanceState& first, Poller& poller,
+               changes::LeaseLock& lease, GuardLog& log);
+    Reconciler(const Reconciler&) = delete;
+    Reconciler& operator=(const Reconciler&) = delete;
+    ~Reconciler();
+
+    // Returns after a signal; with --standby also if another guard may see more. Errors: conflict (LOCK_LOST).
+    Result<void> run();
+
+  private:
+    bool pause();
+    void poll();
+    void poll_failed(const Error& error);
+    void reconcile_roles(const InstanceState& state, std::vector<Alarm>& alarms);
+    bool point_service(const InstanceState& state, const std::string& master);
+    void follow_sentinels();
+    void report_master(const InstanceState& state, const std::string& master);
+    void report_fencing(const InstanceState& state, const NodeState& master);
+    void store_record();
+    void stop();
+
+    Context& context_;
+    const GuardOptions& options_;
+    Poller& poller_;
+    changes::LeaseLock& lease_;
+    GuardLog& log_;
+    const bool is_beside_sentinels_;
+    GuardRecord record_, stored_;
+    Repairs repairs_{context_, log_, record_};
+    SavedWritesKeeper saved_writes_{context_, options_.save_directory};
+    std::optional<DrainWatch> drains_;
+    std::optional<MasterService> service_;
+    std::optional<Error> service_error_;
+    std::optional<Observation> latest_;
+    bool has_announced_watch_ = false;
+    bool is_outdated_ = false;  // a repair has followed the latest observation
+    Deadline fast_until_ = Deadline::after(Millis(0));
+    Deadline yield_at_ = Deadline::never();
+};
+
+}  // namespace redisctl::guard

@@ -1,0 +1,288 @@
+#include "guard/repairs.h"
+
+#include "base/interrupt.h"
+#include "base/reasons.h"
+#include "changes/executor/conditions.h"
+#include "changes/executor/live_instance_client.h"
+#include "changes/plan/journal.h"
+#include "changes/plan/steps.h"
+#include "failover/attach_task.h"
+#include "failover/switching.h"
+#include "guard/attach.h"
+#include "guard/outage.h"
+#include "guard/unfinished_change.h"
+#include "heal/heal.h"
+#include "heal/sync_labels.h"
+#include "model/surviving_data.h"
+#include "runner/change_event.h"
+#include "runner/instance_lock.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <utility>
+
+namespace redisctl::guard {
+
+namespace {
+
+using changes::StepStatus;
+
+constexpr Millis repair_request_timeout{3'000};
+// After a longer wait for the lock, the next poll decides again.
+constexpr Millis decision_lifetime{5'000};
+constexpr Millis quick_retry{1'000};
+// Each attempt to save a node's data makes it fork, and holds the lock that a user's `heal` needs.
+constexpr Millis slow_retry{10'000};
+// Each attempt interrupts a link that works.
+constexpr Millis service_following_retry{600'000};
+
+// Stands in for the user: it prints only the steps, and consents only to what the guard's flags allow.
+class Unattended final : public changes::PartObserver {
+  public:
+    Unattended(Context& context, GuardLog& log, const Situation& situation, Millis fenced_in = Millis(0))
+        : PartObserver(log.observer()),
+          context_(context),
+          log_(log),
+          accepts_loss_(situation.failover_after.has_value()),
+          fenced_at_(Deadline::after(fenced_in)) {}
+
+    bool keeps_watching() const override { return true; }
+    Result<void> planned(const changes::ShownPlan&) override { return {}; }
+
+    // The checks have run meanwhile, and the runner checks the roles again after this wait.
+    Result<void> agree(const std::string&, const changes::Consent& consent) override {
+        if (!consent.warning.empty() && !accepts_loss_)
+            return fail(Error{ErrorCode::refused, "the repair can lose recent writes", "", Hint("heal"), "DATA_LOSS"});
+        TRY(context_.loop().pause(fenced_at_));
+        return context_.fleet().check_authority();
+    }
+
+    Result<void> may_continue(const std::string&) override {
+        log_.status.progressed_at = SteadyClock::now();
+        return context_.fleet().check_authority();
+    }
+
+  private:
+    Context& context_;
+    GuardLog& log_;
+    const bool accepts_loss_;
+    const Deadline fenced_at_;
+};
+
+struct RetryRule {
+    std::string key;      // equal for two attempts at the same repair
+    std::string subject;  // of the alarm
+    Millis after_failure = slow_retry;
+    Millis after_success = quick_retry;
+};
+
+RetryRule retry_rule(const Situation& situation, const Action& next) {
+    const std::string& master = situation.record.master;
+    if (const auto* attach = std::get_if<action::Attach>(&next))
+        return {"attach " + attach->target.run_id + situation.record.master_run_id, attach->target.node};
+    if (std::holds_alternative<action::Detach>(next)) return {"detach", master, quick_retry, Millis(0)};
+    if (std::holds_alternative<action::FailOver>(next)) return {"fail over", master, 3 * quick_retry};
+    if (const auto* request = std::get_if<action::Heal>(&next)) return {"heal " + request->keep, request->subject};
+    if (const auto* repair = std::get_if<action::RepairRoutes>(&next))
+        return {repair->by_labels ? "labels" : "selectors", situation.state.name};
+    const std::string& replica = std::get<action::FollowService>(next).replica;
+    const redis::NodeView& view = *situation.state.view_of(replica);
+    return {"follow " + view.run_id + view.replid, replica, slow_retry, service_following_retry};
+}
+
+// The guard observes again at once, and these need no alarm.
+bool is_outdated_decision(const Error& error) {
+    return error.reason == reasons::locked || error.reason == heal::outdated_choice_reason ||
+           error.code == ErrorCode::interrupted;
+}
+
+}  // namespace
+
+void record_change(Context& context, GuardLog& log, const InstanceState& state, const char* command,
+                   const std::string& replica) {
+    log.status.changes++;
+    changes::OperationResult change;
+    change.operation = changes::new_operation();
+    change.command = command;
+    change.instance = state.name;
+    change.to = log.status.master;
+    change.replica = replica;
+    change.report.changed = true;
+    change.report.outcome = changes::Outcome::done;
+    const changes::ChangeEvent event(context, state, change);
+}
+
+bool Repairs::run_first(const Situation& situation, const std::vector<Action>& actions,
+                        const std::function<void()>& before_start) {
+    if (may_be_unfinished_ && end_unfinished(situation)) return true;
+    std::erase_if(attempts_,
+                  [](const auto& entry) { return entry.second.retry_at.passed(SteadyClock::now() - slow_retry); });
+
+    for (const Action& next : actions) {
+        const RetryRule rule = retry_rule(situation, next);
+        const auto earlier = attempts_.find(rule.key);
+        if (earlier != attempts_.end() && !earlier->second.retry_at.passed()) continue;
+        if (is_locked_by_another(situation.state)) return false;
+
+        before_start();
+        const Result<void> done = std::visit([&](const auto& one) { return run(situation, one); }, next);
+        context_.begin_operation("guard");
+        Attempt attempt{Deadline::after(done ? rule.after_success : quick_retry), std::nullopt};
+        if (!done && !is_outdated_decision(done.error())) attempt = {Deadline::after(rule.after_failure), done.error()};
+        attempts_.insert_or_assign(rule.key, std::move(attempt));
+        return true;
+    }
+    return false;
+}
+
+std::vector<Alarm> Repairs::failures(const Situation& situation, const std::vector<Action>& actions) const {
+    std::vector<Alarm> alarms;
+    for (const Action& next : actions) {
+        const RetryRule rule = retry_rule(situation, next);
+        const auto attempt = attempts_.find(rule.key);
+        if (attempt != attempts_.end() && attempt->second.error)
+            alarms.push_back({rule.subject, *attempt->second.error});
+    }
+    return alarms;
+}
+
+bool Repairs::end_unfinished(const Situation& situation) {
+    Unattended observer(context_, log_, situation);
+    const Result<Unfinished> ended = end_unfinished_change(context_, situation.state, record_.holder, observer);
+    context_.begin_operation("guard");
+    if (!ended) return false;
+    may_be_unfinished_ = *ended != Unfinished::none;
+    if (*ended == Unfinished::abandoned) record_.has_abandoned_change = true;
+    if (*ended == Unfinished::resumed) log_.status.changes++;
+    return may_be_unfinished_;
+}
+
+bool Repairs::is_locked_by_another(const InstanceState& state) {
+    const auto found =
+        changes::LeaseLock::peek(*context_.client(), state.ns, state.name, Deadline::after(repair_request_timeout));
+    if (!found || found->holder.empty() || found->holder == record_.holder) return false;
+    return !changes::has_ended_harmlessly(context_.environment(), found->holder);
+}
+
+Result<std::unique_ptr<changes::LeaseLock>> Repairs::lock(const InstanceState& state) {
+    const Deadline decision_expires = Deadline::after(decision_lifetime);
+    const changes::Takeover takeover = changes::takeover_for(context_, {}, "");
+    TRY_ASSIGN(auto held,
+               changes::LeaseLock::acquire(*context_.client(), state.ns, state.name, record_.holder, takeover));
+    if (decision_expires.passed()) return fail(changes::lock_held(state.name, "an abandoned change held the lock"));
+    return held;
+}
+
+Result<void> Repairs::take_result(const InstanceState& state, const Result<changes::Ended>& ended) {
+    TRY(ended);
+    if (!*ended) return fail(ErrorCode::internal, "the change was not made");
+    changes::OperationResult result = **ended;
+    changes::Report& report = result.report;
+    // The guard itself attaches the old master when it returns.
+    std::erase_if(report.warnings, [](const Error& error) { return error.reason == reasons::old_master_away; });
+    if (report.changed) {
+        log_.status.changes++;
+        (void)log_.observer().part_ended(result);
+    }
+    if (const NodeState* promoted = state.node(result.to); promoted != nullptr && report.committed)
+        record_promotion(record_, *promoted);
+    if (report.errors.empty()) return {};
+
+    may_be_unfinished_ = true;
+    // The hint of a refusal may add a flag that the guard does not have.
+    Error& error = report.errors.front();
+    if (error.reason == "CHECK_FAILED" && result.command != own_command) error.hint = Hint("heal");
+    return fail(std::move(error));
+}
+
+Result<void> Repairs::run(const Situation& situation, const action::Attach& attach) {
+    const Attachment& target = attach.target;
+    TRY_ASSIGN(const auto held, lock(situation.state));
+    const interrupt::Patience until_second_signal(2);
+    const TimePoint began = SteadyClock::now();
+    log_.notify({"attach", target.node, StepStatus::started, {}, {}}, "");
+    const Result<changes::LinkState> link = guard::attach(context_, situation.state, record_, target);
+
+    std::optional<Error> error;
+    if (!link)
+        error = link.error();
+    else if (*link != changes::LinkState::in_sync && *link != changes::LinkState::syncing)
+        error = {ErrorCode::conflict, fmt::format("{} does not replicate from {}", target.node, record_.master),
+                 "it was attached, but its link to the master is down", Hint("doctor"), changes::not_linked_reason};
+    const char* before = target.was_master ? "came back as a second master" : "did not follow the master";
+    const auto took = std::chrono::duration_cast<Micros>(SteadyClock::now() - began);
+    log_.notify({"attach", target.node, error ? StepStatus::failed : StepStatus::done, took, error},
+                fmt::format("{} {} and now replicates from {}", target.node, before, record_.master));
+    if (link) record_change(context_, log_, situation.state, "guard attach", target.node);
+    if (error) return fail(std::move(*error));
+    return {};
+}
+
+Result<void> Repairs::run(const Situation& situation, const action::Detach& detach) {
+    const InstanceState& state = situation.state;
+    TRY_ASSIGN(const auto held, lock(state));
+    changes::LiveInstanceClient client(context_.loop(), context_.fleet(), state, context_.client());
+
+    // Somebody may have repaired the instance since the observation.
+    std::vector<changes::Ask> asks;
+    for (const auto& [name, view] :
+         changes::look_at(client, detach.replicas, Deadline::after(repair_request_timeout))) {
+        TRY(view);
+        const bool is_unchanged =
+            view->role == redis::Role::replica && view->master_host == state.view_of(name)->master_host;
+        if (!is_unchanged || model::has_just_heard_master(*view)) return {};
+        asks.push_back({name, {changes::replicaof(redis::parking_host, redis::parking_port)}});
+    }
+    for (const changes::Answer& answer : client.ask(asks, Deadline::after(repair_request_timeout))) {
+        TRY(answer);
+        if (answer->front().is_error())
+            return fail(ErrorCode::server, "a replica could not be detached", answer->front().text, Hint("status"));
+    }
+    log_.status.changes++;
+    log_.notify(
+        {"detach", record_.master, StepStatus::done, {}, {}},
+        fmt::format("detached {} until there is a master with the newest data", fmt::join(detach.replicas, ", ")));
+    return {};
+}
+
+Result<void> Repairs::run(const Situation& situation, const action::FailOver& fail_over) {
+    Unattended observer(context_, log_, situation, fail_over.fenced_in);
+    failover::SwitchOptions options = failover_options(situation, fail_over, SteadyClock::now());
+    return take_result(situation.state, switch_master(context_, own_command, std::move(options), observer));
+}
+
+Result<void> Repairs::run(const Situation& situation, const action::Heal& request) {
+    Unattended observer(context_, log_, situation, request.fenced_in);
+    heal::HealRequest repair;
+    repair.keep = request.keep;
+    repair.decided_on = &situation.state;
+    TRY_ASSIGN(const heal::Healed healed, heal::heal(context_, repair, observer));
+    TRY(take_result(situation.state, healed.change));
+    record_.has_abandoned_change = false;
+    if (const NodeState* kept = situation.state.node(request.keep)) record_promotion(record_, *kept);
+    return {};
+}
+
+Result<void> Repairs::run(const Situation& situation, const action::RepairRoutes& repair) {
+    const int64_t changes_before = log_.status.changes;
+    Unattended observer(context_, log_, situation);
+    Result<void> done = repair.by_labels ? take_result(situation.state, heal::sync_labels(context_, {}, observer))
+                                         : run(situation, action::Heal{record_.master, situation.state.name});
+    if (log_.status.changes > changes_before) {
+        count_route_repair(record_, model::wall_clock_now());
+        return done;
+    }
+    TRY(done);
+    return fail(Error{ErrorCode::conflict,
+                      fmt::format("a Service or role label does not lead to the master {}", record_.master),
+                      "redisctl cannot move it", Hint("services"), "MASTER_DISAGREEMENT"});
+}
+
+Result<void> Repairs::run(const Situation& situation, const action::FollowService& follow) {
+    TRY_ASSIGN(const auto held, lock(situation.state));
+    failover::follow_service(context_, situation.state, follow.replica, record_.master);
+    return {};
+}
+
+}  // namespace redisctl::guard

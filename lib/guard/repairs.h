@@ -1,0 +1,64 @@
+// Runs the guard's actions. Each takes the instance's lock; a failover and a heal run like a user's, with their checks
+// and their journal.
+#pragma once
+
+#include "changes/lock/lease_lock.h"
+#include "guard/decision.h"
+#include "guard/guard_log.h"
+#include "runner/change.h"
+#include "session/context.h"
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace redisctl::guard {
+
+// For a change without a journal, which `history` knows only from its Kubernetes Event.
+void record_change(Context& context, GuardLog& log, const InstanceState& state, const char* command,
+                   const std::string& replica);
+
+class Repairs {
+  public:
+    // `record` is that of each Situation.
+    Repairs(Context& context, GuardLog& log, GuardRecord& record) : context_(context), log_(log), record_(record) {}
+
+    // Runs the first action that is not waiting for a retry, unless another change is running. Returns whether the
+    // observation is now out of date.
+    bool run_first(const Situation& situation, const std::vector<Action>& actions,
+                   const std::function<void()>& before_start);
+
+    // Why the last attempts at these actions have failed.
+    std::vector<Alarm> failures(const Situation& situation, const std::vector<Action>& actions) const;
+
+    // False if the lock cannot be read: taking it then fails with the cause.
+    bool is_locked_by_another(const InstanceState& state);
+
+  private:
+    struct Attempt {
+        Deadline retry_at;
+        std::optional<Error> error;
+    };
+
+    bool end_unfinished(const Situation& situation);
+    Result<std::unique_ptr<changes::LeaseLock>> lock(const InstanceState& state);
+    Result<void> take_result(const InstanceState& state, const Result<changes::Ended>& ended);
+
+    Result<void> run(const Situation& situation, const action::Attach& attach);
+    Result<void> run(const Situation& situation, const action::Detach& detach);
+    Result<void> run(const Situation& situation, const action::FailOver& fail_over);
+    Result<void> run(const Situation& situation, const action::Heal& request);
+    Result<void> run(const Situation& situation, const action::RepairRoutes& repair);
+    Result<void> run(const Situation& situation, const action::FollowService& follow);
+
+    Context& context_;
+    GuardLog& log_;
+    GuardRecord& record_;
+    std::map<std::string, Attempt> attempts_;
+    bool may_be_unfinished_ = true;
+};
+
+}  // namespace redisctl::guard

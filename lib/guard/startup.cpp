@@ -1,0 +1,89 @@
+#include "guard/startup.h"
+
+#include "failover/access_needed.h"
+#include "failover/checks/pre_checks_parts.h"
+#include "guard/sentinel_master.h"
+#include "model/system_traits.h"
+#include "observe/guard_presence.h"
+#include "observe/observe.h"
+#include "runner/change.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+namespace redisctl::guard {
+
+namespace {
+
+Result<std::optional<Error>> why_no_failover_by_guard(Context& context, InstanceState state) {
+    const auto refused = [&](std::string cause, std::string hint, std::string reason) {
+        return std::optional(Error{ErrorCode::refused, fmt::format("guard cannot fail over {}", state.full_name()),
+                                   std::move(cause), std::move(hint), std::move(reason)});
+    };
+    if (state.traits().has_operator())
+        return refused("its operator elects the master, and a second promotion would create two masters",
+                       "omit --failover-after", "ELECTED");
+    if (!state.sentinels.empty() || state.traits().has_sentinels())
+        return refused("its Sentinels elect the master, and a second promotion would create two masters",
+                       Hint("sentinel"), "ELECTED");
+    if (!context.in_kubernetes())
+        return refused("on plain hosts an unresponsive master cannot be fenced, and it could keep accepting writes",
+                       "run three Sentinels to elect a master automatically; until then, make sure that the host is "
+                       "off, and run: " +
+                           Hint("failover", "--accept-data-loss"),
+                       "NO_FENCE");
+
+    failover::SwitchOptions options;
+    options.delete_old_pod = true;
+    TRY_ASSIGN(state, observe::for_change(context, failover::access_for(options)));
+    std::vector<changes::Check> checks;
+    failover::check_permissions(state.kubernetes->reviews, checks);
+    if (std::ranges::any_of(checks, changes::refuses))
+        return changes::refused_by(context, "guard --failover-after", checks);
+    return std::nullopt;
+}
+
+}  // namespace
+
+bool is_beside_sentinels(const InstanceState& state) {
+    return state.traits().home == model::Home::none || !state.sentinels.empty();
+}
+
+Result<std::optional<Error>> why_no_guard(Context& context, const GuardOptions& options, const InstanceState& state) {
+    if (options.failover_after) {
+        TRY_ASSIGN(std::optional<Error> why, why_no_failover_by_guard(context, state));
+        if (why) return why;
+    }
+    const bool has_sentinels = !state.sentinels.empty() && !state.traits().master_outside;
+    if (!context.in_kubernetes() || (is_beside_sentinels(state) && !has_sentinels))
+        return Error{ErrorCode::refused, fmt::format("{} does not need a guard", state.full_name()),
+                     fmt::format("its deployment type is {}, which has no fixed master pod", state.system),
+                     Hint("status"), "NO_HOME"};
+    if (options.master_service.empty()) return std::nullopt;
+    const Result<void> usable = MasterService(context, options.master_service).read(state);
+    return usable ? std::nullopt : std::optional(usable.error());
+}
+
+std::vector<changes::Task> describe_duties(const GuardOptions& options, const InstanceState& state) {
+    std::vector<changes::Task> steps{{"watch", fmt::format("Check the nodes every {} ms.", options.interval.count())}};
+    if (!is_beside_sentinels(state)) {
+        steps.push_back({"attach", "If a pod restarts with the wrong role, make it a replica of the current master."});
+        steps.push_back({"route", "If a Service or a role label no longer leads to the master, repair it."});
+    }
+    if (!options.ignores_drains)
+        steps.push_back({"evacuate", "Switch over before the master is evicted from a drained Kubernetes node."});
+    if (!options.master_service.empty())
+        steps.push_back({"service", fmt::format("Point Service {} at the master.", options.master_service)});
+    if (!options.failover_after) return steps;
+
+    std::string failover = "If the master stays down, delete its pod and promote a replica";
+    if (const NodeState* master = state.only_master())
+        failover += "; " + observe::fencing_forecast(state, *master).message;
+    steps.push_back({"failover", failover + "."});
+    return steps;
+}
+
+}  // namespace redisctl::guard

@@ -1,0 +1,84 @@
+#include "guard/unfinished_change.h"
+
+#include "changes/lock/lease_lock.h"
+#include "changes/plan/journal.h"
+#include "output/messages.h"
+#include "runner/instance_lock.h"
+#include "runner/resume.h"
+#include "session/identity.h"
+#include "session/journal_directory.h"
+
+#include <fmt/core.h>
+#include <nlohmann/json.hpp>
+
+#include <optional>
+#include <utility>
+
+namespace redisctl::guard {
+
+namespace {
+
+bool is_run_by_guards(const changes::Plan& plan) {
+    return plan.command == own_command || plan.command == "heal" || plan.command == "evacuate" ||
+           plan.command == "label sync";
+}
+
+struct LeftChange {
+    std::string operation;
+    bool may_resume = false;
+    std::string journal = {};  // empty if only the Lease has it
+};
+
+Result<std::optional<LeftChange>> find_left_change(Context& context, const InstanceState& state) {
+    constexpr Millis timeout{5'000};
+    TRY_ASSIGN(const changes::LockHolder lock,
+               changes::LeaseLock::peek(*context.client(), state.ns, state.name, Deadline::after(timeout)));
+    const std::optional<changes::LockNote> noted = changes::read_lock_note(lock.note).value_or(std::nullopt);
+
+    const changes::SystemId system = identify(context, state);
+    for (const changes::Recorded& journal : changes::read_open_journals(context.environment())) {
+        if (journal.unreadable || !is_run_by_guards(journal.plan) || !changes::concerns(journal, system)) continue;
+        if (journal.running) return std::nullopt;
+        // A repair from another machine replaces the plan on the Lease, but cannot close this journal.
+        const bool is_latest = noted && noted->operation == journal.operation;
+        return LeftChange{journal.operation, is_latest && journal.plan.command != own_command, journal.path};
+    }
+    if (!noted || !is_run_by_guards(noted->plan)) return std::nullopt;
+    if (!lock.holder.empty()) return fail(changes::lock_held(state.name, lock.holder + " holds the lock"));
+    return LeftChange{noted->operation, noted->plan.command != own_command};
+}
+
+Result<void> abandon(Context& context, const InstanceState& state, const std::string& holder, const LeftChange& left) {
+    const changes::Takeover takeover = changes::takeover_for(context, {}, left.operation);
+    TRY_ASSIGN(const auto lock, changes::LeaseLock::acquire(*context.client(), state.ns, state.name, holder, takeover));
+    const std::optional<changes::LockNote> noted = changes::read_lock_note(lock->noted()).value_or(std::nullopt);
+    if (noted && noted->operation == left.operation) lock->note("");
+    if (!left.journal.empty()) {
+        TRY_ASSIGN(changes::Journal journal,
+                   changes::Journal::reopen(context.environment(), left.journal, left.operation));
+        TRY(journal.end({{"outcome", "incomplete"}}));
+    }
+    context.messages().note(
+        fmt::format("closed the unfinished operation {}; the guard repairs what it has left", left.operation));
+    return {};
+}
+
+}  // namespace
+
+Result<Unfinished> end_unfinished_change(Context& context, const InstanceState& state, const std::string& holder,
+                                         changes::ChangeObserver& observer) {
+    TRY_ASSIGN(std::optional<LeftChange> left, find_left_change(context, state));
+    if (!left) return Unfinished::none;
+    if (left->may_resume) {
+        const Result<changes::Ended> ended =
+            changes::end_operation(context, left->operation, changes::Continue::forward, true, observer);
+        if (ended && *ended) (void)observer.part_ended(**ended);
+        TRY_ASSIGN(left, find_left_change(context, state));
+        if (!left) return Unfinished::resumed;
+    }
+    TRY(context.fleet().check_authority());
+    TRY(abandon(context, state, holder, *left));
+    return Unfinished::abandoned;
+}
+
+}  // namespace redisctl::guard

@@ -1,0 +1,305 @@
+#include "guard/decision.h"
+#include "observe/guard_record_format.h"
+#include "tests/support/world.h"
+
+#include <doctest/doctest.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <chrono>
+#include <string>
+#include <vector>
+
+using namespace redisctl;
+using namespace redisctl::guard;
+using namespace redisctl::testing;
+
+namespace {
+
+using Lines = std::vector<std::string>;
+using std::chrono::seconds;
+
+std::string describe_action(const guard::Action& next) {
+    if (const auto* attach = std::get_if<action::Attach>(&next)) return "attach " + attach->target.node;
+    if (const auto* detach = std::get_if<action::Detach>(&next))
+        return fmt::format("detach {}", fmt::join(detach->replicas, " "));
+    if (const auto* request = std::get_if<action::Heal>(&next)) return "keep " + request->keep;
+    if (const auto* fail_over = std::get_if<action::FailOver>(&next))
+        return fail_over->deletes_pod ? "delete and promote"
+                                      : fmt::format("promote in {} ms", fail_over->fenced_in.count());
+    return std::holds_alternative<action::RepairRoutes>(next) ? "route" : "follow the Service";
+}
+
+// The chart's three pods after a switch to redis-1. Each poll is made by a new guard, which has only the stored record.
+struct Guarded {
+    Guarded() {
+        world.view("redis-1") = master_view("run-1");
+        world.follow("redis-0", "redis-1");
+        world.follow("redis-2", "redis-1");
+        for (const char* name : {"redis-0", "redis-1", "redis-2"}) set_keys(name, 1'000);
+        route_to("redis-1");
+        poll();
+    }
+
+    void set_keys(const std::string& name, int64_t keys) {
+        world.view(name).data.emplace();
+        if (keys > 0) world.view(name).data->databases["db0"].keys = keys;
+    }
+
+    void route_to(const std::string& pod) {
+        for (kube::Service& service : world.instance().services) {
+            const auto selected = service.selector.find(kube::pod_name_label);
+            if (selected == service.selector.end()) continue;
+            selected->second = pod;
+            for (kube::EndpointSlice& slice : world.instance().slices)
+                if (slice.service == service.meta.name) slice.endpoints = {{world.node(pod).address.host, pod, true}};
+        }
+    }
+
+    // An empty new process, in the role that the chart gives it.
+    void restart(const std::string& name) {
+        world.answers().nodes.at(world.index(name)) = master_view("again-" + name);
+        if (name != "redis-0") world.follow(name, "redis-0");
+        redis::NodeView& view = world.view(name);
+        if (name != "redis-0") view.link_up = false;
+        view.replid = std::string(40, name.back());
+        view.master_offset = view.applied_offset = 0;
+        view.uptime_seconds = 1;
+        set_keys(name, 0);
+    }
+
+    void lose_links(int64_t for_seconds) {
+        for (const char* name : {"redis-0", "redis-2"}) {
+            world.view(name).link_up = false;
+            world.view(name).link_down_seconds = for_seconds;
+        }
+    }
+
+    void detach_replicas(int64_t for_seconds) {
+        lose_links(for_seconds);
+        for (const char* name : {"redis-0", "redis-2"}) {
+            world.view(name).master_host = redis::parking_host;
+            world.view(name).master_port = redis::parking_port;
+        }
+    }
+
+    void lose_worker(const std::string& name) {
+        world.silence(name);
+        world.instance().nodes.at(world.index(name)).worker.is_not_ready = true;
+    }
+
+    // The actions, and then "CODE NODE" for each alarm.
+    Lines poll(seconds after = seconds(1)) {
+        now += after;
+        InstanceState state = world.look();
+        for (NodeState& node : state.nodes)
+            if (has_fence && node.view)
+                node.settings = redis::InfoFields{{"min-replicas-to-write", "1"}, {"min-replicas-max-lag", "5"}};
+        record = observe::parse_guard_record(observe::guard_record_text(record)).value();
+        update_record(record, state, now);
+        Situation situation{state, record, now, failover_after};
+        for (const std::string& name : second_masters(state, record)) situation.writes.emplace(name, writes);
+
+        const Reconciliation next = reconcile(situation);
+        Lines lines(next.actions.size());
+        std::ranges::transform(next.actions, lines.begin(), describe_action);
+        for (const Alarm& alarm : next.alarms) lines.push_back(alarm.error.reason + " " + alarm.node);
+        return lines;
+    }
+
+    World world{sb_replica()};
+    GuardRecord record;
+    WallTime now{std::chrono::hours(1'000)};
+    std::optional<Millis> failover_after;
+    Result<OwnWrites> writes = OwnWrites{false, 0};
+    bool has_fence = false;
+};
+
+struct FailingOver : Guarded {
+    explicit FailingOver(bool with_fence = false) {
+        failover_after = seconds(10);
+        has_fence = with_fence;
+        poll();
+    }
+};
+
+}  // namespace
+
+TEST_CASE("The guard leaves a healthy instance alone") {
+    FailingOver it;
+    CHECK(it.poll().empty());
+    CHECK(it.record.master == "redis-1");
+    CHECK(alarms_from_findings(it.world.look()).empty());
+}
+
+TEST_CASE("A home pod that returns as a master is attached with its replica, unless it may have writes") {
+    Guarded it;
+    it.restart("redis-0");
+    it.restart("redis-2");
+    const Lines both{"attach redis-0", "attach redis-2"};
+    CHECK(it.poll() == both);
+
+    SUBCASE("it has loaded what it had as a member") {
+        it.writes = OwnWrites{false, 5'000};
+        CHECK(it.poll() == both);
+    }
+    SUBCASE("it was never seen as a member") {
+        it.writes = OwnWrites{false, 3};
+        it.record = {};
+        CHECK(it.poll() == Lines{"UNRELATED redis-0"});
+    }
+    SUBCASE("it has accepted a write") {
+        it.writes = OwnWrites{true, 1};
+        CHECK(it.poll() == Lines{"DIVERGED redis-0"});
+        it.failover_after = seconds(10);
+        CHECK(it.poll() == Lines{"keep redis-1", "DIVERGED redis-0"});
+    }
+    SUBCASE("it has more of the common history") {
+        it.world.view("redis-0").replid2 = history_a;
+        it.world.view("redis-0").second_offset = 1'011;
+        CHECK(it.poll() == Lines{"DIVERGED redis-0"});
+        it.world.view("redis-0").second_offset = 1'001;
+        CHECK(it.poll() == both);
+    }
+    SUBCASE("it cannot be checked") {
+        it.writes = fail(ErrorCode::timeout, "no answer");
+        CHECK(it.poll() == Lines{"TWO_MASTERS redis-0"});
+    }
+    SUBCASE("it is loading") {
+        it.world.view("redis-0").loading = true;
+        CHECK(it.poll().empty());
+    }
+}
+
+TEST_CASE("A replica that somebody has promoted is only reported, until the Services lead to it") {
+    FailingOver it;
+    it.writes = OwnWrites{true, 1'000};
+    it.world.promote("redis-2");
+    CHECK(it.poll() == Lines{"TWO_MASTERS redis-2"});
+    it.route_to("redis-2");
+    CHECK(it.poll() == Lines{"keep redis-2", "DIVERGED redis-1"});
+}
+
+TEST_CASE("A former master that restarts as a replica is not attached with data of unknown origin") {
+    Guarded it;
+    it.restart("redis-1");
+    it.set_keys("redis-1", 1'000);
+    it.world.promote("redis-2");
+    it.world.follow("redis-0", "redis-2");
+    it.route_to("redis-2");
+    CHECK(it.poll() == Lines{"DATA_AT_RISK redis-1"});
+    CHECK(it.record.master == "redis-2");
+}
+
+TEST_CASE("A guard without a record chooses no master among equals that no Service leads to") {
+    Guarded it;
+    it.record = {};
+    it.route_to("redis-0");
+    it.world.promote("redis-2");
+    it.set_keys("redis-2", 1'000);
+    CHECK(it.poll() == Lines{"NO_MASTER redis"});
+}
+
+TEST_CASE("Without --failover-after, an outage is only reported") {
+    Guarded it;
+    it.lose_links(1);
+    it.restart("redis-1");
+    CHECK(it.poll() == Lines{"NO_MASTER redis-1"});
+    it.restart("redis-0");  // attaching the others to this empty master would erase their data
+    CHECK(it.poll(seconds(600)) == Lines{"NO_MASTER redis-1"});
+}
+
+TEST_CASE("The replicas are detached before a node is chosen to replace a restarted master") {
+    FailingOver it;
+    it.lose_links(1);
+    it.restart("redis-1");
+    CHECK(it.poll().front() == "detach redis-0 redis-1 redis-2");
+    it.detach_replicas(1);
+    it.world.view("redis-1").master_host = redis::parking_host;
+    it.world.view("redis-1").master_port = redis::parking_port;
+    it.restart("redis-0");
+    CHECK(it.poll().front() == "keep redis-2");
+}
+
+TEST_CASE("A master that may still be heard keeps its replicas") {
+    FailingOver it(true);
+    it.lose_worker("redis-1");
+    it.world.view("redis-0").link_up = false;
+    for (const int64_t silence : {0, 5, 11}) {
+        it.world.view("redis-2").last_io_seconds = silence;
+        CHECK(it.poll(seconds(60)) == Lines{"NO_MASTER redis-1"});
+    }
+    it.world.view("redis-2").last_io_seconds = 12;
+    CHECK(it.poll().front() == "detach redis-0 redis-2");
+
+    it.world.silence("redis-1", {ErrorCode::unauthenticated, "wrong password", {}, {}, {}});
+    CHECK(it.poll() == Lines{"NO_MASTER redis-1"});
+}
+
+TEST_CASE("A dead master on a working Kubernetes node is deleted after --failover-after") {
+    FailingOver it;
+    const redis::NodeView master = it.world.view("redis-1");
+    it.world.silence("redis-1");
+    it.detach_replicas(1);
+    CHECK(it.poll() == Lines{"NO_MASTER redis-1"});
+    CHECK(it.poll(seconds(9)) == Lines{"NO_MASTER redis-1"});
+    CHECK(it.poll().front() == "delete and promote");
+
+    it.world.answers().nodes.at(1) = master;
+    CHECK(it.poll() == Lines{"attach redis-0", "attach redis-2"});
+    CHECK_FALSE(it.record.outage_since);
+}
+
+TEST_CASE("A master on a failed Kubernetes node is replaced only behind its self-fence") {
+    FailingOver it(true);
+    std::string expected = "NOT_GONE redis-1";
+    bool loses_replica = false;
+    SUBCASE("the fence holds") {
+        expected = "promote in 6000 ms";
+    }
+    SUBCASE("there is no fence") {
+        it.has_fence = false;
+    }
+    SUBCASE("scripts pass the fence in this version") {
+        it.world.view("redis-1").version = "6.2.6";
+    }
+    SUBCASE("a recorder is attached") {
+        it.world.view("redis-1").connected_replicas = 3;
+    }
+    SUBCASE("a replica is on the far side") {
+        loses_replica = true;
+    }
+    it.poll();
+    it.lose_worker("redis-1");
+    it.detach_replicas(2);
+    if (loses_replica) it.lose_worker("redis-2");
+    it.poll();
+    CHECK(it.poll(seconds(10)).front() == expected);
+}
+
+TEST_CASE("The guard stops repairing a selector that is reverted again and again") {
+    Guarded it;
+    it.route_to("redis-0");
+    for (int deployment = 0; deployment < 10; deployment++) {
+        CHECK(it.poll(seconds(300)) == Lines{"route"});
+        count_route_repair(it.record, it.now);
+    }
+    for (int revert = 0; revert < 4; revert++) {
+        CHECK(it.poll() == Lines{"route"});
+        count_route_repair(it.record, it.now);
+    }
+    CHECK(it.poll() == Lines{"SERVICE_REVERTED redis"});
+}
+
+TEST_CASE("A finding becomes an alarm once it has lasted, and a failed poll clears nothing") {
+    const Alarm link{"redis-2", {ErrorCode::conflict, "down for 3 s", "", "", "NOT_LINKED"}, true};
+    const Alarm failed_poll{"", {ErrorCode::timeout, "no answer", "", "", ""}};
+    const TimePoint start = SteadyClock::now();
+    AlarmLog alarms;
+    CHECK(alarms.replace({link}, start).raised.empty());
+    CHECK(alarms.replace({link}, start + seconds(8)).raised.size() == 1);
+    CHECK(alarms.replace({link}, start + seconds(9)).raised.empty());
+    CHECK(alarms.add({failed_poll}).cleared.empty());
+    CHECK(alarms.replace({link}, start + seconds(10)).cleared == Lines{""});
+    CHECK(alarms.replace({}, start + seconds(11)).cleared == Lines{"redis-2"});
+}

@@ -1,0 +1,61 @@
+#include "observe/guard_presence.h"
+#include "observe/guard_record_format.h"
+
+#include <doctest/doctest.h>
+
+#include <fstream>
+#include <random>
+#include <string>
+
+using namespace redisctl;
+
+namespace {
+
+std::string first_version() {
+    std::ifstream file(REDISCTL_SOURCES "/tests/stored/guard-record-1.json");
+    std::string text;
+    std::getline(file, text);
+    return text;
+}
+
+}  // namespace
+
+TEST_CASE("The first version of a guard's record is read whole") {
+    const auto record = observe::parse_guard_record(first_version());
+    REQUIRE(record);
+    CHECK(record->master == "redis-1");
+    CHECK(*record->observed_at - *record->outage_since == Millis(4'000));
+    CHECK(record->nodes.at("redis-0").fence == model::SelfFence{1, 5, 1});
+    CHECK(observe::guard_record_text(*record) == first_version());
+}
+
+TEST_CASE("A guard's record of an unknown version is not used") {
+    for (const char* text : {"", "[]", "{}", R"({"version":2,"master":"a"})", R"({"version":"1"})"})
+        CHECK_FALSE(observe::parse_guard_record(text));
+}
+
+TEST_CASE("A damaged record of a guard is rejected, or is stored again unchanged") {
+    std::mt19937 random(1);  // NOLINT(bugprone-random-generator-seed): the test must be repeatable
+    const std::string original = first_version();
+    int accepted = 0;
+    for (int i = 0; i < 500; i++) {
+        std::string text = original;
+        const size_t at = random() % text.size();
+        const size_t length = random() % 4;
+        text.replace(at, length, original.substr(random() % original.size(), 3));
+        const auto record = observe::parse_guard_record(text);
+        if (!record) continue;
+        accepted++;
+        CHECK(observe::parse_guard_record(observe::guard_record_text(*record)) == record);
+    }
+    CHECK(accepted > 0);
+}
+
+TEST_CASE("A guard is blind after a failed poll, or without a recent observation") {
+    model::GuardRecord record = observe::parse_guard_record(first_version()).value();
+    const model::WallTime seen = *record.observed_at;
+    CHECK(observe::why_guard_is_blind(record, seen + Millis(30'000)).empty());
+    CHECK_FALSE(observe::why_guard_is_blind(record, seen + Millis(90'000)).empty());
+    record.blind_because = "no route";
+    CHECK(observe::why_guard_is_blind(record, seen) == "no route");
+}
