@@ -10,6 +10,7 @@
 #include "model/role_labels.h"
 #include "model/services.h"
 #include "model/surviving_data.h"
+#include "redis/history.h"
 
 #include <fmt/core.h>
 
@@ -51,13 +52,25 @@ bool is_stray_replica(const InstanceState& state, const NodeState& node, const N
     return node.view->link_up != true && node.view->sync_in_progress != true;
 }
 
+// The master may have restarted without writes that the detached replicas still have. Saving one of them is enough.
+bool is_last_detached_copy(const InstanceState& state, const NodeState& node) {
+    const auto is_detached = [](const NodeState& one) { return one.is_replica() && redis::is_parked(*one.view); };
+    const auto keeps_its_data = [&](const NodeState& other) {
+        if (&other == &node || !is_detached(other)) return false;
+        const redis::Divergence difference = redis::compare(*node.view, *other.view);
+        return difference.only_first == 0 && (difference.only_second > 0 || other.name > node.name);
+    };
+    return is_detached(node) && std::ranges::none_of(state.nodes, keeps_its_data);
+}
+
 void reconcile_nodes(const Situation& situation, const NodeState& master, Reconciliation& out) {
     const InstanceState& state = situation.state;
     ReturningNodes returning = judge_returning_nodes(state, situation.record, situation.writes);
     for (const NodeState& node : state.nodes) {
         const bool is_listed = std::ranges::count(returning.attachments, node.name, &Attachment::node) > 0;
-        if (!is_listed && is_stray_replica(state, node, master))
-            returning.attachments.push_back(attachment_of_replica(situation.record, node));
+        if (is_listed || !is_stray_replica(state, node, master)) continue;
+        Attachment& target = returning.attachments.emplace_back(attachment_of_replica(situation.record, node));
+        target.may_have_only_copy |= is_last_detached_copy(state, node);
     }
 
     // `heal` demotes every second master, so all of them must qualify.

@@ -4,6 +4,8 @@
 #include "model/hardening.h"
 #include "model/self_fence.h"
 #include "model/surviving_data.h"
+#include "redis/history.h"
+#include "redis/keyspace.h"
 
 #include <algorithm>
 #include <chrono>
@@ -34,12 +36,11 @@ InstanceState as_before_detachment(InstanceState state, const GuardRecord& recor
     return state;
 }
 
-bool has_lost_data(const InstanceState& state, const GuardRecord& record, const NodeState& master) {
-    const InstanceState attached = as_before_detachment(state, record);
-    const auto has_more = [&](const NodeState& node) {
-        return node.view && model::has_data_that_master_lost(*node.view, *master.view);
-    };
-    return std::ranges::any_of(attached.nodes, has_more) || model::better_than_master(attached) != nullptr;
+// An AOF keeps no history, and a power failure truncates it. Keys that expire stay on a replica without a master.
+bool has_keys_beyond_aof_of(const redis::NodeView& replica, const redis::NodeView& master) {
+    const bool followed_it = replica.link_down_seconds && model::restarted_since_link_loss(master, replica);
+    const bool is_incomparable = redis::compare(replica, master).replid.empty();
+    return followed_it && is_incomparable && redis::keys_without_expiry(replica) > redis::keys_without_expiry(master);
 }
 
 // Of several masters, the first of:
@@ -71,7 +72,7 @@ bool may_accept_only_master(const InstanceState& state, const GuardRecord& recor
     // `heal` promotes a fenced replica in order to save its data.
     if (master.view->wanted_replicas == redis::fencing_minimum) return record.master.empty();
     if (!is_new_process(record, master)) return true;
-    if (has_lost_data(state, record, master)) return false;
+    if (replica_with_lost_data(state, record, master) != nullptr) return false;
     if (master.name == record.master) return true;
 
     const bool has_silent_rival = state.masters.current != master.name;
@@ -216,6 +217,28 @@ model::DataRanking rank_with_record(const InstanceState& state, const GuardRecor
     const Millis outage = now - record.outage_since.value_or(now);
     return model::rank_data(attached, model::data_holders(attached),
                             {.longest_link_age = outage + restart_link_margin});
+}
+
+const NodeState* replica_with_lost_data(const InstanceState& state, const GuardRecord& record,
+                                        const NodeState& master) {
+    const InstanceState attached = as_before_detachment(state, record);
+    if (const NodeState* better = model::better_than_master(attached)) return state.node(better->name);
+
+    model::RankedNodes holders;
+    for (const NodeState& node : attached.nodes) {
+        if (!node.is_replica() || node.view->link_up == true) continue;
+        const auto entry = record.nodes.find(node.name);
+        const WallTime outage_start = record.outage_since.value_or(record.observed_at.value_or(WallTime()));
+        const bool was_in_sync =
+            entry != record.nodes.end() && entry->second.linked_at >= outage_start - restart_link_margin;
+        const bool has_more = model::has_data_that_master_lost(*node.view, *master.view) ||
+                              model::has_writes_after_rdb_of(*node.view, *master.view) ||
+                              (was_in_sync && has_keys_beyond_aof_of(*node.view, *master.view));
+        if (has_more) holders.push_back(&node);
+    }
+    if (holders.empty()) return nullptr;
+    const model::DataRanking ranking = model::rank_data(attached, holders);
+    return state.node(ranking.best.empty() ? ranking.choices.front() : ranking.best.front());
 }
 
 bool is_start_hook_at_work(const InstanceState& state, const GuardRecord& record) {

@@ -35,6 +35,9 @@ std::string routed_node(const InstanceState& state);
 // The ranking of `status`, with what the record adds: whom the detached replicas followed, and when the outage began.
 model::DataRanking rank_with_record(const InstanceState& state, const GuardRecord& record, WallTime now);
 
+// The best of the replicas that have data which the only master lost in its restart; nullptr if there is none.
+const NodeState* replica_with_lost_data(const InstanceState& state, const GuardRecord& record, const NodeState& master);
+
 // The master of a hardened release has restarted, and its start hook is about to promote it.
 bool is_start_hook_at_work(const InstanceState& state, const GuardRecord& record);
 

@@ -185,11 +185,22 @@ class OutageDecision {
         if (all_respond || state_.has_master() || is_due()) keep_best_node(Millis(0));
     }
 
+    std::vector<std::string> nodes_with_best_data() const {
+        const model::DataRanking ranking = rank_with_record(state_, record_, situation_.now);
+        const NodeState* restarted = state_.only_master();
+        // Its first new writes make the ranking hesitate. They are saved to a file, and replicated writes count more.
+        if (restarted != nullptr && (ranking.best.empty() || ranking.is_best(restarted->name)))
+            if (const NodeState* replica = replica_with_lost_data(state_, record_, *restarted)) return {replica->name};
+        // Repeated restarts erase the common history. The last master then stays, and the other datasets are saved.
+        const bool may_stay = is_due() && std::ranges::count(ranking.choices, record_.master) > 0;
+        return may_stay ? std::vector{record_.master} : ranking.best;
+    }
+
     // Empty if the data does not decide.
     std::string best_node() const {
         const auto is_loading = [](const NodeState& node) { return node.view && node.view->loading == true; };
         if (std::ranges::any_of(state_.nodes, is_loading)) return {};
-        std::vector<std::string> best = rank_with_record(state_, record_, situation_.now).best;
+        std::vector<std::string> best = nodes_with_best_data();
         std::erase_if(best, [&](const std::string& name) { return !may_become_master(*state_.node(name)); });
         if (best.empty()) return {};
         // The Services lead there already.

@@ -102,7 +102,7 @@ std::optional<Error> risk_of_attachment(const GuardRecord& record, const Attachm
                                         const redis::NodeView& node, const redis::NodeView& master) {
     const bool is_disconnected_replica = !target.was_master && node.link_up != true;
     const changes::DataExpectation expected{.source_restarted = master.run_id != record.master_run_id,
-                                            .needs_common_history = target.lost_master_role,
+                                            .needs_common_history = target.may_have_only_copy,
                                             .demotion_is_planned = target.was_master,
                                             .source_may_be_behind = is_disconnected_replica && !target.was_compared};
     std::string cause = changes::data_at_risk(target.node, node, record.master, master, expected);

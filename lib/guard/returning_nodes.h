@@ -15,7 +15,8 @@ namespace redisctl::guard {
 struct Attachment {
     std::string node, run_id;  // run_id: the process that was judged
     bool was_master = false;
-    bool lost_master_role = false;  // a master that has restarted as a replica, and has had no link since
+    // A replica whose data must be saved unless its history shows that the master has it, such as a former master.
+    bool may_have_only_copy = false;
     // The caller has deleted its pod right after comparing it with the master, and this is the next process.
     bool was_compared = false;
 };

@@ -2,6 +2,7 @@
 
 #include "model/addresses.h"
 #include "model/replication.h"
+#include "redis/statistics.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -22,7 +23,9 @@ int64_t count_outside_replicas(const InstanceState& state, const NodeState& node
     const int64_t by_link = std::ranges::count_if(state.nodes, [&](const NodeState& other) {
         return other.is_connected_replica() && other.master_node == node.name;
     });
-    return std::max<int64_t>(0, node.view->connected_replicas.value_or(0) - std::max(by_address, by_link));
+    // The view leaves recorders out, but the fence counts them.
+    const auto connected = std::max(node.view->connected_replicas, redis::info_count(*node.view, "connected_slaves"));
+    return std::max<int64_t>(0, connected.value_or(0) - std::max(by_address, by_link));
 }
 
 // Whether the node could go on acknowledging writes where the guard cannot detach it.

@@ -9,7 +9,7 @@ import urllib.request
 
 from changing import PASSWORD, Changing
 from cluster import NAME, POD_NAME, SERVICES, meanwhile, refused
-from servers import eventually, free_port
+from servers import Server, eventually, free_port
 from switching import FIRST, SECOND, THIRD
 from workloads import Workloads
 
@@ -160,6 +160,21 @@ class RestartedMaster(Guarded):
         self.restart(FIRST, keeps_data=True)
         self.await_master(FIRST)
         self.await_calm(guard)
+
+    def test_a_replica_is_saved_before_it_copies_a_master_without_history(self):
+        self.servers[FIRST].command("SET", KEYS[0], "lost-in-the-crash")
+        self.servers[FIRST].command("WAIT", 2, 0)
+        with Server() as older:
+            older.command("MSET", *[word for key in KEYS for word in (key, "1")])
+            older.command("SAVE")
+            self.servers[FIRST].dump = (older.folder / "dump.rdb").read_bytes()
+        guard = self.guard("--failover-after", "5m")
+        self.servers[FIRST].stop()
+        guard.until_event("detach", seconds=SECONDS)
+        assert self.servers[FIRST].start()
+        self.await_master(FIRST)
+        self.assertEqual([b"lost-in-the-crash" in file.read_bytes() for file in self.state.rglob("*.rdb")], [True])
+        eventually("status reports the file", lambda: "WRITES_SAVED" in self.findings("status"), SECONDS, 1)
 
     def test_a_rollout_while_the_master_is_not_on_its_initial_pod(self):
         self.move_master()
