@@ -81,6 +81,7 @@ changes::Answer SimulatedClient::answer(const changes::Ask& ask) {
     if (SteadyClock::now() < cut_until) return no_answer();
     const std::optional<size_t> node = ask.node.ends_with("/sentinel") ? std::nullopt : node_at(ask.node);
     const bool is_down = node ? model.nodes.at(*node).is_down() : model.is_sentinel_down(sentinel_number(ask.node));
+    if (node && model.nodes.at(*node).is_cut_off()) return no_answer("");
     if (is_down) return fail(ErrorCode::unreachable, "no connection", std::strerror(ECONNREFUSED));
     if (node && !model.nodes.at(*node).responds()) return no_answer();
     std::vector<redis::Value> replies;

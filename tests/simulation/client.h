@@ -58,6 +58,8 @@ class SimulatedClient final : public changes::StubInstanceClient {
     // Outside the schedule, and in no time.
     changes::Answer answer(const changes::Ask& ask);
 
+    void schedule(size_t request, const Fault& fault) { schedule_[request] = &fault; }
+
     Model& model;
     size_t requests = 0;
     bool is_traced = false;     // prints each command that changes a server
@@ -69,7 +71,7 @@ class SimulatedClient final : public changes::StubInstanceClient {
     Result<void> begin_api_request();
     Result<void> end_api_change() const;
 
-    const Schedule schedule_;
+    Schedule schedule_;
     Millis waited_{0};  // since the last change
 };
 

@@ -6,7 +6,9 @@
 //        simulation SCENARIO REQUEST FAULT …   one schedule as it is printed for a violation, with each command
 //        simulation states FIRST COUNT         the generated states with these seeds
 //        simulation state SEED [hints|0|1|2]   one of them with its history and commands; a number is the node to keep
+//        simulation guard FIRST COUNT          a guard under the faults of these seeds; a single seed is traced
 #include "base/text.h"
+#include "guard_trials.h"
 #include "observation.h"
 #include "session.h"
 #include "states.h"
@@ -239,7 +241,7 @@ bool promotions_during_resume_pass(const Environment& environment) {
 }
 
 bool dispatch(const std::vector<std::string>& arguments, const Environment& environment) {
-    constexpr unsigned long sampled_states = 1'000;
+    constexpr unsigned long sampled_states = 1'000, sampled_guard_trials = 300;
     constexpr std::array states_that_found_faults{1070UL, 1250UL, 1277UL, 1347UL, 2310UL,
                                                   3473UL, 3552UL, 3977UL, 4649UL, 4935UL};
     const auto number = [&](size_t i) { return std::stoul(arguments.at(i)); };
@@ -247,9 +249,11 @@ bool dispatch(const std::vector<std::string>& arguments, const Environment& envi
         const bool schedules_pass = all_pass({}, environment) && promotions_during_resume_pass(environment);
         const auto state_passes = [&](unsigned long seed) { return states_pass(seed, 1, environment); };
         const bool known_states_pass = std::ranges::all_of(states_that_found_faults, state_passes);
-        return states_pass(1, sampled_states, environment) && known_states_pass && schedules_pass;
+        const bool guard_passes = guard_trials_pass(1, sampled_guard_trials, environment);
+        return states_pass(1, sampled_states, environment) && guard_passes && known_states_pass && schedules_pass;
     }
     const std::string& mode = arguments.front();
+    if (mode == "guard") return guard_trials_pass(number(1), number(2), environment);
     if (mode == "states") return states_pass(number(1), number(2), environment);
     if (mode == "state") return trace_state(number(1), arguments.size() > 2 ? arguments[2] : "", environment);
     if (parse_int(mode)) return all_pass({number(0), number(1), 1}, environment);

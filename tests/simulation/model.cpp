@@ -55,9 +55,11 @@ void Model::advance(Millis duration) {
     for (; duration > Millis(0); duration -= longest_tick) {
         virtual_now += std::min(duration, longest_tick);
         for (const Node& node : nodes) {
-            const TimePoint returned = std::max(node.down_until, node.hung_until);
+            const TimePoint returned = std::max({node.down_until, node.hung_until, node.cut_until});
             if (returned <= virtual_now && returned > virtual_now - std::min(duration, longest_tick)) note_change();
         }
+        while (!later.empty() && later.begin()->first <= virtual_now) later.extract(later.begin()).mapped()(*this);
+        if (forbids_two_writers) check_writers();
         if (sentinels) run_sentinels();
         for (Node& node : nodes) continue_failover(node);
         for (size_t i = 0; i < node_count; i++) {
@@ -67,6 +69,18 @@ void Model::advance(Millis duration) {
         // Twice, for a replica of a replica.
         for (int round = 0; round < 2; round++)
             for (Node& node : nodes) replicate(node);
+    }
+}
+
+// A master that the chart starts during a promotion or after it is not that promotion's fault.
+void Model::check_writers() {
+    constexpr Millis unobservable{1'000};
+    for (size_t promoted = 0; promoted < node_count; promoted++) {
+        const Node& node = nodes[promoted];
+        if (node.master_since == node.started || !accepts_writes(promoted)) continue;
+        for (size_t old = 0; old < node_count; old++)
+            if (accepts_writes(old) && nodes[old].master_since + unobservable < node.master_since)
+                violations.insert("two masters accept writes");
     }
 }
 
@@ -190,6 +204,8 @@ void Model::restart(size_t index, RestartWith data, Millis downtime) {
     const Node before = std::exchange(node, {});
     node.run_id = new_id();
     node.replid = new_id();
+    for (const auto& [name, value] : configured) node.settings[name] = value;
+    node.cut_until = before.cut_until;
     node.pod_generation = before.pod_generation;
     node.master_in_file = before.master_in_file;
     node.master = start_role(index);
@@ -232,11 +248,22 @@ size_t Model::linked_replicas(size_t master) const {
     return static_cast<size_t>(std::ranges::count_if(nodes, is_linked));
 }
 
+// The worst partition lets acknowledgements through until a replica closes its link, and loses that packet.
+size_t Model::good_replicas(size_t master) const {
+    const Node& node = nodes.at(master);
+    if (!node.is_cut_off()) return linked_replicas(master);
+    const std::chrono::seconds max_lag(std::stoi(node.settings.at("min-replicas-max-lag")) + 2);
+    const auto has_just_left = [&](const Node& other) {
+        return other.left_master == node.run_id && virtual_now < other.left_at + max_lag;
+    };
+    return linked_replicas(master) + static_cast<size_t>(std::ranges::count_if(nodes, has_just_left));
+}
+
 bool Model::accepts_writes(size_t index) const {
     const Node& node = nodes.at(index);
-    if (!node.is_master() || !node.responds() || virtual_now < node.paused_until) return false;
+    if (!node.is_master() || !node.is_running() || virtual_now < node.paused_until) return false;
     const std::string& minimum = node.settings.at("min-replicas-to-write");
-    return node.failover_to.empty() && (minimum == "0" || linked_replicas(index) >= std::stoul(minimum));
+    return node.failover_to.empty() && (minimum == "0" || good_replicas(index) >= std::stoul(minimum));
 }
 
 }  // namespace redisctl::simulation

@@ -9,6 +9,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <random>
@@ -54,6 +55,8 @@ struct Node {
     std::string run_id, replid, replid2;
     std::string master, master_in_file;  // a host; empty: it is a master
     std::string failover_to;
+    std::string left_master;  // the run ID of the master whose working link it closed last
+    TimePoint left_at{};
     std::map<std::string, std::string> settings = {
         {"min-replicas-to-write", "0"}, {"min-replicas-max-lag", "10"}, {"replica-priority", "100"}};
     Writes writes;
@@ -69,11 +72,14 @@ struct Node {
     std::optional<TimePoint> full_resync_at, link_lost_at;
     TimePoint connects_at{}, follows_since{}, last_ping{};
     TimePoint down_until{}, hung_until{}, paused_until{}, stalled_until{}, failover_until{};
+    TimePoint cut_until{};  // its worker is partitioned: it runs, but only its own clients reach it
     TimePoint started{}, master_since{}, last_heard_master{};
 
     bool is_master() const { return master.empty(); }
     bool is_down() const { return SteadyClock::now() < down_until; }
-    bool responds() const { return !is_down() && SteadyClock::now() >= hung_until; }
+    bool is_running() const { return !is_down() && SteadyClock::now() >= hung_until; }
+    bool is_cut_off() const { return SteadyClock::now() < cut_until; }
+    bool responds() const { return is_running() && !is_cut_off(); }
 };
 
 struct Sentinels {
@@ -145,6 +151,9 @@ class Model {
     std::array<Writes, node_count> acknowledged;
     std::optional<Sentinels> sentinels;
     std::map<std::string, Service> services;
+    std::map<std::string, std::string> configured;  // the settings with which a node restarts
+    std::multimap<TimePoint, std::function<void(Model&)>> later;
+    bool forbids_two_writers = false;
     std::set<std::string> violations;
 
   private:
@@ -159,6 +168,8 @@ class Model {
     void ping_replicas(size_t index);
     std::string start_role(size_t index) const;
     void continue_failover(Node& node);
+    size_t good_replicas(size_t master) const;
+    void check_writers();
     void run_sentinels();
     bool elect();
     void note_change() { changed_at_request_ = requests_; }

@@ -49,7 +49,10 @@ testing::HealthyInstance& chart(const Model& model) {
 
 fleet::Instance kubernetes_instance(const Model& model) {
     fleet::Instance instance = chart(model).world.instance();
-    for (size_t i = 0; i < node_count; i++) instance.nodes[i].uid = uid_of(model, i);
+    for (size_t i = 0; i < node_count; i++) {
+        instance.nodes[i].uid = uid_of(model, i);
+        instance.nodes[i].worker.is_kubelet_unreachable = model.nodes[i].is_cut_off();
+    }
     for (const auto& [name, stored] : model.services) {
         for (kube::Service& service : instance.services) {
             if (service.meta.name != name) continue;
@@ -76,6 +79,8 @@ void read_node(const Node& server, const changes::Answer& answer, NodeState& nod
     node.commands["set"].exists = true;
     node.commands["set"].writes = true;
     for (const auto& [name, value] : server.settings) (*node.settings)[name] = value;
+    const int64_t wanted = node.number("min-replicas-to-write").value_or(0);
+    if (node.is_master() && node.view->good_replicas.value_or(0) < wanted) node.view->wanted_replicas = wanted;
 }
 
 Result<model::SentinelDetails> sentinel_details(SimulatedClient& client, const SentinelState& sentinel) {

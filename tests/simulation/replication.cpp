@@ -78,6 +78,10 @@ void Model::promote(Node& node) {
 // replicationSetMaster: the node connects at once, and its own replicas stay connected.
 void Model::follow(Node& node, const std::string& host) {
     if (node.master == host) return;
+    if (node.link_up) {
+        node.left_master = nodes.at(node_at(node.master).value()).run_id;
+        node.left_at = SteadyClock::now();
+    }
     if (node.is_master()) node.has_cached_master = true;
     drop_link(node);
     node.master = host;

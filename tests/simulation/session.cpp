@@ -109,6 +109,7 @@ Result<Proposed> Session::plan_heal(const std::string& keep) {
 std::string Session::run(const Proposed& proposed) {
     const Plan& plan = proposed.plan;
     last_outcome_ = Outcome::refused;
+    has_committed_ = false;
     const Result<void> unchanged = recheck_state(client_, proposed.state, plan, proposed.can_lose_writes);
     if (!unchanged) return unchanged.error().hint;
     if (proposed.closes_open_operation) close_operation();
@@ -231,6 +232,7 @@ std::string Session::run_steps(const InstanceState& state, Plan plan, const std:
         run_plan_steps({client_, observer, state, connection, open_->journal, resumed, how, abandoned}, plan, result);
     if (plan.engine.empty()) observe_master_afterwards(client_, state, false, result);
     last_outcome_ = result.report.outcome;
+    has_committed_ = result.report.committed;
     claimed_no_loss_ = result.lost_bytes == 0;
     wants_watchdog_ = ended.needs_watchdog;
 

@@ -43,6 +43,7 @@ class Session {
 
     bool has_open_operation() const { return open_.has_value(); }
     changes::Outcome last_outcome() const { return last_outcome_; }
+    bool has_committed() const { return has_committed_; }
     bool claimed_no_loss() const { return claimed_no_loss_; }
     // True once after a command that has left its operation to the watchdog.
     bool take_watchdog_request() { return std::exchange(wants_watchdog_, false); }
@@ -68,6 +69,7 @@ class Session {
     std::optional<Operation> open_;
     changes::Outcome last_outcome_ = changes::Outcome::unknown;
     bool wants_watchdog_ = false;
+    bool has_committed_ = false;
     bool claimed_no_loss_ = false;
 };
 

@@ -1,0 +1,143 @@
+#include "guard.h"
+
+#include "changes/executor/conditions.h"
+#include "changes/plan/steps.h"
+#include "guard/outage.h"
+#include "guard/poller.h"
+#include "observation.h"
+#include "observe/guard_record_format.h"
+#include "redis/history.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <iterator>
+
+namespace redisctl::simulation {
+
+namespace {
+
+constexpr Millis guard_interval{1'000}, guard_failover_after{10'000}, guard_takeover{13'000}, guard_retry{5'000};
+
+guard::WallTime virtual_wall_time() {
+    return guard::WallTime(std::chrono::floor<Millis>(SteadyClock::now().time_since_epoch()));
+}
+
+}  // namespace
+
+void SimulatedGuard::step() {
+    try {
+        const bool has_acted = poll();
+        client_.model.advance(has_acted ? Millis(50) : guard_interval);
+    } catch (const Killed&) {
+        alarms_ = {};
+        retry_at_.clear();
+        client_.model.advance(guard_takeover);
+    }
+}
+
+bool SimulatedGuard::poll() {
+    const Result<kube::Service> listed = client_.service("redis");
+    const InstanceState state = observe_model(client_);
+    if (const std::optional<Error> blind = listed ? guard::why_incomplete(state) : listed.error()) {
+        alarms_.add({{"", *blind}});
+        return false;
+    }
+    guard::GuardRecord record = observe::parse_guard_record(stored_record_).value_or(guard::GuardRecord());
+    guard::update_record(record, state, virtual_wall_time());
+    stored_record_ = observe::guard_record_text(record);
+    if (session_.has_open_operation()) {
+        end_unfinished(record);
+        return true;
+    }
+
+    guard::Situation situation{state, record, virtual_wall_time(), guard_failover_after};
+    for (const std::string& name : guard::second_masters(state, record)) {
+        const Node& node = client_.model.nodes.at(node_at(name).value());
+        situation.writes.emplace(name, guard::OwnWrites{node.counters.writes_run > 0, std::ssize(node.writes)});
+    }
+    guard::Reconciliation next = guard::reconcile(situation);
+    std::ranges::move(guard::alarms_from_findings(state), std::back_inserter(next.alarms));
+    for (const guard::Alarm& alarm : alarms_.replace(next.alarms, SteadyClock::now()).raised)
+        if (client_.is_traced)
+            fmt::print("  alarm {}: {} ({})\n", alarm.error.reason, alarm.error.message, alarm.error.cause);
+
+    for (const guard::Action& action : next.actions) {
+        if (SteadyClock::now() < retry_at_[action.index()]) continue;
+        if (client_.is_traced)
+            fmt::print("{}  action {}, recorded master {}\n", client_.model.describe(), action.index(), record.master);
+        if (!run(situation, action, record)) retry_at_[action.index()] = SteadyClock::now() + guard_retry;
+        stored_record_ = observe::guard_record_text(record);
+        return true;
+    }
+    return false;
+}
+
+void SimulatedGuard::end_unfinished(guard::GuardRecord& record) {
+    if (may_resume_) session_.continue_operation(changes::Continue::forward);
+    if (!session_.has_open_operation()) return;
+    session_.close_operation();
+    record.has_abandoned_change = true;
+    stored_record_ = observe::guard_record_text(record);
+}
+
+bool SimulatedGuard::run(const guard::Situation& situation, const guard::Action& next, guard::GuardRecord& record) {
+    namespace action = guard::action;
+    if (const auto* one = std::get_if<action::Attach>(&next)) return attach(record, one->target);
+    if (const auto* detach = std::get_if<action::Detach>(&next)) {
+        for (const std::string& name : detach->replicas)
+            (void)client_.ask_one({name, {changes::replicaof(redis::parking_host, redis::parking_port)}},
+                                  guard_interval);
+        return true;
+    }
+    if (const auto* fail_over = std::get_if<action::FailOver>(&next)) {
+        const Deadline fenced_at = Deadline::after(fail_over->fenced_in);
+        return run_change(session_.plan_failover(failover_options(situation, *fail_over, SteadyClock::now())),
+                          fenced_at, record);
+    }
+    const auto* decided = std::get_if<action::Heal>(&next);
+    const action::Heal request = decided != nullptr ? *decided : action::Heal{record.master, ""};
+    const Deadline fenced_at = Deadline::after(request.fenced_in);
+    const Result<Proposed> proposed = session_.plan_heal(request.keep);
+    const bool is_needless = !proposed && proposed.error().hint.empty();
+    const bool is_done = run_change(proposed, fenced_at, record);
+    if (is_done || is_needless) record.has_abandoned_change = false;
+    if (is_done && decided == nullptr) guard::count_route_repair(record, virtual_wall_time());
+    return is_done;
+}
+
+bool SimulatedGuard::run_change(const Result<Proposed>& proposed, Deadline fenced_at, guard::GuardRecord& record) {
+    if (!proposed) {
+        if (client_.is_traced) fmt::print("    refused: {} {}\n", proposed.error().message, proposed.error().cause);
+        return false;
+    }
+    client_.model.advance(fenced_at.left());
+    may_resume_ = proposed->plan.engine.empty();
+    session_.run(*proposed);
+    if (session_.has_committed()) guard::record_promotion(record, *proposed->state.node(proposed->plan.to));
+    return session_.last_outcome() == changes::Outcome::done;
+}
+
+bool SimulatedGuard::attach(const guard::GuardRecord& record, const guard::Attachment& target) {
+    const auto read_both = [&] { return changes::look_at_data(client_, {target.node, record.master}, guard_interval); };
+    const auto have_answered = [&](const changes::NodeViews& views) {
+        return views.at(target.node) && views.at(record.master);
+    };
+    const Node& node = client_.model.nodes.at(node_at(target.node).value());
+
+    changes::NodeViews views = read_both();
+    if (!have_answered(views)) return false;
+    const bool may_have_more = redis::compare(*views.at(target.node), *views.at(record.master)).only_first != 0;
+    if (target.was_master && may_have_more && !node.writes.empty() && !client_.save_all(target.node, "")) return false;
+
+    views = read_both();
+    if (!have_answered(views) || node.run_id != target.run_id) return false;
+    if (views.at(record.master)->role != redis::Role::master) return false;
+    if (target.was_master && node.counters.writes_run > 0) return false;
+    if (guard::risk_of_attachment(record, target, *views.at(target.node), *views.at(record.master))) return false;
+    // The real attachment pauses writes between that check and this command.
+    return client_.answer({target.node, {changes::replicaof(host_of(node_at(record.master).value()), redis_port)}})
+        .has_value();
+}
+
+}  // namespace redisctl::simulation

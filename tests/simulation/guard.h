@@ -1,0 +1,38 @@
+// A guard with --failover-after on the model. Its record, decisions, alarms, failovers and heals are the real code; the
+// loop around them and the two direct commands (attach and detach) need a Context, and are repeated here.
+#pragma once
+
+#include "guard/decision.h"
+#include "session.h"
+
+#include <map>
+#include <string>
+
+namespace redisctl::simulation {
+
+class SimulatedGuard {
+  public:
+    SimulatedGuard(SimulatedClient& client, const Environment& environment)
+        : client_(client), session_(client, environment) {}
+
+    // One poll with its repair, and the pause after it. After a kill, a standby guard has only the stored record.
+    void step();
+
+    const guard::AlarmLog& alarms() const { return alarms_; }
+
+  private:
+    bool poll();
+    void end_unfinished(guard::GuardRecord& record);
+    bool run(const guard::Situation& situation, const guard::Action& next, guard::GuardRecord& record);
+    bool run_change(const Result<Proposed>& proposed, Deadline fenced_at, guard::GuardRecord& record);
+    bool attach(const guard::GuardRecord& record, const guard::Attachment& target);
+
+    SimulatedClient& client_;
+    Session session_;
+    std::string stored_record_;
+    bool may_resume_ = false;
+    guard::AlarmLog alarms_;
+    std::map<size_t, TimePoint> retry_at_;  // by the kind of action
+};
+
+}  // namespace redisctl::simulation

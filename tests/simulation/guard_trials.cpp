@@ -1,0 +1,183 @@
+#include "guard_trials.h"
+
+#include "guard.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <random>
+#include <span>
+#include <vector>
+
+namespace redisctl::simulation {
+
+namespace {
+
+constexpr Millis worker_absence{45'000}, time_to_repair{90'000};
+constexpr size_t faults_per_trial = 4;
+
+void cut_off_worker(Model& model, size_t node) {
+    model.nodes.at(node).cut_until = SteadyClock::now() + worker_absence;
+}
+
+void power_off_worker(Model& model, size_t node) {
+    cut_off_worker(model, node);
+    model.hang(node, worker_absence);
+    model.later.emplace(SteadyClock::now() + worker_absence,
+                        [node](Model& then) { then.restart(node, RestartWith::older_file, Millis(1'000)); });
+}
+
+void roll_out(Model& model) {
+    constexpr Millis time_per_pod{8'000};
+    for (size_t i = 0; i < node_count; i++) {
+        const auto replace = [i](Model& then) {
+            then.restart(node_count - 1 - i, RestartWith::all_data, Millis(3'000));
+        };
+        model.later.emplace(SteadyClock::now() + static_cast<int64_t>(i) * time_per_pod, replace);
+    }
+}
+
+void reset_selectors(Model& model) {
+    for (auto& [name, service] : model.services) service.pod = "redis-0";
+}
+
+size_t selected_node(const Model& model) {
+    return node_at(model.services.begin()->second.pod).value();
+}
+
+std::vector<Fault> faults_for_guard() {
+    using Client = SimulatedClient;
+    std::vector<Fault> faults{
+        {"rollout", [](Client& client) { roll_out(client.model); }},
+        {"selector reset", [](Client& client) { reset_selectors(client.model); }},
+        {"API errors", [](Client& client) { client.api_down_until = SteadyClock::now() + Millis(12'000); }},
+        {"answer lost", [](Client& client) { client.loses_answer = true; }},
+        {"guard killed", [](Client&) { throw Killed(Killed::Next::status, Millis(0)); }, true},
+    };
+    for (const size_t distance : {0UL, 1UL}) {
+        const auto add = [&](const char* what, const std::function<void(Model&, size_t)>& begin) {
+            const auto hit = [=](Client& client) {
+                begin(client.model, (selected_node(client.model) + distance) % node_count);
+            };
+            faults.push_back({fmt::format("{} {}", distance == 0 ? "master" : "replica", what), hit});
+        };
+        add("is partitioned", cut_off_worker);
+        add("is powered off", power_off_worker);
+        add("crashes", [](Model& model, size_t i) { model.restart(i, RestartWith::older_file, Millis(500)); });
+        add("restarts empty", [](Model& model, size_t i) { model.restart(i, RestartWith::nothing, Millis(2'000)); });
+        add("restarts slowly", [](Model& model, size_t i) { model.restart(i, RestartWith::all_data, Millis(30'000)); });
+    }
+    return faults;
+}
+
+Model guarded_model(std::mt19937& random) {
+    set_virtual_time(TimePoint(std::chrono::hours(1)));
+    Model model(Platform::kubernetes);
+    model.persistence = random() % 2 == 0 ? Persistence::rdb : Persistence::aof;
+    model.writer = random() % 4 == 0 ? Writer::idle : Writer::on_routed_master;
+    model.forbids_two_writers = true;
+    if (random() % 2 == 0) model.configured = {{"min-replicas-to-write", "1"}, {"min-replicas-max-lag", "5"}};
+    for (Node& node : model.nodes)
+        for (const auto& [name, value] : model.configured) node.settings[name] = value;
+    model.write(0, 100);
+    model.save(0);
+    model.write(0, 50);
+    model.advance(Millis(1'000));
+    return model;
+}
+
+class GuardTrial {
+  public:
+    GuardTrial(unsigned long seed, bool is_traced, const Environment& environment)
+        : random_(seed), model_(guarded_model(random_)), guard_(client_, environment) {
+        client_.is_traced = is_traced;
+    }
+
+    void run_separate_faults() {
+        guard_.step();
+        for (size_t i = 0; i < faults_per_trial && model_.violations.empty(); i++) {
+            const Writes replicated = model_.nodes.at((selected_node(model_) + 1) % node_count).writes;
+            schedule_fault(client_.requests);
+            run_until_quiet(client_.requests);
+            if (!is_healthy()) model_.violations.insert("a single fault was not repaired");
+            if (!std::ranges::includes(model_.nodes.at(selected_node(model_)).writes, replicated))
+                model_.violations.insert("a single fault lost a replicated write");
+        }
+    }
+
+    void run_overlapping_faults() {
+        constexpr size_t longest_gap = 40;  // requests
+        size_t request = 0;
+        for (size_t i = 0; i < faults_per_trial; i++) {
+            request += 1 + random_() % longest_gap;
+            schedule_fault(request);
+        }
+        run_until_quiet(request);
+    }
+
+    bool is_healthy() const { return writes_work() && model_.linked_replicas(selected_node(model_)) == node_count - 1; }
+    const Model& model() const { return model_; }
+
+  private:
+    bool writes_work() const {
+        return std::ranges::all_of(model_.services, [&](const auto& entry) {
+            return model_.accepts_writes(node_at(entry.second.pod).value());
+        });
+    }
+
+    void schedule_fault(size_t request) {
+        const Fault& fault = faults_.at(random_() % faults_.size());
+        if (client_.is_traced) fmt::print("at request {}: {}\n", request, fault.name);
+        client_.schedule(request, fault);
+    }
+
+    void run_until_quiet(size_t last_fault) {
+        constexpr int quiet_polls = 3;
+        while (client_.requests <= last_fault) guard_.step();
+        const Deadline end = Deadline::after(worker_absence + time_to_repair);
+        for (int quiet = 0; quiet < quiet_polls && !end.passed();) {
+            guard_.step();
+            const bool has_ended = model_.later.empty() && std::ranges::all_of(model_.nodes, &Node::responds);
+            quiet = has_ended && is_healthy() && guard_.alarms().open().empty() ? quiet + 1 : 0;
+        }
+        const bool has_alarm = !guard_.alarms().open().empty();
+        if (!is_healthy() && !has_alarm) model_.violations.insert("a fault remains without an alarm");
+        if (is_healthy() && has_alarm) model_.violations.insert("a healthy instance has an alarm");
+        if (client_.is_traced) fmt::print("afterwards:\n{}", model_.describe());
+    }
+
+    const std::vector<Fault> faults_ = faults_for_guard();
+    std::mt19937 random_;
+    Model model_;
+    SimulatedClient client_{model_, {}};
+    SimulatedGuard guard_;
+};
+
+}  // namespace
+
+bool guard_trials_pass(unsigned long first_seed, unsigned long count, const Environment& environment) {
+    constexpr size_t most_examples = 8;
+    std::map<std::string, std::vector<unsigned long>> violations;
+    std::vector<unsigned long> unrepaired;
+    for (unsigned long seed = first_seed; seed < first_seed + count; seed++) {
+        GuardTrial trial(seed, count == 1, environment);
+        if (seed % 2 == 0)
+            trial.run_separate_faults();
+        else
+            trial.run_overlapping_faults();
+        for (const std::string& violation : trial.model().violations) violations[violation].push_back(seed);
+        if (!trial.is_healthy()) unrepaired.push_back(seed);
+    }
+    const auto examples = [&](const std::vector<unsigned long>& seeds) {
+        return fmt::to_string(fmt::join(std::span(seeds).first(std::min(seeds.size(), most_examples)), " "));
+    };
+    for (const auto& [violation, seeds] : violations)
+        fmt::print("{:5} x {}: seeds {}\n", seeds.size(), violation, examples(seeds));
+    fmt::print("guard: {} trials, {} left to a person [{}]\n", count, unrepaired.size(), examples(unrepaired));
+    return violations.empty();
+}
+
+}  // namespace redisctl::simulation
