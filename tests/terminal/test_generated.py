@@ -67,6 +67,9 @@ class Generated(unittest.TestCase):
         schemas = {kind: json.loads(answer("schema", kind), object_pairs_hook=without_description) for kind in answer("schema").split()}
         self.check_folder("tests/schemas", {f"{kind}.json": json.dumps(schema) + "\n" for kind, schema in schemas.items()})
 
+    def test_the_charts_alert_rules_are_fresh(self):
+        self.check_folder("packaging/helm/files", {"rules.yaml": answer("metrics", "rules")})
+
     def test_the_reference_pages_are_fresh(self):
         pages = [page for page in answer("man").split() if page.endswith(".md")]
         self.assertEqual(pages, ["commands.md", "exit-codes.md", "findings.md", "settings.md"])

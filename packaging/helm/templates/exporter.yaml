@@ -1,0 +1,24 @@
+{{- if .Values.exporter.enabled }}
+{{- $exporter := dict "root" . "component" "exporter" }}
+apiVersion: apps/v1
+kind: Deployment
+{{ include "redisctl.metadata" $exporter }}
+spec:
+  replicas: 1
+  selector:
+    matchLabels:
+      {{- include "redisctl.labels" $exporter | nindent 6 }}
+  template:
+    {{- include "redisctl.pod" (set $exporter "args" (list "metrics" "--serve=0.0.0.0:9121")) | nindent 4 }}
+        ports:
+        - {name: metrics, containerPort: 9121}
+        # A probe waits for a running scrape.
+        livenessProbe:
+          httpGet: {path: /, port: metrics}
+          initialDelaySeconds: 30
+          timeoutSeconds: 15
+        readinessProbe:
+          httpGet: {path: /, port: metrics}
+          periodSeconds: 5
+          timeoutSeconds: 15
+{{- end }}

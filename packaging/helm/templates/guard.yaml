@@ -1,0 +1,48 @@
+{{- if .Values.guard.enabled }}
+{{- $guard := dict "root" . "component" "guard" }}
+{{- $args := list "guard" "--yes" "--standby" "--serve=0.0.0.0:9121" }}
+{{- with .Values.guard.failoverAfter }}
+{{- $args = append $args (print "--failover-after=" .) }}
+{{- end }}
+{{- with .Values.guard.masterService }}
+{{- $args = append $args (print "--master-service=" .) }}
+{{- end }}
+{{- with include "redisctl.dir" $guard }}
+{{- $args = append $args (print "--save-dir=" .) }}
+{{- end }}
+{{- if not .Values.guard.evacuate }}
+{{- $args = append $args "--no-evacuate" }}
+{{- end }}
+apiVersion: apps/v1
+kind: Deployment
+{{ include "redisctl.metadata" $guard }}
+spec:
+  replicas: {{ .Values.guard.replicas }}
+  selector:
+    matchLabels:
+      {{- include "redisctl.labels" $guard | nindent 6 }}
+  template:
+    {{- include "redisctl.pod" (set $guard "args" $args) | nindent 4 }}
+        ports:
+        - {name: metrics, containerPort: 9121}
+        startupProbe:
+          httpGet: {path: /livez, port: metrics}
+          periodSeconds: 2
+          failureThreshold: 60
+        livenessProbe:
+          httpGet: {path: /livez, port: metrics}
+          timeoutSeconds: 5
+        readinessProbe:
+          httpGet: {path: /readyz, port: metrics}
+          periodSeconds: 5
+          timeoutSeconds: 5
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+          - weight: 100
+            podAffinityTerm:
+              topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels:
+                  {{- include "redisctl.labels" $guard | nindent 18 }}
+{{- end }}
