@@ -21,7 +21,7 @@ namespace {
 
 struct BigkeysOptions {
     std::vector<std::string> pattern;
-    int64_t top = 5, rate = 20'000;
+    int64_t top = 5, rate = 50'000;
     std::optional<int64_t> database;
 };
 
@@ -51,16 +51,14 @@ struct FoundKeys {
     int64_t looked = 0;
 };
 
+void ask_type_and_size(const std::string& key, std::vector<redis::Request>& requests) {
+    requests.push_back({"TYPE", key});
+    requests.push_back({"MEMORY", "USAGE", key});
+}
+
 // A key that is gone by now has type "none" and no size.
-Result<void> weigh(Context& context, const fleet::Node& node, int64_t database, const std::vector<std::string>& keys,
-                   int64_t top, FoundKeys& found) {
-    if (keys.empty()) return {};
-    std::vector<redis::Request> requests;
-    for (const std::string& key : keys) {
-        requests.push_back({"TYPE", key});
-        requests.push_back({"MEMORY", "USAGE", key});
-    }
-    TRY_ASSIGN(const std::vector<redis::Value> replies, ask_in_database(context, node, database, std::move(requests)));
+Result<void> weigh(const std::vector<std::string>& keys, const std::vector<redis::Value>& replies, int64_t top,
+                   FoundKeys& found) {
     for (size_t i = 0; i < keys.size(); i++) {
         for (const auto& [reply, name] : {std::pair(&replies[2 * i], "TYPE"), {&replies[2 * i + 1], "MEMORY"}})
             if (reply->is_error()) return fail(redis::reply_error(*reply, name));
@@ -93,20 +91,25 @@ Result<ExitCode> run(Context& context, const BigkeysOptions& options) {
     KeyScan scan;
     scan.database = options.database.value_or(0);
     scan.pattern = options.pattern.empty() ? std::string() : options.pattern.front();
-    scan.page = std::min<int64_t>(1000, options.rate);
-    scan.most_per_second = static_cast<double>(options.rate);
+    scan.most_per_second = options.rate;
+    scan.ask_about = ask_type_and_size;
     TRY_ASSIGN(const Observation seen, observe::observe(context, {}));
     TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, {}, context.globals().nodes));
     output::Document document("BigKeys", context.kube_context());
     Answered answered;
     for (size_t i = 0; i < seen.instances.size(); i++) {
         FoundKeys found;
-        const auto take = [&](const Scanned& so_far, const std::vector<std::string>& keys) -> Result<bool> {
-            TRY(weigh(context, *so_far.node, scan.database, keys, options.top, found));
+        scan.take_replies = [&](const auto& keys, const auto& replies) {
+            return weigh(keys, replies, options.top, found);
+        };
+        const auto show_progress = [&](const Scanned& so_far, const std::vector<std::string>&) -> Result<bool> {
+            context.messages().progress(
+                fmt::format("{}: {} keys checked", printable(so_far.node_name()), found.looked));
             return true;
         };
         // What was seen until Ctrl-C is printed all the same.
-        const Scanned scanned = scan_instance(context, seen, i, wanted, scan, take);
+        const Scanned scanned = scan_instance(context, seen, i, wanted, scan, show_progress);
+        context.messages().progress({});
         add_item(document, answered, scanned, scan.database, {{"keys", found.looked}, {"types", types_json(found)}});
         for (const auto& [type, pile] : found.by_type)
             for (const BigKey& key : pile.biggest) document.add_name(key.name);
@@ -121,10 +124,10 @@ Result<ExitCode> run(Context& context, const BigkeysOptions& options) {
 
 void bind_bigkeys(Spec& spec) {
     auto options = std::make_shared<BigkeysOptions>();
-    spec.options = {{"--limit,--top", "N", "Show the N largest keys of each type (default: 5)",
-                     AtLeast{1, &options->top}},
-                    database_option(options->database),
-                    {"--rate", "N", "Check at most N keys per second (default: 20000)", AtLeast{1, &options->rate}}};
+    spec.options = {
+        {"--limit,--top", "N", "Show the N largest keys of each type (default: 5)", AtLeast{1, &options->top}},
+        database_option(options->database),
+        {"--rate", "N", "Check at most N keys per second (default: 50000)", AtLeast{1, &options->rate}}};
     spec.positionals = {{"PATTERN", "Key pattern, such as user:* (default: all keys)", &options->pattern}};
     spec.examples = {"redisctl bigkeys", "redisctl bigkeys 'cart:*' --limit 20 --rate 2000",
                      "redisctl bigkeys --node redis-1 --json"};

@@ -8,8 +8,11 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace redisctl {
+
+namespace {
 
 Result<std::vector<redis::Value>> ask_in_database(Context& context, const fleet::Node& node, int64_t database,
                                                   std::vector<redis::Request> requests) {
@@ -23,8 +26,6 @@ Result<std::vector<redis::Value>> ask_in_database(Context& context, const fleet:
     replies.erase(replies.begin());
     return std::move(replies);
 }
-
-namespace {
 
 // Sets the node and the role of `scanned`.
 Result<void> choose(const Observation& seen, size_t instance, const NodeNames& wanted, Scanned& scanned) {
@@ -51,18 +52,44 @@ Result<void> choose(const Observation& seen, size_t instance, const NodeNames& w
     return {};
 }
 
+constexpr int64_t usual_scan_page = 1000;
+
+// Each page costs a round trip, so a distant node gets larger ones, as far as the link delivers them well within the
+// timeout. The largest takes the server a few milliseconds.
+int64_t next_scan_page(int64_t page, SteadyClock::duration took, Micros round_trip) {
+    constexpr int64_t largest = 5000;
+    constexpr Millis distant{10}, longest_step{700};
+    if (round_trip < distant) return usual_scan_page;
+    return std::clamp<int64_t>(page * longest_step / took, usual_scan_page, largest);
+}
+
 // True when it came to the end.
 Result<bool> scan_node(Context& context, const Scanned& scanned, const KeyScan& scan, const TakeKeys& take) {
     const fleet::Node& node = *scanned.node;
     context.fleet().keep_connections();
     std::string cursor = "0";
     const TimePoint began = SteadyClock::now();
-    for (int64_t steps = 1;; steps++) {
-        redis::Request request{"SCAN", cursor, "COUNT", std::to_string(scan.page)};
+    std::vector<std::string> asked;
+    std::vector<redis::Request> requests;  // about `asked`
+    int64_t page = usual_scan_page;
+    int64_t previous_page = page;
+    int64_t visited = 0;
+    do {
+        if (scan.most_per_second > 0) {
+            page = std::min(page, scan.most_per_second);
+            TRY(context.loop().pause(Deadline(began + Micros(visited * 1'000'000 / scan.most_per_second))));
+        }
+        redis::Request& request = requests.emplace_back(redis::Request{"SCAN", cursor, "COUNT", std::to_string(page)});
         if (!scan.pattern.empty()) request.insert(request.end(), {"MATCH", scan.pattern});
         if (!scan.type.empty()) request.insert(request.end(), {"TYPE", scan.type});
-        TRY_ASSIGN(const std::vector<redis::Value> replies, ask_in_database(context, node, scan.database, {request}));
-        const redis::Value& reply = replies.front();
+        const TimePoint sent = SteadyClock::now();
+        TRY_ASSIGN(const auto replies, ask_in_database(context, node, scan.database, std::exchange(requests, {})));
+        visited += page;
+        // Most of the time went to the requests about the previous page.
+        const int64_t measured_page = std::exchange(previous_page, page);
+        page = next_scan_page(measured_page, SteadyClock::now() - sent, context.fleet().round_trip(node));
+        if (!asked.empty()) TRY(scan.take_replies(asked, replies));
+        const redis::Value& reply = replies.back();
         if (reply.is_error()) return fail(redis::reply_error(reply, "SCAN"));
         TRY_ASSIGN(const auto* parts, reply.as_array());
         if (parts->size() != 2) return fail(ErrorCode::protocol, "the reply to SCAN does not have two elements");
@@ -70,15 +97,16 @@ Result<bool> scan_node(Context& context, const Scanned& scanned, const KeyScan& 
         TRY_ASSIGN(const auto* found, parts->at(1).as_array());
         std::vector<std::string> keys;
         for (const redis::Value& key : *found) keys.push_back(key.text);
+        if (scan.ask_about) asked = keys;
+        for (const std::string& key : asked) scan.ask_about(key, requests);
         TRY_ASSIGN(const bool more, take(scanned, std::move(keys)));
         if (!more) return false;
-        if (next == "0") return true;
         cursor = next;
-        if (scan.most_per_second <= 0) continue;
-        const double due = static_cast<double>(steps * scan.page) / scan.most_per_second;
-        TRY(context.loop().pause(
-            Deadline(began + std::chrono::duration_cast<SteadyClock::duration>(std::chrono::duration<double>(due)))));
-    }
+    } while (cursor != "0");
+    if (asked.empty()) return true;
+    TRY_ASSIGN(const auto replies, ask_in_database(context, node, scan.database, std::move(requests)));
+    TRY(scan.take_replies(asked, replies));
+    return true;
 }
 
 }  // namespace

@@ -22,9 +22,12 @@ namespace redisctl {
 
 struct KeyScan {
     int64_t database = 0;
-    std::string pattern, type;   // empty: all; a type needs Redis ≥ 6.0
-    int64_t page = 1000;         // keys that the server looks at in one step
-    double most_per_second = 0;  // keys looked at; 0: as fast as they come
+    std::string pattern, type;    // empty: all; a type needs Redis ≥ 6.0
+    int64_t most_per_second = 0;  // keys looked at; 0: as fast as they come
+    // Optional: appends the requests about one key. They share the round trip of the next SCAN.
+    std::function<void(const std::string& key, std::vector<redis::Request>& requests)> ask_about = {};
+    std::function<Result<void>(const std::vector<std::string>& keys, const std::vector<redis::Value>& replies)>
+        take_replies = {};
 };
 
 // What became of one instance's scan.
@@ -50,9 +53,5 @@ nlohmann::ordered_json scan_item(const Scanned& scanned, int64_t database, const
 // Counts the node, and adds its item and its error.
 void add_item(output::Document& document, Answered& answered, const Scanned& scanned, int64_t database,
               const nlohmann::ordered_json& found);
-
-// One request each, in one round trip, in that database. Errors as above; error replies are values.
-Result<std::vector<redis::Value>> ask_in_database(Context& context, const fleet::Node& node, int64_t database,
-                                                  std::vector<redis::Request> requests);
 
 }  // namespace redisctl

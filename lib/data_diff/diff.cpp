@@ -19,6 +19,8 @@ namespace {
 // Suspects are collected first, because each recheck waits for the replica. WATCH is quadratic in its keys.
 constexpr size_t recheck_keys = 500;
 constexpr int64_t max_page_keys = 1000, min_database_sample = 100;
+// Each page costs a round trip. A SCAN of this size takes the server a few milliseconds.
+constexpr int64_t max_distant_page_keys = 5000;
 
 class Comparer {
   public:
@@ -92,6 +94,12 @@ class Comparer {
         return keys >= count ? all : keys;
     }
 
+    int64_t page_keys() const {
+        const auto is_distant = [](const Target& target) { return target.node.features().is_distant; };
+        const bool has_distant_node = source_.features().is_distant || std::ranges::any_of(targets_, is_distant);
+        return std::clamp<int64_t>(options_.rate / 10, 1, has_distant_node ? max_distant_page_keys : max_page_keys);
+    }
+
     // SCAN returns keys in the order of their hashes, so the first ones are a sample that is unrelated to their names.
     void compare_database(int64_t database, int64_t quota) {
         database_ = database;
@@ -104,9 +112,9 @@ class Comparer {
         const auto finished = [&](const Target* target) {
             return source_.scan_finished() && target->node.scan_finished();
         };
-        const int64_t page = std::clamp<int64_t>(options_.rate / 10, 1, max_page_keys);
+        const int64_t page = page_keys();
         while (quota > 0 && !std::ranges::all_of(active(), finished)) {
-            const int64_t visited = compare_page(std::min(page, quota));
+            const int64_t visited = compare_page(page, quota);
             quota -= visited;
             visited_ += visited;
             if (const Result<void> waited = throttle_.spend(std::max<int64_t>(visited, 1)); !waited)
@@ -119,15 +127,20 @@ class Comparer {
     }
 
     // Compares the source's next keys, and looks for the targets' next keys on the source. Returns the longest page.
-    int64_t compare_page(int64_t count) {
+    int64_t compare_page(int64_t page, int64_t quota) {
         const std::vector<Target*> targets = active();
         std::vector<NodeReader*> nodes{&source_};
         nodes.reserve(1 + targets.size());
         for (Target* target : targets) nodes.push_back(&target->node);
-        auto [pages, strings] = NodeReader::scan(nodes, count);
+        auto [pages, strings] = NodeReader::scan(nodes, std::min(page, quota));
+        int64_t visited = 0;
+        for (const Keys& one : pages) visited = std::max<int64_t>(visited, std::ssize(one));
+        if (quota > visited) NodeReader::scan_ahead(nodes, std::min(page, quota - visited));
+        std::vector<NodeReader::Ticket> existing;
+        existing.reserve(targets.size());
+        for (size_t t = 0; t < targets.size(); t++) existing.push_back(source_.count_existing(pages[t + 1]));
         const Keys& keys = pages.front();
         const std::vector<std::vector<KeyState>> states = NodeReader::read(nodes, keys, throttle_, strings);
-        size_t visited = keys.size();
         for (size_t t = 0; t < targets.size(); t++) {
             Target& target = *targets[t];
             if (pair_of(target).failed()) continue;
@@ -139,10 +152,9 @@ class Comparer {
                 else
                     suspect(target, keys[i]);
             }
-            visited = std::max(visited, pages[t + 1].size());
-            for (const std::string& key : source_.absent(std::move(pages[t + 1]))) suspect(target, key);
+            for (const std::string& key : source_.absent(std::move(pages[t + 1]), existing[t])) suspect(target, key);
         }
-        return static_cast<int64_t>(visited);
+        return visited;
     }
 
     void suspect(Target& target, const std::string& key) {

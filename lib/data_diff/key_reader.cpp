@@ -19,7 +19,7 @@ using redis::Value;
 constexpr int64_t short_string_bytes = 1024, piece_bytes = int64_t{128} * 1024;
 // Element sizes are only estimated, so a piece is also limited in elements: at first to few, then to as many as were
 // read before.
-constexpr int64_t first_piece_elements = 32, max_piece_elements = 256;
+constexpr int64_t first_piece_elements = 32, max_piece_elements = 256, max_distant_piece_elements = 2048;
 
 struct TypeCommands {
     std::string_view name, length, piece;
@@ -74,24 +74,6 @@ Features features_of(std::string_view server, std::string_view version) {
     return {since(7, 0), server == "valkey" ? since(9, 0) : since(7, 4), since(7, 2)};
 }
 
-void append_request(std::string& out, std::initializer_list<std::string_view> words,
-                    std::span<const std::string> more) {
-    const auto append_header = [&](char type, size_t size) {
-        std::array<char, 24> line{type};
-        char* end = std::to_chars(&line[1], &line[22], size).ptr;
-        *end++ = '\r';
-        *end++ = '\n';
-        out.append(line.data(), static_cast<size_t>(end - line.data()));
-    };
-    const auto append_word = [&](std::string_view word) {
-        append_header('$', word.size());
-        out.append(word).append("\r\n");
-    };
-    append_header('*', words.size() + more.size());
-    for (const std::string_view word : words) append_word(word);
-    for (const std::string& word : more) append_word(word);
-}
-
 // The name of a request of the current step.
 std::string_view KeyReader::command(size_t index) const {
     const TypeCommands& commands = type_commands.at(static_cast<size_t>(type_));
@@ -103,8 +85,8 @@ std::string_view KeyReader::command(size_t index) const {
 }
 
 int64_t KeyReader::piece_length() const {
-    const int64_t limit =
-        type_ == Type::string ? piece_bytes : std::clamp(read_, first_piece_elements, max_piece_elements);
+    const int64_t most = features_.is_distant ? max_distant_piece_elements : max_piece_elements;
+    const int64_t limit = type_ == Type::string ? piece_bytes : std::clamp(read_, first_piece_elements, most);
     return std::max<int64_t>(1, std::min({limit, piece_bytes / element_bytes_, state_.length - read_}));
 }
 
@@ -117,7 +99,8 @@ int64_t KeyReader::expected_bytes() const {
     if (type_ == Type::string) return piece_length();
     // A scan returns a compact collection whole, whatever COUNT says.
     const bool scans = type_ == Type::set || type_ == Type::hash;
-    return (scans ? std::min<int64_t>(state_.length, 512) : piece_length()) * (element_bytes_ + overhead);
+    return (scans ? std::max(piece_length(), std::min<int64_t>(state_.length, 512)) : piece_length()) *
+           (element_bytes_ + overhead);
 }
 
 size_t KeyReader::ask(std::string& out) const {

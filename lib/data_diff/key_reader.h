@@ -3,6 +3,7 @@
 
 #include "base/result.h"
 #include "data_diff/key_state.h"
+#include "redis/request_text.h"
 #include "redis/value.h"
 
 #include <cstdint>
@@ -18,12 +19,11 @@ struct Features {
     bool absolute_expiry = false;  // PEXPIRETIME; such a master also replicates expiry as an absolute time
     bool field_expiry = false;     // HPEXPIRETIME
     bool no_touch = false;         // CLIENT NO-TOUCH
+    bool is_distant = false;       // a round trip costs more than a large piece
 };
 Features features_of(std::string_view server, std::string_view version);
 
-// Appends one request in RESP, with `more` after `words`. Unlike redis::encode it allocates nothing per request.
-void append_request(std::string& out, std::initializer_list<std::string_view> words,
-                    std::span<const std::string> more = {});
+using redis::append_request;
 
 class KeyReader {
   public:

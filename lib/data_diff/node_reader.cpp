@@ -5,6 +5,8 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstddef>
+#include <iterator>
 #include <utility>
 
 namespace redisctl::data_diff {
@@ -38,11 +40,10 @@ class NodeReader::Batch {
     }
 
     // False if nothing is left to read.
-    bool send_round() {
+    bool send_round(int64_t budget) {
         asked_.clear();
         if (node_.error_ || !node_.has_database_) return false;
         std::string requests;
-        int64_t budget = int64_t{2} * 1024 * 1024;
         for (KeyReader& reader : readers_) {
             if (reader.done()) continue;
             budget -= reader.expected_bytes();
@@ -89,9 +90,13 @@ std::vector<std::vector<KeyState>> NodeReader::read(std::span<NodeReader* const>
     std::vector<Batch> batches;
     batches.reserve(nodes.size());
     for (NodeReader* node : nodes) batches.emplace_back(*node, keys, strings);
+    constexpr int64_t node_budget = 2 << 20, shared_distant_budget = 21 << 20;
+    const bool is_distant =
+        std::ranges::any_of(nodes, [](const NodeReader* node) { return node->features_.is_distant; });
+    const int64_t budget = std::max(node_budget, is_distant ? shared_distant_budget / std::ssize(nodes) : 0);
     for (bool more = true; more;) {
         more = false;
-        for (Batch& batch : batches) more = batch.send_round() || more;
+        for (Batch& batch : batches) more = batch.send_round(budget) || more;
         int64_t bytes = 0;
         for (Batch& batch : batches) bytes = std::max(bytes, batch.receive_round());
         if (const Result<void> waited = throttle.spend(0, bytes); !waited)
@@ -109,9 +114,11 @@ NodeReader::NodeReader(std::unique_ptr<fleet::Pipeline> pipeline, Features featu
     if (features_.no_touch) try_call({"CLIENT", "NO-TOUCH", "ON"});
     for (const auto& [name, count] : redis::keys_by_database(info("keyspace")))
         if (const auto number = parse_int(std::string_view(name).substr(2))) databases_[*number] = count;
+    const Deadline distant_after = Deadline::after(Millis(10));
     if (const redis::Value time = try_call({"TIME"}); time.elements.size() == 2)
         clock_offset_ =
             time.elements[0].as_integer().value_or(0) * 1000 + time.elements[1].as_integer().value_or(0) / 1000 - now();
+    features_.is_distant = distant_after.passed();
 }
 
 void NodeReader::set_error(Error error) {
@@ -134,15 +141,36 @@ void NodeReader::send(std::string_view requests) {
     if (const Result<void> sent = pipeline_->put(requests); !sent) set_error(sent.error());
 }
 
-// Always returns `count` values: nil after an error.
+NodeReader::Ticket NodeReader::expect(size_t count) {
+    return awaited_.emplace_back(std::make_shared<Awaited>(Awaited{count}));
+}
+
+std::vector<redis::Value> NodeReader::collect(const Ticket& ticket) {
+    for (; !ticket->replies; awaited_.pop_front()) awaited_.front()->replies = next_replies(awaited_.front()->count);
+    return std::move(*ticket->replies);
+}
+
 std::vector<redis::Value> NodeReader::receive(size_t count) {
-    if (!error_) {
-        Result<std::vector<redis::Value>> replies = pipeline_->take(count);
-        if (replies && replies->size() == count) return std::move(*replies);
-        set_error(replies ? Error{ErrorCode::protocol, "the node sent more replies than expected", {}, {}, {}}
-                          : replies.error());
+    if (count == 0) return {};
+    return collect(expect(count));
+}
+
+// Always returns `count` values: nil after an error.
+std::vector<redis::Value> NodeReader::next_replies(size_t count) {
+    if (!error_ && inbox_.size() < count) {
+        Result<std::vector<redis::Value>> more = pipeline_->take(count - inbox_.size());
+        if (!more)
+            set_error(more.error());
+        else if (inbox_.empty())
+            inbox_ = std::move(*more);
+        else
+            std::ranges::move(*more, std::back_inserter(inbox_));
     }
-    return std::vector<redis::Value>(count);
+    if (error_) return std::vector<redis::Value>(count);
+    const auto end = inbox_.begin() + static_cast<std::ptrdiff_t>(count);
+    std::vector<redis::Value> later(std::make_move_iterator(end), std::make_move_iterator(inbox_.end()));
+    inbox_.resize(count);
+    return std::exchange(inbox_, std::move(later));
 }
 
 redis::Value NodeReader::try_call(std::initializer_list<std::string_view> words, std::span<const std::string> more) {
@@ -171,23 +199,31 @@ void NodeReader::select(int64_t database) {
     if (has_database_ && reply.is_error()) set_error(redis::reply_error(reply, "SELECT"));
     keyspace_field_ = "db" + std::to_string(database);
     cursor_ = "0";
+    next_page_.reset();
     scan_finished_ = !has_database_;
 }
 
-Pages NodeReader::scan(std::span<NodeReader* const> nodes, int64_t count) {
+void NodeReader::scan_ahead(std::span<NodeReader* const> nodes, int64_t count) {
     const std::string limit = std::to_string(count);
-    for (NodeReader* node : nodes)
-        if (!node->scan_finished_)
-            node->send(redis::encode({"SCAN", node->cursor_, "COUNT", limit}) + redis::encode({"INFO", "keyspace"}));
+    for (NodeReader* node : nodes) {
+        if (node->scan_finished_ || node->next_page_) continue;
+        node->send(redis::encode({"SCAN", node->cursor_, "COUNT", limit}) + redis::encode({"INFO", "keyspace"}));
+        // Scanning the same page again with a filter is much cheaper than TYPE for each key on each node.
+        const bool is_first = node == nodes.front();
+        if (is_first) node->send(redis::encode({"SCAN", node->cursor_, "COUNT", limit, "TYPE", "string"}));
+        node->next_page_ = node->expect(is_first ? 3 : 2);
+    }
+}
+
+Pages NodeReader::scan(std::span<NodeReader* const> nodes, int64_t count) {
+    scan_ahead(nodes, count);
     Pages pages;
     pages.by_node.resize(nodes.size());
     for (size_t i = 0; i < nodes.size(); i++) {
         NodeReader& node = *nodes[i];
         node.has_expiry_ = true;
         if (node.scan_finished_) continue;
-        // Scanning the same page again with a filter is much cheaper than TYPE for each key on each node.
-        if (i == 0) node.send(redis::encode({"SCAN", node.cursor_, "COUNT", limit, "TYPE", "string"}));
-        std::vector<redis::Value> replies = node.receive(i == 0 ? 3 : 2);
+        std::vector<redis::Value> replies = node.collect(std::exchange(node.next_page_, nullptr));
         // The servers' time goes to the requests for each key, and half of those are for its expiry.
         node.has_expiry_ =
             redis::parse_info(replies[1].text)[node.keyspace_field_].find(",expires=0,") == std::string::npos;
@@ -206,10 +242,20 @@ Pages NodeReader::scan(std::span<NodeReader* const> nodes, int64_t count) {
     return pages;
 }
 
-Keys NodeReader::absent(Keys keys) {
-    if (keys.empty() || !has_database_) return keys;
+NodeReader::Ticket NodeReader::count_existing(const Keys& keys) {
+    if (keys.empty() || !has_database_) return nullptr;
+    std::string request;
+    append_request(request, {"EXISTS"}, keys);
+    send(request);
+    return expect(1);
+}
+
+Keys NodeReader::absent(Keys keys, const Ticket& existing) {
+    if (!existing) return keys;
     // Usually all of them exist, which one request can tell.
-    if (call({"EXISTS"}, keys).integer == std::ssize(keys)) return {};
+    const redis::Value count = collect(existing).front();
+    if (count.is_error()) set_error(redis::reply_error(count, "EXISTS"));
+    if (count.integer == std::ssize(keys)) return {};
     std::string requests;
     for (const std::string& key : keys) append_request(requests, {"EXISTS", key});
     send(requests);

@@ -10,6 +10,7 @@
 #include "redis/info_fields.h"
 
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -29,6 +30,13 @@ struct Pages {
 
 class NodeReader {
   public:
+    // The replies to requests that were sent ahead, so that they share the round trip of later ones.
+    struct Awaited {
+        size_t count = 0;
+        std::optional<std::vector<redis::Value>> replies = {};
+    };
+    using Ticket = std::shared_ptr<Awaited>;
+
     // Reads the node's clock and key counts, and turns CLIENT NO-TOUCH on where it exists. `error`: it has failed
     // before.
     NodeReader(std::unique_ptr<fleet::Pipeline> pipeline, Features features, std::optional<Error> error);
@@ -46,9 +54,12 @@ class NodeReader {
     bool has_database() const { return has_database_; }
     // The next page of each node's scan, requested in parallel. A key may be returned twice.
     static Pages scan(std::span<NodeReader* const> nodes, int64_t count);
+    // Requests the pages that the next scan() returns.
+    static void scan_ahead(std::span<NodeReader* const> nodes, int64_t count);
     bool scan_finished() const { return scan_finished_; }
-    // Those of the keys that do not exist here.
-    Keys absent(Keys keys);
+    Ticket count_existing(const Keys& keys);
+    // Those of the keys that do not exist here. `existing`: of count_existing() for them.
+    Keys absent(Keys keys, const Ticket& existing);
     redis::InfoFields info(std::string_view section);
 
     void watch(const Keys& keys);
@@ -64,11 +75,17 @@ class NodeReader {
     class Batch;
 
     void send(std::string_view requests);
+    Ticket expect(size_t count);
+    std::vector<redis::Value> collect(const Ticket& ticket);
+    std::vector<redis::Value> next_replies(size_t count);
     std::vector<redis::Value> receive(size_t count);
     redis::Value try_call(std::initializer_list<std::string_view> words, std::span<const std::string> more = {});
     redis::Value call(std::initializer_list<std::string_view> words, std::span<const std::string> more = {});
 
     std::unique_ptr<fleet::Pipeline> pipeline_;
+    std::deque<Ticket> awaited_;
+    std::vector<redis::Value> inbox_;
+    Ticket next_page_;
     Features features_;
     std::optional<Error> error_;
     int64_t clock_offset_ = 0;

@@ -13,6 +13,8 @@ namespace redisctl::fleet {
 namespace {
 
 constexpr size_t most_unsent = 1u << 20;
+// A batch of this size leaves at once, so that the server works while the caller prepares the next one.
+constexpr size_t eager_batch = 64u << 10;
 
 }  // namespace
 
@@ -90,7 +92,7 @@ Result<void> Pipeline::put(std::string_view bytes) {
     if (error_) return fail(*error_);
     std::string& out = logged_in_ ? line_.out : put_before_;
     out += bytes;
-    if (out.size() <= most_unsent) return {};
+    if (out.size() <= most_unsent && bytes.size() < eager_batch) return {};
     return wait([&] { return logged_in_ && line_.out.size() <= most_unsent; });
 }
 
