@@ -1,6 +1,7 @@
 #include "config/risks.h"
 
 #include "base/text.h"
+#include "redis/backup_client.h"
 
 #include <fmt/core.h>
 
@@ -18,6 +19,7 @@ struct RiskInput {
     std::string_view save;
 
     int64_t count(const char* field) const { return redis::count_of(info, field).value_or(0); }
+    int64_t replicas() const { return redis::count_replicas(info).value_or(0); }
     bool is_master() const { return redis::text_of(info, "role") == "master"; }
     // The buffers of replicas and of the AOF do not count against maxmemory.
     int64_t used() const { return count("used_memory") - count("mem_not_counted_for_evict"); }
@@ -56,7 +58,7 @@ std::optional<std::string> assess_risk(std::string_view name, const RiskInput& i
     if (name == "maxclients")
         return number.value_or(INT64_MAX) <= in.count("connected_clients") ? "no new client can connect" : "";
     if (name == "min-replicas-to-write" || name == "min-slaves-to-write")
-        return in.is_master() && number.value_or(0) > in.count("connected_slaves") ? "all writes are rejected" : "";
+        return in.is_master() && number.value_or(0) > in.replicas() ? "all writes are rejected" : "";
     if (name == "requirepass") return "clients with the previous password can no longer log in";
     if (name == "bind" || name == "port" || name == "tls-port")
         return "clients that use the previous address can no longer connect";

@@ -2,6 +2,7 @@
 
 #include "base/reasons.h"
 #include "base/text.h"
+#include "redis/backup_client.h"
 #include "redis/info_fields.h"
 #include "redis/reply_error.h"
 
@@ -70,6 +71,7 @@ Result<SnapshotStart> Snapshot::prepare(SnapshotOf what) {
     // Valkey 9 writes the format of before 9 for who does not say this, and gives up at the first hash with a time to
     // live a field (src/replication.c replconfCommand). Others do not know it.
     questions.push_back({"REPLCONF", "version", "9.0.0"});
+    questions.push_back({"REPLCONF", "ip-address", redis::backup_client_host});
     questions.push_back({"INFO", "keyspace"});
     questions.push_back({"REPLCONF", "capa", "eof"});
     questions.push_back({"REPLCONF", "listening-port", redis::no_listening_port});
@@ -77,6 +79,8 @@ Result<SnapshotStart> Snapshot::prepare(SnapshotOf what) {
     questions.push_back({"REPLCONF", "rdb-only", what == SnapshotOf::rdb ? "1" : "0"});
     TRY_ASSIGN(const std::vector<redis::Value> replies, client_->ask(questions));
     TRY_ASSIGN(ReplicationAnswers answers, read_replication_answers(replies));
+    if (redis::is_shutting_down(redis::parse_info(replies.front().text)))
+        return fail(ErrorCode::conflict, fmt::format("{} is shutting down", node.name), {}, Hint("status"));
     const auto last = replies.end();
     for (const redis::Value& reply : {*(last - 3), *(last - 2)})
         if (reply.is_error()) return fail(refused_by_server(node, "-" + reply.text, "REPLCONF"));

@@ -84,7 +84,9 @@ int64_t write_commands_run(const NodeState& node) {
 bool may_have_restarted_empty(const NodeState& master) {
     const bool has_earlier_data = !master.view->replid2.empty() || master.counter("rdb_last_load_keys_loaded") > 0;
     const int64_t syncs = master.counter("sync_full").value_or(0) + master.counter("sync_partial_ok").value_or(0);
-    if (has_earlier_data || syncs > std::ssize(master.view->replicas)) return false;
+    // A recorder has synced too, and only the server's own count includes it.
+    const int64_t attached = master.counter("connected_slaves").value_or(std::ssize(master.view->replicas));
+    if (has_earlier_data || syncs > attached) return false;
     return 2 * write_commands_run(master) >= redis::count_keys(master.info);
 }
 

@@ -2,6 +2,7 @@
 
 #include "base/reasons.h"
 #include "base/text.h"
+#include "redis/backup_client.h"
 #include "redis/info_fields.h"
 #include "redis/reply_error.h"
 
@@ -48,7 +49,7 @@ void read_replication(NodeView& view, const InfoFields& fields) {
     view.read_offset = count_of(fields, "slave_read_repl_offset");
     view.priority = count_of(fields, "slave_priority");
     view.read_only = flag_of(fields, "slave_read_only");
-    view.connected_replicas = count_of(fields, "connected_slaves");
+    view.connected_replicas = count_replicas(fields);
     view.good_replicas = count_of(fields, "min_slaves_good_slaves");
     view.failover_state = text_of(fields, "master_failover_state");
     view.replid = text_of(fields, "master_replid");
@@ -86,7 +87,8 @@ std::vector<AttachedReplica> attached_replicas(const InfoFields& fields) {
             numbered.emplace_back(*number, parse_attached(field->second));
     std::ranges::sort(numbered, {}, &std::pair<int64_t, AttachedReplica>::first);
     std::vector<AttachedReplica> replicas;
-    for (auto& [number, replica] : numbered) replicas.push_back(std::move(replica));
+    for (auto& [number, replica] : numbered)
+        if (replica.host != backup_client_host) replicas.push_back(std::move(replica));
     return replicas;
 }
 
