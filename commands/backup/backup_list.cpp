@@ -3,11 +3,14 @@
 #include "base/text.h"
 #include "commands/command.h"
 #include "commands/flags.h"
+#include "net/endpoint.h"
 #include "session/context.h"
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <memory>
+#include <vector>
 
 namespace redisctl {
 
@@ -21,6 +24,45 @@ std::string listed_contents(const backup::Manifest& manifest) {
     const bool is_recording = manifest.aof && manifest.aof->version >= backup::recording_version;
     if (is_recording) return fmt::format("{} (to {})", manifest.contents(), manifest.aof->time);
     return manifest.contents() + (manifest.safety ? " (safety)" : "");
+}
+
+// This command has no target flags, so the manifest supplies them.
+Hint with_recorded_target(const Hint& hint, const backup::Manifest& manifest) {
+    if (manifest.ns.empty()) {
+        const bool is_address =
+            manifest.instance.find(':') != std::string::npos || net::is_socket_path(manifest.instance);
+        return hint.with("--host", is_address ? manifest.instance : manifest.node);
+    }
+    const bool has_context = !manifest.context.empty() && manifest.context != "in-cluster";
+    const Hint in_cluster = has_context ? hint.with("--context", manifest.context) : hint;
+    return in_cluster.with("-n", manifest.ns, "--instance", manifest.instance);
+}
+
+Finding flush_finding(const backup::Manifest& manifest, const backup::Flush& flush) {
+    Hint restore("restore aof", manifest.id, "--before-flush", flush.number, "--only-missing");
+    std::string command = printable(flush.command);
+    if (flush.command == "FLUSHDB") {
+        restore = restore.with("--db", flush.database);
+        command += fmt::format(" of db{}", flush.database);
+    }
+    if (manifest.encrypted) restore = restore.with("--passphrase-file", "FILE");
+    const std::string message = fmt::format("{} was recorded at {}", command, printable(flush.time));
+    return {
+        "FLUSH_RECORDED", Severity::info, manifest.full_name(), "", message, with_recorded_target(restore, manifest)};
+}
+
+// Some applications flush a database all the time, which must not hide another flush.
+void add_flush_findings(output::Document& document, const backup::Manifest& manifest) {
+    if (!manifest.aof) return;
+    constexpr int most_alike = 10;
+    const std::vector<backup::Flush>& flushes = manifest.aof->flushes;
+    for (auto flush = flushes.begin(); flush != flushes.end(); ++flush) {
+        const auto is_alike = [&](const backup::Flush& other) {
+            return other.command == flush->command && other.database == flush->database;
+        };
+        if (std::count_if(flush, flushes.end(), is_alike) <= most_alike)
+            document.add_finding(flush_finding(manifest, *flush));
+    }
 }
 
 Result<ExitCode> run(Context& context, const BackupListOptions& options) {
@@ -48,6 +90,7 @@ Result<ExitCode> run(Context& context, const BackupListOptions& options) {
         item["state"] = state;
         document.add_item(std::move(item));
         document.add_name(backup.path);
+        add_flush_findings(document, manifest);
         table.rows.push_back({manifest.full_name(),
                               manifest.time,
                               listed_contents(manifest),

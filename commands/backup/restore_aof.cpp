@@ -31,6 +31,7 @@ struct RestoreAofOptions {
     RestoreOptions restore;
     std::vector<std::string> what;
     std::string work_dir, load_wait, until;
+    std::optional<int64_t> before_flush;
     bool truncated = false, replay = false;
 };
 
@@ -43,6 +44,8 @@ class RestoreAof {
         TRY(check_restore_options(restore_));
         if (options_.replay) return replay_writes();
         TRY(read_duration(options_.load_wait, loading_.load_wait));
+        if (options_.before_flush && !options_.until.empty())
+            return fail(ErrorCode::usage, "--until and --before-flush cannot be used together");
         if (!options_.until.empty()) TRY(read_until());
         // Long before it is known where to: what is named must be there.
         TRY_ASSIGN(named_, backup::find_backups(context_, options_.what.front(),
@@ -60,6 +63,10 @@ class RestoreAof {
     Result<ExitCode> replay_writes() {
         if (restore_.merge || restore_.replace_all || options_.truncated || !options_.until.empty())
             return fail(ErrorCode::usage, "--replay cannot be used with --merge, --replace-all, --truncated or --until",
+                        "--replay sends the commands in the file unchanged");
+        if (restore_.only_missing || restore_.selection.is_partial() || options_.before_flush)
+            return fail(ErrorCode::usage,
+                        "--replay cannot be used with --only-missing, --pattern, --db or --before-flush",
                         "--replay sends the commands in the file unchanged");
         Console console(context_);
         return console.ended(replay_saved_writes(context_, options_.what.front(), console));
@@ -86,6 +93,7 @@ class RestoreAof {
             if (!value.empty()) words.insert(words.end(), {flag, value});
         };
         add("--until", options_.until);
+        if (options_.before_flush) add("--before-flush", std::to_string(*options_.before_flush));
         add("--work-dir", options_.work_dir);
         add("--load-wait", options_.load_wait);
         if (options_.truncated) words.emplace_back("--truncated");
@@ -112,8 +120,7 @@ class RestoreAof {
                 std::move(loaded).error().with_hint("free some space, or use another directory: --work-dir DIR"));
         TRY(loaded);
         context_.output().note(note_of(set));
-        loaded->loaded =
-            backup::LoadedAof{set.path, time_reached(set), warnings_of(set), loaded->loaded->has_expired_keys};
+        loaded->loaded = backup::LoadedAof{set.path, time_reached(set), warnings_of(set)};
         if (loaded->manifest) loaded->manifest->time = loaded->loaded->time;
         return loaded;
     }
@@ -128,7 +135,7 @@ class RestoreAof {
     }
 
     Result<backup::Named> copy_and_load(const AofSet& set) {
-        TRY_ASSIGN(copied_, backup::copy_for_server(set, loading_.folder, until_));
+        TRY_ASSIGN(copied_, backup::copy_for_server(set, loading_.folder, {until_, options_.before_flush}));
         return load_aof(context_, set, loading_);
     }
 
@@ -143,7 +150,7 @@ class RestoreAof {
     std::string time_reached(const AofSet& set) const {
         if (const backup::Delay* delay = delay_of(set)) return delay->from;
         if (copied_.stopped_at || (until_ && set.manifest)) return rfc3339(*until_);
-        if (set.manifest) return set.manifest->end_time();
+        if (set.manifest && !copied_.stopped_at_flush) return set.manifest->end_time();
         return copied_.last_time ? rfc3339(*copied_.last_time) : "";
     }
 
@@ -190,14 +197,13 @@ class RestoreAof {
         const ChangeFlags& flags = context_.globals().change;
         if (flags.dry_run) return {};
         TRY(can_be_confirmed(place.state.name, flags.confirm));
-        if (restore_.merge || restore_.replace_all) return {};
+        if (restore_.mode() != RestoreMode::into_empty) return {};
         Result<Holding> now = std::move(ask_holdings(context_, {&place.master}).front());
         TRY(now);
         const int64_t there = sum_of(now->keys);
         if (there == 0) return {};
-        return fail(Error{
-            ErrorCode::refused, fmt::format("{} is not empty", place.master.name), fmt::format("it has {} keys", there),
-            "use --merge to keep the keys that are not in the AOF, or --replace-all to delete them", "NOT_EMPTY"});
+        return fail(Error{ErrorCode::refused, fmt::format("{} is not empty", place.master.name),
+                          fmt::format("it has {} keys", there), restore_modes_hint, "NOT_EMPTY"});
     }
 
     // Needs twice the AOF's size: for a copy of it, and for the resulting RDB, which is rarely larger.
@@ -219,6 +225,8 @@ class RestoreAof {
 
     std::string note_of(const AofSet& set) const {
         std::string text = fmt::format("{} loaded {}", loading_.program.full_name(), printable(set.path));
+        if (copied_.stopped_at_flush)
+            return fmt::format("{} up to the write before flush {}", text, *options_.before_flush);
         if (!copied_.stopped_at) return text;
         return fmt::format("{} up to {}; writes made at or after {} are skipped", text, rfc3339(*until_),
                            rfc3339(*copied_.stopped_at));
@@ -242,6 +250,8 @@ void bind_restore_aof(Spec& spec) {
     spec.options = restore_options(options->restore);
     const std::vector<Option> own = {
         {"--until", "TIME", "Restore writes up to and including this second (RFC 3339 or Unix time)", &options->until},
+        {"--before-flush", "N", "Restore the writes before the Nth FLUSHALL, FLUSHDB or SWAPDB",
+         AtLeast{1, &options->before_flush, 1}},
         {"--work-dir", "DIR", "Temporary directory; needs twice the AOF size (default: $TMPDIR)", &options->work_dir},
         {"--load-wait", "DURATION", "Timeout for loading the AOF (default: 30m)", &options->load_wait},
         {"--truncated", "", "Accept an AOF whose last command is truncated", &options->truncated},
@@ -251,6 +261,7 @@ void bind_restore_aof(Spec& spec) {
         {"BACKUP", "Backup ID, 'latest', an AOF file or directory, or - for stdin", &options->what, true}};
     spec.examples = {"redisctl restore aof 20261122T033000Z-1a2b3c4d --dir /var/backups/redis --dry-run",
                      "redisctl restore aof /srv/redis/appendonlydir --until 2026-11-22T09:14:59Z --replace-all",
+                     "redisctl restore aof latest --dir /var/backups/redis --before-flush 1 --only-missing",
                      "redisctl restore aof appendonly.aof --server /opt/redis/bin/redis-server --confirm redis --json"};
     spec.run = [options](Context& context) { return RestoreAof(context, *options).run(); };
 }

@@ -5,11 +5,14 @@
 namespace redisctl {
 
 std::vector<Option> restore_options(RestoreOptions& options) {
-    return {{"--merge", "", "Overwrite keys that are in the backup, and keep all other keys", &options.merge},
+    return {{"--only-missing", "", "Restore only keys that do not exist; never overwrite a key", &options.only_missing},
+            {"--merge", "", "Overwrite keys that are in the backup, and keep all other keys", &options.merge},
             {"--replace-all", "", "Delete all current keys and functions first", &options.replace_all},
+            {"--pattern", "PATTERN", "Restore only keys that match, such as user:*", &options.selection.patterns},
+            {"--db", "N", "Restore only this database", DatabaseNumber{&options.selection.database}},
             {"--dir", "DIR", "Backup directory or s3:// URL; the safety backup is also saved there", &options.dir},
             {"--no-safety-backup", "", "Do not back up the current data first", &options.no_safety_backup},
-            {"--override", "CHECK", "Ignore this failed check (allowed: memory)", &options.overrides},
+            {"--override", "CHECK", "Ignore this failed check (allowed: memory, stall)", &options.overrides},
             decrypt_option(options.passphrase_file),
             server_option(options.server),
             {"--wait", "DURATION", "Timeout for replicas to catch up (default: 60s)", &options.wait}};

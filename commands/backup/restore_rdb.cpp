@@ -31,6 +31,7 @@ void bind_restore_rdb(Spec& spec) {
     spec.positionals = {
         {"BACKUP", "Backup ID, 'latest', an RDB file or its manifest, or - for stdin", &options->what, true}};
     spec.examples = {"redisctl restore rdb dump.rdb --dry-run",
+                     "redisctl restore rdb latest --pattern 'cart:*' --only-missing",
                      "redisctl restore rdb 20261122T033000Z-1a2b3c4d --dir /var/backups/redis --replace-all",
                      "redisctl restore rdb latest --dir s3://backups/redis --passphrase-file passphrase",
                      "redisctl restore rdb dump.rdb --instance redis --merge --confirm redis --json",

@@ -79,11 +79,14 @@ Result<void> add_instances(Context& context, const MetricsOptions& options, Coll
     TRY_ASSIGN(const NodeNames wanted, NodeNames::among(collected.asked.found, options.nodes, context.globals().nodes));
     const bool everything = options.nodes.empty() && context.globals().nodes.empty();
     std::map<std::string, int64_t> backups;
+    std::map<std::string, std::optional<int64_t>> recordings;
     if (!options.backups.empty()) {
         TRY_ASSIGN(const backup::Catalog catalog, backup::read_catalog(context, options.backups));
-        for (const fleet::Instance& one : collected.asked.found.inventory.instances)
-            backups[one.full_name()] =
-                backup::time_of_last_good(catalog, backup::manifest_for(context, InstanceState(one))).value_or(0);
+        for (const fleet::Instance& one : collected.asked.found.inventory.instances) {
+            const backup::Manifest instance = backup::manifest_for(context, InstanceState(one));
+            backups[one.full_name()] = backup::time_of_last_good(catalog, instance).value_or(0);
+            recordings[one.full_name()] = backup::time_of_last_recording(catalog, instance);
+        }
     }
     for (const InstanceState& state : collected.states) {
         InstanceMetrics& instance = collected.instances.emplace_back();
@@ -104,6 +107,8 @@ Result<void> add_instances(Context& context, const MetricsOptions& options, Coll
             if (!options.backups.empty() && everything)
                 metrics->add_last_backup(backups[state.full_name()],
                                          {{"namespace", state.ns}, {"instance", state.name}});
+            if (const auto recorded = recordings[state.full_name()]; recorded && everything)
+                metrics->add_last_recording(*recorded, {{"namespace", state.ns}, {"instance", state.name}});
         }
     }
     return {};

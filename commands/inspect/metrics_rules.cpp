@@ -70,8 +70,7 @@ Json rules_of(uint64_t max_bytes, Millis max_age) {
         rule("RedisCriticalFinding",
              fmt::format("redisctl_finding{{severity='critical', code!~'{}'}}", reported) + unless(reported), "5m",
              "critical", "has a critical problem: {{ $labels.code }}", "doctor"));
-    // A master forgets a dead replica, so no finding may name it. The median ignores backups, which connect as
-    // replicas.
+    // A master forgets a dead replica, so no finding may name it. The median ignores temporary replicas.
     rules.push_back(rule("RedisReplicaMissing",
                          "max by (namespace, instance) (redis_connected_slaves{role='master'}) < "
                          "floor(quantile_over_time(0.5, max by (namespace, instance) "
@@ -89,6 +88,9 @@ Json rules_of(uint64_t max_bytes, Millis max_age) {
     rules.push_back(rule("RedisBackupTooOld",
                          fmt::format("time() - redisctl_last_backup_timestamp_seconds > {}", max_age.count() / 1000),
                          "10m", "warning", "has no recent complete backup", "backup rdb"));
+    // A recorder commits at least once a minute. After a day it counts as removed, and RedisBackupTooOld remains.
+    rules.push_back(rule("RedisRecordingStalled", "time() - redisctl_last_recording_timestamp_seconds > 150 < 86400",
+                         "1m", "warning", "is no longer recorded: read the recorder's log", "status"));
     // This alert cannot name an instance: without any metrics, there are no labels.
     Json missing{{"alert", "RedisMetricsMissing"}, {"expr", "absent(redisctl_up)"}, {"for", "10m"}};
     missing["labels"] = {{"severity", "critical"}};

@@ -8,6 +8,9 @@ metadata:
   name: redisctl-recorder
 spec:
   replicas: 1
+  # The old pod is stopped first, and the new one continues its recording.
+  strategy:
+    rollingUpdate: {maxSurge: 0, maxUnavailable: 1}
   selector:
     matchLabels: {app: redisctl-recorder}
   template:

@@ -38,8 +38,8 @@ class ExpiringFieldFinder final : public redis::RdbVisitor {
 
 class AofCopy final : private redis::CommandVisitor {
   public:
-    AofCopy(const AofSet& set, storage::Consumer write, std::optional<int64_t> until)
-        : set_(set), write_(std::move(write)), until_(until) {
+    AofCopy(const AofSet& set, storage::Consumer write, const AofEnd& end)
+        : set_(set), write_(std::move(write)), until_(end.until), before_flush_(end.before_flush) {
         if (set.manifest)
             for (const Part& part : set.manifest->files()) parts_[storage::name_of(part.file)] = part;
     }
@@ -49,23 +49,30 @@ class AofCopy final : private redis::CommandVisitor {
             if (!stream_.between_commands() || in_transaction_)
                 return fail(damaged_aof(set_, "the file before " + printable(path) + " is truncated"));
             const Result<void> copied = copy(path);
-            if (stopped_at_ && copied) break;
+            if (has_stopped() && copied) break;
             if (!copied && copied.error().code == ErrorCode::protocol)
                 return fail(damaged_aof(set_, copied.error().message + ": " + copied.error().cause));
             TRY(copied);
         }
-        if (written_ == 0) return fail(damaged_aof(set_, "it is empty"));
+        if (written_ == 0 && !contents_.stopped_at_flush) return fail(damaged_aof(set_, "it is empty"));
         if (until_) TRY(check_time());
+        if (before_flush_ && !contents_.stopped_at_flush)
+            return fail(Error{ErrorCode::refused,
+                              fmt::format("{} has no flush {}", printable(set_.path), *before_flush_),
+                              fmt::format("its number of FLUSHALL, FLUSHDB and SWAPDB commands is {}", flushes_),
+                              Hint("backup list"), "NO_SUCH_FLUSH"});
         // The server decides what to do with a last command that is cut off.
-        if (!stopped_at_) TRY(write_(stream_.held()));
+        if (!has_stopped()) TRY(write_(stream_.held()));
         contents_.stopped_at = stopped_at_;
-        contents_.is_truncated = !stopped_at_ && (in_transaction_ || !stream_.between_commands());
+        contents_.is_truncated = !has_stopped() && (in_transaction_ || !stream_.between_commands());
         return contents_;
     }
 
     uint64_t complete_bytes() const { return complete_; }
 
   private:
+    bool has_stopped() const { return stopped_at_ || contents_.stopped_at_flush; }
+
     // A file is an RDB, commands, or both. An RDB with unknown contents is copied to the end of its file.
     Result<void> copy(const std::string& path) {
         std::optional<redis::rdb::Walk> rdb;
@@ -91,7 +98,7 @@ class AofCopy final : private redis::CommandVisitor {
         TRY_ASSIGN(const storage::FileRead file,
                    storage::read_file(*set_.source.store, path, *set_.source.passphrase, [&](std::string_view chunk) {
                        if (parsed) parsed = parse(chunk);
-                       return set_.manifest || stopped_at_ ? Result<void>{} : parsed;
+                       return set_.manifest || has_stopped() ? Result<void>{} : parsed;
                    }));
         if (const auto found = parts_.find(storage::name_of(path)); found != parts_.end()) {
             const Part& part = found->second;
@@ -101,7 +108,7 @@ class AofCopy final : private redis::CommandVisitor {
         if (file.undecoded && file.undecoded->reason == reasons::damaged)
             return fail(damaged_aof(set_, file.undecoded->message + ": " + file.undecoded->cause));
         if (file.undecoded) return fail(*file.undecoded);
-        return !parsed && parsed.error().code == ErrorCode::refused ? Result<void>{} : parsed;  // by annotation()
+        return !parsed && parsed.error().code == ErrorCode::refused ? Result<void>{} : parsed;  // it has stopped
     }
 
     Result<void> check_time() const {
@@ -121,6 +128,11 @@ class AofCopy final : private redis::CommandVisitor {
     }
 
     Result<void> command(std::string_view name) override {
+        if (is_flush(name)) flushes_++;
+        if (flushes_ == before_flush_) {
+            contents_.stopped_at_flush = true;
+            return fail(ErrorCode::refused, "the flush is reached");  // only ends the reading
+        }
         contents_.commands++;
         // Servers write every command that sets a field's expiry as one of the first two.
         if (name == "HPEXPIREAT" || name == "HSETEX" || name == "HPERSIST") contents_.has_field_expiry = true;
@@ -156,7 +168,8 @@ class AofCopy final : private redis::CommandVisitor {
     const AofSet& set_;
     const storage::Consumer write_;
     std::map<std::string, Part> parts_;  // by file name
-    const std::optional<int64_t> until_;
+    const std::optional<int64_t> until_, before_flush_;
+    int64_t flushes_ = 0;
     redis::CommandStream stream_{*this};
     redis::RdbFacts base_;
     ExpiringFieldFinder base_fields_;
@@ -169,21 +182,22 @@ class AofCopy final : private redis::CommandVisitor {
 
 }  // namespace
 
-Result<AofContents> copy_for_server(const AofSet& set, const std::string& folder, std::optional<int64_t> until) {
+Result<AofContents> copy_for_server(const AofSet& set, const std::string& folder, const AofEnd& end) {
     constexpr const char* name = "appendonly.aof";
     TRY_ASSIGN(const auto file, storage::local_storage()->create(folder, name));
-    AofCopy copy(set, std::bind_front(&storage::Upload::write, file.get()), until);
+    AofCopy copy(set, std::bind_front(&storage::Upload::write, file.get()), end);
     TRY_ASSIGN(const AofContents contents, copy.run());
     TRY(file->commit());
     std::error_code error;
-    if (contents.stopped_at) std::filesystem::resize_file(storage::join(folder, name), copy.complete_bytes(), error);
+    if (contents.stopped_at || contents.stopped_at_flush)
+        std::filesystem::resize_file(storage::join(folder, name), copy.complete_bytes(), error);
     if (error) return fail(ErrorCode::io, "cannot truncate the copy of the AOF", error.message());
     return contents;
 }
 
 Result<AofContents> scan_aof(const AofSet& set) {
     return AofCopy(
-               set, [](std::string_view) { return Result<void>{}; }, std::nullopt)
+               set, [](std::string_view) { return Result<void>{}; }, AofEnd{})
         .run();
 }
 

@@ -137,7 +137,7 @@ class AofSaving {
 
     Result<void> write_list() {
         TRY_ASSIGN(storage::FileWriter * list, into_.create(in_own_folder(backup::aof_list_name), {}));
-        TRY(list->write(backup::aof_list_text(1)));
+        TRY(list->write(backup::aof_list_text({backup::aof_segment_name(1)})));
         TRY_ASSIGN(const storage::Digest stored, list->finish());
         add_part("manifest", in_own_folder(backup::aof_list_name), stored, false);
         return {};

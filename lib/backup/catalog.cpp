@@ -127,6 +127,16 @@ std::optional<int64_t> time_of_last_good(const Catalog& catalog, const Manifest&
     return time;
 }
 
+std::optional<int64_t> time_of_last_recording(const Catalog& catalog, const Manifest& instance) {
+    std::optional<int64_t> time;
+    for (const CatalogEntry& one : catalog.backups) {
+        const std::optional<Aof>& aof = one.manifest.aof;
+        if (!aof || !aof->continuation || compare_origin(one.manifest, instance) == Origin::other) continue;
+        time = std::max(time, parse_rfc3339(aof->time));
+    }
+    return time;
+}
+
 Result<void> remove(const Catalog& catalog, const CatalogEntry& backup) {
     std::set<std::string> files;
     for (const Part& part : backup.manifest.files()) files.insert(part.file);

@@ -54,6 +54,8 @@ Result<Catalog> read_catalog(Context& context, const std::string& directory);
 const CatalogEntry* newest_with_data(const Catalog& catalog, const Manifest& instance);
 // The time of the newest data in such a backup in the state "ok", in Unix seconds.
 std::optional<int64_t> time_of_last_good(const Catalog& catalog, const Manifest& instance);
+// The time up to which `backup aof --follow` has recorded `instance`.
+std::optional<int64_t> time_of_last_recording(const Catalog& catalog, const Manifest& instance);
 
 // The files first, including those that a killed recording had not listed yet; then their manifest. Errors: those of
 // the storage.

@@ -27,9 +27,8 @@ struct OlderBackups {
 // About an RDB that a temporary server has made of an AOF.
 struct LoadedAof {
     std::string path;
-    std::string time;               // RFC 3339, that the data has reached; empty: unknown
-    std::vector<Error> warnings;    // how the data may differ from what was asked for
-    bool has_expired_keys = false;  // the server that loaded it has already removed some
+    std::string time;             // RFC 3339, that the data has reached; empty: unknown
+    std::vector<Error> warnings;  // how the data may differ from what was asked for
 };
 
 struct Named {

@@ -46,6 +46,13 @@ Json aof_json(const Aof& aof) {
     json["from"] = text_or_null(aof.from);
     json["delays"] = Json::array();
     for (const Delay& delay : aof.delays) json["delays"].push_back({{"from", delay.from}, {"to", delay.to}});
+    json["flushes"] = Json::array();
+    for (const Flush& flush : aof.flushes)
+        json["flushes"].push_back(
+            {{"number", flush.number}, {"command", flush.command}, {"time", flush.time}, {"database", flush.database}});
+    json["continuation"] = nullptr;
+    if (const std::optional<Continuation>& next = aof.continuation)
+        json["continuation"] = {{"writer", next->writer}, {"replid", next->replid}, {"database", next->database}};
     return json;
 }
 
@@ -55,6 +62,10 @@ Aof read_aof(const Json& json) {
     aof.from = text_at(json, "from");
     for (const Json& delay : json.value("delays", Json::array()))
         aof.delays.push_back({delay.at("from"), delay.at("to")});
+    for (const Json& flush : json.value("flushes", Json::array()))
+        aof.flushes.push_back({flush.at("number"), flush.at("command"), flush.at("time"), flush.at("database")});
+    if (const Json next = json.value("continuation", Json()); !next.is_null())
+        aof.continuation = Continuation{next.at("writer"), next.at("replid"), next.at("database")};
     return aof;
 }
 
@@ -137,6 +148,10 @@ void read_parts(const Json& json, Manifest& manifest) {
 }
 
 }  // namespace
+
+bool is_flush(std::string_view command) {
+    return command == "FLUSHALL" || command == "FLUSHDB" || command == "SWAPDB";
+}
 
 std::vector<Part> Manifest::files() const {
     std::vector<Part> all = parts;
@@ -256,14 +271,14 @@ std::string aof_folder_name(const Manifest& manifest) {
     return file_stem(manifest) + ".aof";
 }
 
-std::string aof_segment_name(size_t number) {
-    return fmt::format("appendonly.aof.{}.incr.aof", number);
+std::string aof_segment_name(size_t number, std::string_view mark) {
+    return fmt::format("appendonly.aof.{}{}.incr.aof", number, mark);
 }
 
-std::string aof_list_text(size_t segments) {
+std::string aof_list_text(const std::vector<std::string>& segments) {
     std::string text = fmt::format("file {} seq 1 type b\n", aof_base_name);
-    for (size_t number = 1; number <= segments; number++)
-        text += fmt::format("file {} seq {} type i\n", aof_segment_name(number), number);
+    for (size_t number = 1; number <= segments.size(); number++)
+        text += fmt::format("file {} seq {} type i\n", segments[number - 1], number);
     return text;
 }
 

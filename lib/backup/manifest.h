@@ -38,6 +38,23 @@ struct Delay {
     std::string from, to;
 };
 
+// A command that removes or replaces all keys of a database.
+struct Flush {
+    int64_t number = 0;  // among those of its AOF, from 1
+    std::string command;
+    std::string time;      // RFC 3339
+    int64_t database = 0;  // the selected one
+};
+bool is_flush(std::string_view command);       // FLUSHALL, FLUSHDB or SWAPDB
+inline constexpr size_t most_flushes = 1'000;  // a manifest lists the latest ones
+
+// What a restarted recorder needs to continue a recording.
+struct Continuation {
+    std::string writer;    // the ID of the run that wrote it last; IDs sort by time
+    std::string replid;    // the history of Aof::offset
+    int64_t database = 0;  // the selected one at that offset
+};
+
 // The commands behind the RDB, which is then the base of an AOF.
 struct Aof {
     int64_t offset = 0;     // up to there, in the same history
@@ -48,6 +65,8 @@ struct Aof {
     int version = 1;
     std::string from = {};  // RFC 3339, the time of the base; empty in version 1
     std::vector<Delay> delays = {};
+    std::vector<Flush> flushes = {};
+    std::optional<Continuation> continuation = {};  // only of --follow
 
     bool is_open() const { return ended == "open"; }
 };
@@ -115,9 +134,10 @@ std::string aof_folder_name(const Manifest& manifest);
 
 // The files of an AOF, named as a server with the default appendfilename names them. Segments count from 1.
 inline constexpr const char *aof_base_name = "appendonly.aof.1.base.rdb", *aof_list_name = "appendonly.aof.manifest";
-std::string aof_segment_name(size_t number);
+// `mark` tells apart the segments of a run that continues a recording.
+std::string aof_segment_name(size_t number, std::string_view mark = {});
 // Always stored plain, and with the plain names: a server then refuses an encoded backup instead of starting empty.
-std::string aof_list_text(size_t segments);
+std::string aof_list_text(const std::vector<std::string>& segments);
 
 inline constexpr std::string_view aof_kind = "aof", aof_incr = "incr";
 

@@ -1,6 +1,7 @@
 #include "redis/metrics.h"
 
 #include "base/text.h"
+#include "redis/backup_client.h"
 #include "redis/node_view.h"
 
 #include <fmt/format.h>
@@ -19,7 +20,7 @@ struct KnownField {
     std::string_view field, metric, help;
 };
 
-constexpr std::array<KnownField, 49> gauges{{
+constexpr std::array<KnownField, 48> gauges{{
     {"uptime_in_seconds", "uptime_in_seconds", "Seconds since the server started"},
     {"connected_clients", "connected_clients", "Client connections, excluding replicas"},
     {"blocked_clients", "blocked_clients", "Clients waiting in a blocking command"},
@@ -58,7 +59,6 @@ constexpr std::array<KnownField, 49> gauges{{
     {"pubsub_channels", "pubsub_channels", "Channels with subscribers"},
     {"pubsub_patterns", "pubsub_patterns", "Patterns with subscribers"},
     {"latest_fork_usec", "latest_fork_usec", "Duration of the last fork in microseconds"},
-    {"connected_slaves", "connected_slaves", "Connected replicas"},
     {"repl_backlog_size", "replication_backlog_bytes", "Size of the replication backlog in bytes"},
     {"repl_backlog_active", "repl_backlog_is_active", "The replication backlog is active"},
     {"repl_backlog_first_byte_offset", "repl_backlog_first_byte_offset", "First offset in the backlog"},
@@ -187,6 +187,11 @@ void Metrics::add_last_backup(int64_t time, const MetricLabels& labels) {
         labels, static_cast<double>(time));
 }
 
+void Metrics::add_last_recording(int64_t time, const MetricLabels& labels) {
+    add("redisctl_last_recording_timestamp_seconds", "Time up to which the recorder has stored all writes", Type::gauge,
+        labels, static_cast<double>(time));
+}
+
 void Metrics::add_node(const InfoFields& info, const MetricLabels& labels) {
     add("up", "The node responded", Type::gauge, labels, 1);
     const ServerFacts server = server_facts(info);
@@ -204,6 +209,8 @@ void Metrics::add_node(const InfoFields& info, const MetricLabels& labels) {
                           {"process_id", text_of(info, "process_id")},
                           {"master_replid", text_of(info, "master_replid")}}),
         1);
+    if (const auto replicas = count_replicas(info))
+        add("connected_slaves", "Connected replicas", Type::gauge, labels, static_cast<double>(*replicas));
     for (const KnownField& known : gauges)
         if (const auto value = number_of(info, known.field))
             add(std::string(known.metric), known.help, Type::gauge, labels, *value);

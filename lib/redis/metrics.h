@@ -32,6 +32,7 @@ class Metrics {
     void add_finding(const Finding& finding, const MetricLabels& labels);
     // When the newest whole backup was made, in seconds since 1970; 0: there is none.
     void add_last_backup(int64_t time, const MetricLabels& labels);
+    void add_last_recording(int64_t time, const MetricLabels& labels);
 
     struct Sample {
         std::string name;

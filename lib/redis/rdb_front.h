@@ -1,5 +1,5 @@
-// The pieces that an RDB is made of, taken from the front of bytes that may end anywhere. Included by rdb_walk.cpp
-// only. Source: redis src/rdb.c rdbLoadLenByRef, rdbGenericLoadStringObject.
+// The pieces that an RDB is made of, taken from the front of bytes that may end anywhere.
+// Source: redis src/rdb.c rdbLoadLenByRef, rdbGenericLoadStringObject.
 #pragma once
 
 #include "redis/lzf.h"

@@ -76,9 +76,17 @@ Table candidate_table(const Plan& plan) {
 std::optional<Table> keys_table(const Json& baseline) {
     const auto databases = baseline.find("databases");
     if (databases == baseline.end()) return std::nullopt;
-    Table table{"", {{"DB"}, output::numbers("NOW"), output::numbers("IN-FILE"), output::numbers("EXPIRED")}, {}};
+    Table table{"",
+                {{"DB"},
+                 output::numbers("NOW"),
+                 output::numbers("IN-FILE"),
+                 output::numbers("EXPIRED"),
+                 output::numbers("SKIPPED"),
+                 output::numbers("TO-RESTORE")},
+                {}};
     for (const auto& [name, keys] : databases->items())
-        table.rows.push_back({name, integer_at(keys, "now"), integer_at(keys, "inFile"), integer_at(keys, "expired")});
+        table.rows.push_back({name, integer_at(keys, "now"), integer_at(keys, "inFile"), integer_at(keys, "expired"),
+                              integer_at(keys, "skipped"), integer_at(keys, "toRestore")});
     return table;
 }
 

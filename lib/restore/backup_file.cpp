@@ -2,8 +2,8 @@
 
 #include "backup/check.h"
 #include "base/text.h"
-#include "redis/rdb_reader.h"
 #include "redis/rdb_version.h"
+#include "redis/rdb_walk.h"
 #include "storage/storage.h"
 
 #include <fmt/core.h>
@@ -24,8 +24,16 @@ class Survey final : public redis::RdbVisitor {
 
     Result<void> key(const redis::RdbKey& key) override {
         RestoreFile::Database& database = file_.databases[key.database];
-        (is_over(key, now_) ? database.expired : database.live)++;
-        if (key.expires_at_ms && *key.expires_at_ms <= now_) file_.has_expired_keys = true;
+        is_live_ = false;
+        file_.all_bytes += key.name.size();
+        if (!file_.selection.has(key)) {
+            database.unselected++;
+            return {};
+        }
+        is_live_ = !has_expired(key);
+        (is_live_ ? database.live : database.expired)++;
+        if (!is_live_) return {};
+        file_.live_bytes += key.name.size();
         if (file_.first_key.empty()) file_.first_key = key.name;
         name_.assign(key.name, 0, 200);
         database_ = key.database;
@@ -34,31 +42,39 @@ class Survey final : public redis::RdbVisitor {
             file_.newest_type = key.type;
             file_.key_of_newest_type = key_text();
         }
-        length_ = 0;
+        type_ = key.type;
+        meter_.begin(key.type);
         return {};
     }
     Result<void> value(std::string_view bytes) override {
-        length_ += bytes.size();
+        file_.all_bytes += bytes.size();
+        if (is_live_) meter_.add(bytes);
         return {};
     }
     Result<void> value_ends() override {
-        if (length_ > held_at_most) file_.large[place_] = length_;
-        if (length_ + type_and_footer > file_.largest) {
-            file_.largest = length_ + type_and_footer;
+        const uint64_t place = place_++;
+        if (!is_live_) return {};
+        const ValueCost cost = meter_.finish();
+        file_.live_bytes += cost.whole.bytes;
+        if (cost.whole.bytes > held_at_most || cost.whole.stall > harmless_stall) {
+            file_.large[place] = {key_text(), type_, cost};
+        } else if (cost.whole.bytes + type_and_footer > file_.largest) {
+            file_.largest = cost.whole.bytes + type_and_footer;
             file_.largest_key = key_text();
         }
-        place_++;
         return {};
     }
     Result<void> function(std::string_view) override { return {}; }
 
   private:
-    std::string key_text() const { return fmt::format("{} in db{}", printable(name_), database_); }
+    std::string key_text() const { return redisctl::key_text(name_, database_); }
 
     RestoreFile& file_;
-    const int64_t now_ = clock_ms();
+    ValueMeter meter_;
+    bool is_live_ = false;
+    uint8_t type_ = 0;
     std::string name_;
-    uint64_t database_ = 0, length_ = 0, place_ = 0;
+    uint64_t database_ = 0, place_ = 0;
 };
 
 Error not_whole(const std::string& path, std::string cause, const std::string& way_out = {}) {
@@ -68,7 +84,7 @@ Error not_whole(const std::string& path, std::string cause, const std::string& w
 
 // Completes `facts`, which end at the first unknown type.
 Result<RestoreFile> read_by_server(Context& context, const std::string& path, const std::string& checked_path,
-                                   const std::string& server, redis::RdbFacts& facts) {
+                                   const std::string& server, const KeySelection& selection, redis::RdbFacts& facts) {
     Result<DumpedKeys> dumped = dump_keys(context, checked_path, facts, server);
     if (!dumped && dumped.error().code == ErrorCode::refused)
         return fail(not_whole(path,
@@ -77,6 +93,7 @@ Result<RestoreFile> read_by_server(Context& context, const std::string& path, co
                               "specify a server that can read it: " + Hint::again("--server", "PATH")));
     TRY(dumped);
     RestoreFile file;
+    file.selection = selection;
     file.dumped = std::make_shared<const DumpedKeys>(std::move(*dumped));
     Survey survey(file);
     TRY_ASSIGN(const redis::RdbFacts found, visit_keys(file, survey, [](uint64_t) {}));
@@ -89,11 +106,29 @@ Result<RestoreFile> read_by_server(Context& context, const std::string& path, co
 
 }  // namespace
 
+RestoreFile::Database RestoreFile::total() const {
+    Database sum;
+    for (const auto& [number, database] : databases) {
+        sum.live += database.live;
+        sum.expired += database.expired;
+        sum.unselected += database.unselected;
+    }
+    return sum;
+}
+
+uint64_t RestoreFile::highest_database() const {
+    uint64_t highest = 0;
+    for (const auto& [number, database] : databases)
+        if (database.live + database.expired > 0) highest = number;
+    return highest;
+}
+
 int RestoreFile::payload_format() const {
     return redis::oldest_format_with(newest_type, facts.version);
 }
 
-Result<RestoreFile> read_restore_file(Context& context, const backup::Named& named, const std::string& server) {
+Result<RestoreFile> read_restore_file(Context& context, const backup::Named& named, const std::string& server,
+                                      const KeySelection& selection) {
     if (named.manifest && !named.manifest->has_rdb())
         return fail(ErrorCode::not_found, fmt::format("backup {} contains no RDB", named.manifest->id),
                     fmt::format("it contains {}", named.manifest->contents()), Hint("backup list"));
@@ -107,6 +142,7 @@ Result<RestoreFile> read_restore_file(Context& context, const backup::Named& nam
     }
     const std::string checked_path = copy ? copy->path() : named.path;
     RestoreFile file;
+    file.selection = selection;
     Survey survey(file);
     uint64_t plain_bytes = 0;
     TRY_ASSIGN(backup::Checked checked, backup::check_rdb(named, &survey, [&](std::string_view bytes) {
@@ -119,7 +155,7 @@ Result<RestoreFile> read_restore_file(Context& context, const backup::Named& nam
     if (!checked.facts) return fail(not_whole(named.path, "it is encrypted, but its manifest marks it as unencrypted"));
     redis::RdbFacts& facts = *checked.facts;
     if (!facts.not_counted.empty()) {
-        TRY_ASSIGN(file, read_by_server(context, named.path, checked_path, server, facts));
+        TRY_ASSIGN(file, read_by_server(context, named.path, checked_path, server, selection, facts));
     }
     file.path = named.path;
     file.checked_path = checked_path;
@@ -151,19 +187,25 @@ Result<void> check_by_server(Context& context, const backup::Named& named, const
 Result<redis::RdbFacts> visit_keys(const RestoreFile& file, redis::RdbVisitor& visitor,
                                    const std::function<void(uint64_t)>& progress) {
     DumpReader dumps(visitor);
-    redis::RdbReader reader(file.dumped ? &dumps : &visitor);
+    // The checksum of this private copy has already been verified.
+    redis::RdbFacts facts;
+    redis::rdb::Walk reader(facts, file.dumped ? &dumps : &visitor);
     uint64_t bytes = 0;
     TRY(storage::local_storage()->read(file.dumped ? file.dumped->path : file.checked_path,
                                        [&](std::string_view chunk) {
                                            bytes += chunk.size();
                                            return reader.feed(chunk).map([&] { progress(bytes); });
                                        }));
-    return reader.finish();
+    if (!reader.ended()) return fail(ErrorCode::io, fmt::format("the copy of {} is truncated", printable(file.path)));
+    return facts;
 }
 
-bool is_over(const redis::RdbKey& key, int64_t now_ms) {
-    return key.name == "redisctl:lock" || key.name == "redisctl:switch" || key.name == redis::restore_record_key ||
-           (key.expires_at_ms && *key.expires_at_ms <= now_ms);
+bool has_expired(const redis::RdbKey& key, int64_t clock_ahead_ms) {
+    return key.expires_at_ms && *key.expires_at_ms <= clock_ms() + clock_ahead_ms;
+}
+
+std::string key_text(std::string_view name, uint64_t database) {
+    return fmt::format("{} in db{}", printable(name.substr(0, 200)), database);
 }
 
 int64_t clock_ms() {

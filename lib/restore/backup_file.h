@@ -8,6 +8,8 @@
 #include "redis/rdb_facts.h"
 #include "redis/rdb_visitor.h"
 #include "restore/dumped_keys.h"
+#include "restore/selection.h"
+#include "restore/value_cost.h"
 #include "session/context.h"
 
 #include <cstdint>
@@ -20,7 +22,15 @@ namespace redisctl {
 
 struct RestoreFile {
     struct Database {
-        uint64_t live = 0, expired = 0;  // is_over(), by this machine's clock, when it was read
+        uint64_t live = 0, expired = 0;  // selected keys, by this machine's clock when the file was read
+        uint64_t unselected = 0;
+
+        uint64_t keys() const { return live + expired + unselected; }
+    };
+    struct LargeValue {
+        std::string key;  // key_text()
+        uint8_t type = 0;
+        ValueCost cost;
     };
 
     std::string path;  // as the user named it
@@ -35,18 +45,23 @@ struct RestoreFile {
     std::string sha256;                        // as it is stored
     std::shared_ptr<const DumpedKeys> dumped;  // read instead of `checked_path` if redisctl cannot parse that
     std::map<uint64_t, Database> databases;
-    bool has_expired_keys = false;
+    KeySelection selection;
+    uint64_t all_bytes = 0;  // of names and values
+    // The rest describes the live keys only.
+    uint64_t live_bytes = 0;
     std::string first_key;        // a name to ask for a permission with; empty: there is no key, or it has none
     std::string largest_key;      // printable, with its database
-    uint64_t largest = 0;         // its value, as RESTORE takes it
+    uint64_t largest = 0;         // its value, as RESTORE takes it; `large` is not included
     std::string first_of_module;  // printable: a key whose value a module made; empty: none
     uint64_t of_modules = 0;
     uint8_t newest_type = 0;
     std::string key_of_newest_type;  // printable; empty: all are strings
-    // Where the values lie that are too large to be held: by the key's place in the file, from 0 on, the length of the
-    // value behind its type.
-    std::map<uint64_t, uint64_t> large;
+    // The values that are too large to be held, or that stall the server, by the key's place in the file from 0 on.
+    std::map<uint64_t, LargeValue> large;
 
+    Database total() const;
+    uint64_t highest_database() const;
+    uint64_t selected_functions() const { return selection.is_partial() ? 0 : facts.functions; }
     // The format that RESTORE is told. A server refuses a later one than its own, though it may know every value.
     int payload_format() const;
 };
@@ -57,7 +72,8 @@ inline constexpr uint64_t held_at_most = 1u << 20;
 // `server`: the program for contents that redisctl cannot parse, as for find_server_program().
 // Errors: not_found, io; interrupted; refused (NOT_WHOLE), with the check that failed, or because no server can read
 // it.
-Result<RestoreFile> read_restore_file(Context& context, const backup::Named& named, const std::string& server);
+Result<RestoreFile> read_restore_file(Context& context, const backup::Named& named, const std::string& server,
+                                      const KeySelection& selection = {});
 
 // If `checked` has failed only because redisctl cannot parse the file, a local server decides. Errors: io; interrupted.
 Result<void> check_by_server(Context& context, const backup::Named& named, const std::string& server,
@@ -67,9 +83,11 @@ Result<void> check_by_server(Context& context, const backup::Named& named, const
 Result<redis::RdbFacts> visit_keys(const RestoreFile& file, redis::RdbVisitor& visitor,
                                    const std::function<void(uint64_t)>& progress);
 
-// Is this key to be left out at this time? Its own has come; or it is the lock of a change of ours, which lives for a
-// minute and is in a backup that was taken meanwhile.
-bool is_over(const redis::RdbKey& key, int64_t now_ms);
+// `clock_ahead_ms`: that of the master, compared with this machine's.
+bool has_expired(const redis::RdbKey& key, int64_t clock_ahead_ms = 0);
+
+// "NAME in db0", printable and of limited length.
+std::string key_text(std::string_view name, uint64_t database);
 
 // Milliseconds since the epoch, by this machine's clock.
 int64_t clock_ms();

@@ -1,11 +1,14 @@
 #include "restore/checks.h"
 
 #include "base/text.h"
+#include "redis/dump_payload.h"
+#include "restore/stall_limits.h"
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <utility>
 
@@ -29,7 +32,9 @@ class RestoreJudge {
         keys();
         command();
         databases();
+        selection();
         largest();
+        stall();
         memory();
         functions();
         modules();
@@ -80,14 +85,74 @@ class RestoreJudge {
     void keys() {
         const int64_t there = sum_of(target_.keys);
         const bool refused = !resumed_at_ && mode_ == RestoreMode::into_empty && there != 0;
-        const char* limit = resumed_at_                         ? "any number (resuming an interrupted restore)"
-                            : mode_ == RestoreMode::merge       ? "any: --merge"
-                            : mode_ == RestoreMode::replace_all ? "any number (--replace-all deletes them)"
-                                                                : "0 keys";
+        const char* limit = "0 keys";
+        if (mode_ == RestoreMode::merge) limit = "any: --merge";
+        if (mode_ == RestoreMode::only_missing) limit = "any number (--only-missing keeps them)";
+        if (mode_ == RestoreMode::replace_all) limit = "any number (--replace-all deletes them)";
+        if (resumed_at_) limit = "any number (resuming an interrupted restore)";
         add("target-keys", refused ? Verdict::block : Verdict::ok, fmt::format("{} keys", there), limit,
-            refused ? "--merge overwrites the keys that are in the file and keeps the others; --replace-all "
-                      "deletes all current keys first"
-                    : "");
+            refused ? restore_modes_hint : "");
+    }
+
+    void selection() {
+        if (!file_.selection.is_partial()) return;
+        const RestoreFile::Database total = file_.total();
+        const uint64_t selected = total.live + total.expired;
+        add("selection", selected > 0 ? Verdict::ok : Verdict::warn,
+            fmt::format("{} of {} keys are selected", selected, total.keys()), "at least one key",
+            selected > 0 ? "" : "check --pattern and --db");
+    }
+
+    // The most expensive command for each key that is large in the file or on the master.
+    std::map<uint64_t, std::pair<std::string, CommandCost>> large_commands() const {
+        std::map<uint64_t, std::pair<std::string, CommandCost>> commands;
+        for (const auto& [place, value] : file_.large) {
+            if (target_.overlap.existing_large.contains(place)) continue;
+            const bool is_split = target_.stages && value.cost.piece;
+            commands[place] = {value.key, is_split ? *value.cost.piece : value.cost.whole};
+        }
+        if (target_.stages) return commands;
+        for (const auto& [place, replaced] : target_.overlap.replaced) {
+            auto& [key, cost] = commands[place];
+            key = replaced.key;
+            cost.stall += replaced.stall;
+        }
+        return commands;
+    }
+
+    void stall() {
+        Millis longest = harmless_stall;
+        std::string value;
+        for (const auto& [place, command] : large_commands()) {
+            const auto& [key, cost] = command;
+            if (cost.stall <= longest) continue;
+            longest = cost.stall;
+            value = fmt::format("{} may block the master for {} ms", key, longest.count());
+        }
+        const std::string& unknown = target_.overlap.why_unknown;
+        if (!unknown.empty())
+            add("replaced-keys", Verdict::warn, "their sizes are unknown: " + unknown,
+                "no large key is overwritten, which would block the master", "allow MEMORY USAGE");
+        if (value.empty()) return add("stall", Verdict::ok, "no long command", "no failover", "", true);
+        if (!target_.why_no_staging.empty()) value += "; keys cannot be written in pieces: " + target_.why_no_staging;
+        judge_stall(longest, value);
+    }
+
+    void judge_stall(Millis longest, const std::string& value) {
+        const std::optional<Millis> down_after = sentinel_stall_limit(state_);
+        const std::optional<Millis>& liveness = target_.liveness_limit;
+        if (down_after && longest >= *down_after)
+            return add("stall", Verdict::block, value, fmt::format("less than {} ms (down-after)", down_after->count()),
+                       Hint("sentinel set", "down-after-milliseconds", 2 * longest.count()), true);
+        if (liveness && longest >= *liveness)
+            return add("stall", Verdict::block, value,
+                       fmt::format("less than {} ms (liveness probe)", liveness->count()),
+                       "raise failureThreshold of the master's liveness probe", true);
+        const bool is_long = longest >= Millis(1'000);
+        if (is_long && !down_after && !state_.sentinels.empty())
+            return add("stall", Verdict::unknown, value, "less than down-after, which no Sentinel reports",
+                       Hint("status"), true);
+        add("stall", is_long ? Verdict::warn : Verdict::ok, value, "no failover", "", true);
     }
 
     // One trial RESTORE shows whether the command is permitted, the node is a writable master, and the format is
@@ -118,7 +183,7 @@ class RestoreJudge {
     }
 
     void databases() {
-        const uint64_t highest = file_.facts.databases.empty() ? 0 : file_.facts.databases.rbegin()->first;
+        const uint64_t highest = file_.highest_database();
         const std::string limit =
             target_.databases ? fmt::format("{} databases, SELECT allowed", *target_.databases) : "SELECT allowed";
         const std::optional<Error>& said = target_.select_said;
@@ -128,7 +193,16 @@ class RestoreJudge {
 
     // Above either limit the server hangs up (redis src/networking.c processMultibulkBuffer, readQueryFromClient).
     void largest() {
-        if (file_.largest == 0) return;
+        uint64_t bytes = file_.largest;
+        std::string largest_key = file_.largest_key;
+        for (const auto& [place, command] : large_commands()) {
+            const auto& [key, cost] = command;
+            const uint64_t payload = 1 + cost.bytes + redis::DumpPayload::footer_size;
+            if (payload <= bytes) continue;
+            bytes = payload;
+            largest_key = key;
+        }
+        if (bytes == 0) return;
         // Fall back to the defaults, because CONFIG may be denied. The rest of the command counts against the query
         // buffer too.
         constexpr int64_t usual_bulk = 512 << 20, usual_query = 1 << 30, around = 64 << 10;
@@ -136,11 +210,11 @@ class RestoreJudge {
                       query = target_.max_query_bytes.value_or(usual_query) - around;
         const auto limit = static_cast<uint64_t>(std::max<int64_t>(0, std::min(bulk, query)));
         const char* name = query < bulk ? "client-query-buffer-limit" : "proto-max-bulk-len";
-        const bool fits = file_.largest <= limit;
+        const bool fits = bytes <= limit;
         add("largest-value", fits ? Verdict::ok : Verdict::block,
-            fmt::format("{}: {}", human_bytes(file_.largest), file_.largest_key),
+            fmt::format("{}: {}", human_bytes(bytes), largest_key),
             fmt::format("at most {} ({})", human_bytes(limit), name),
-            fits ? "" : Hint("config set", name, file_.largest + file_.largest / 4 + 2 * around).text());
+            fits ? "" : Hint("config set", name, bytes + bytes / 4 + 2 * around).text());
     }
 
     // The RDB records the memory usage of the server that saved it. Without that, the file size is a lower bound.
@@ -152,7 +226,8 @@ class RestoreJudge {
         const std::optional<int64_t> reported =
             note == file_.facts.notes.end() ? std::nullopt : parse_int(note->second);
         const int64_t whole = std::max<int64_t>(reported.value_or(0), static_cast<int64_t>(file_.bytes));
-        const auto needed = static_cast<int64_t>(static_cast<double>(whole) * still_to_come());
+        const auto needed =
+            static_cast<int64_t>(static_cast<double>(whole) * std::min(share_to_write(), still_to_come()));
         const int64_t used = empties() ? 0 : *target_.used_memory;
         const bool fits = used + needed <= *target_.maxmemory;
         const std::string value = fmt::format("about {} needed, {} in use", human_bytes(static_cast<uint64_t>(needed)),
@@ -170,22 +245,35 @@ class RestoreJudge {
 
     bool empties() const { return mode_ == RestoreMode::replace_all && !resumed_at_; }
 
+    // By bytes or by keys, whichever is more, because each key has an overhead in memory.
+    double share_to_write() const {
+        const RestoreFile::Database total = file_.total();
+        if (file_.all_bytes == 0) return 1;
+        uint64_t keys = total.live;
+        for (const auto& [number, existing] : target_.overlap.existing) keys -= existing;
+        const uint64_t bytes = file_.live_bytes - target_.overlap.existing_bytes;
+        return std::max(static_cast<double>(bytes) / static_cast<double>(file_.all_bytes),
+                        static_cast<double>(keys) / static_cast<double>(total.keys()));
+    }
+
     // The fraction of the file that remains to be restored, by the resume position. Unless merging, the target's key
     // count is used too, because a new master has most of the keys sent to its predecessor.
     double still_to_come() const {
         const auto all = static_cast<double>(file_.facts.keys());
-        if (!resumed_at_ || all == 0) return 1;
+        if (!resumed_at_ || all == 0 || mode_ == RestoreMode::only_missing) return 1;
         auto there = static_cast<double>(*resumed_at_);
         if (mode_ != RestoreMode::merge) there = std::max(there, static_cast<double>(sum_of(target_.keys)));
         return std::clamp(1 - there / all, 0.0, 1.0);
     }
 
     void functions() {
-        if (file_.facts.functions == 0) return;
+        if (file_.selected_functions() == 0) return;
         const std::string value = fmt::format("{} function libraries in the file", file_.facts.functions);
         if (!target_.has_functions)
             return add("functions", Verdict::block, value + ", but the server does not support FUNCTION", "FUNCTION",
                        "restore to Redis 7.0 or later");
+        if (mode_ == RestoreMode::only_missing)
+            return add("functions", Verdict::ok, value, "libraries with the same name are kept");
         const bool some = target_.functions && !target_.functions->empty();
         add("functions", some && !empties() && !resumed_at_ ? Verdict::warn : Verdict::ok,
             some ? fmt::format("{}; on the server: {}", value, fmt::join(*target_.functions, ", ")) : value,
@@ -265,7 +353,7 @@ Result<std::vector<Check>> restore_checks(const RestoreFile& file, const Restore
         const auto check = std::ranges::find(checks, name, &Check::name);
         if (check == checks.end() || !check->overridable)
             return fail(ErrorCode::usage, fmt::format("--override: '{}' cannot be overridden", printable(name)),
-                        "only the memory check can be overridden", Hint::again("--override", "memory"));
+                        "only the checks memory and stall can be overridden", Hint::again("--override", "memory"));
         if (!changes::refuses(*check)) continue;
         check->verdict = Verdict::warn;
         check->overridden = true;

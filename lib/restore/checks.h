@@ -16,10 +16,14 @@ namespace redisctl {
 
 // What becomes of the keys that are there.
 enum class RestoreMode {
-    into_empty,   // there must be none
-    merge,        // those that the file has are replaced, the others stay
-    replace_all,  // what the file does not have is removed
+    into_empty,    // there must be none
+    merge,         // those that the file has are replaced, the others stay
+    replace_all,   // what the file does not have is removed
+    only_missing,  // all stay as they are
 };
+inline constexpr const char* restore_modes_hint =
+    "--only-missing keeps all current keys; --merge overwrites those that are in the backup; --replace-all deletes all "
+    "current keys first";
 
 // resumed_at: an interrupted restore continues after so many keys of the file, and deletes nothing.
 // overrides: names of checks. Errors: usage, for a name that no check has, or that cannot be overridden.

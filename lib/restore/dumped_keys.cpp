@@ -94,6 +94,7 @@ class KeyDumper {
 Result<DumpedKeys> dump_keys(Context& context, const std::string& rdb, const redis::RdbFacts& facts,
                              const std::string& server) {
     AofLoading loading;
+    loading.keeps_expired_keys = false;
     TRY_ASSIGN(loading.program, find_server_program(context.environment(), server,
                                                     facts.notes.contains("valkey-ver") ? "valkey" : "redis"));
     TRY_ASSIGN(backup::PrivateFolder folder,

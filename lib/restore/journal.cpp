@@ -16,8 +16,9 @@ namespace redisctl {
 namespace {
 
 using ModeName = std::pair<RestoreMode, std::string_view>;
-constexpr std::array<ModeName, 3> mode_names{{{RestoreMode::into_empty, "into-empty"},
+constexpr std::array<ModeName, 4> mode_names{{{RestoreMode::into_empty, "into-empty"},
                                               {RestoreMode::merge, "merge"},
+                                              {RestoreMode::only_missing, "only-missing"},
                                               {RestoreMode::replace_all, "replace-all"}}};
 
 RestoreMode mode_of(const std::string& name) {
@@ -34,6 +35,8 @@ Replayed replayed_of(const Json& record) {
     Replayed replayed;
     replayed.place = record.value("done", uint64_t{0});
     replayed.expired = record.value("expired", uint64_t{0});
+    replayed.unselected = record.value("unselected", uint64_t{0});
+    replayed.existing = record.value("existing", uint64_t{0});
     replayed.functions = record.value("functions", uint64_t{0});
     replayed.refused = record.value("refused", uint64_t{0});
     replayed.refusals = record.value("refusals", std::vector<std::string>{});
@@ -49,6 +52,7 @@ void read(const Json& record, StoppedRestore& stopped) {
         stopped.file = record.value("file", "");
         stopped.sha256 = record.value("sha256", "");
         stopped.mode = mode_of(record.value("mode", ""));
+        stopped.selection = record.value("selection", "");
         stopped.master = record.value("master", "");
         stopped.run_id = record.value("runId", "");
         stopped.replid = record.value("replid", "");
@@ -120,6 +124,7 @@ Result<void> note_begin(changes::Journal& journal, const RestoreFile& file, cons
                          {"bytes", file.bytes},
                          {"sha256", file.sha256},
                          {"mode", std::ranges::find(mode_names, mode, &ModeName::first)->second},
+                         {"selection", file.selection.id()},
                          {"master", master},
                          {"runId", target.run_id},
                          {"replid", target.replid},
@@ -140,6 +145,8 @@ Result<void> note_place(changes::Journal& journal, const RestoreFile& file, cons
     record["restored"] = Json::object();
     for (const auto& [number, keys] : replayed.restored) record["restored"][std::to_string(number)] = keys;
     record["expired"] = replayed.expired;
+    record["unselected"] = replayed.unselected;
+    record["existing"] = replayed.existing;
     record["functions"] = replayed.functions;
     if (replayed.refused > 0) {
         record["refused"] = replayed.refused;

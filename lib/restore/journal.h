@@ -20,6 +20,7 @@ struct StoppedRestore {
     changes::Recorded recorded;
     std::string file, sha256;        // file: its path then; what it holds tells whether it is the same
     RestoreMode mode = RestoreMode::into_empty;
+    std::string selection;                               // KeySelection::id()
     std::string master, run_id, replid;                  // the process that took the keys, and its history
     std::optional<int64_t> expired_keys, evicted_keys;  // as the master counted them before the first key
     bool emptied = false, sending = false;              // the keys of before were removed; the first key may be there

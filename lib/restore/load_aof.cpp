@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "redis/info_fields.h"
+#include "redis/reply_error.h"
 #include "restore/loading.h"
 #include "restore/local_server.h"
 #include "runner/wait.h"
@@ -20,6 +21,17 @@ Result<redis::InfoFields> local_server_info(Context& ours, const fleet::Node& no
     return redis::read_info(replies.front(), section);
 }
 
+// A paused master expires nothing. Redis 6.0 cannot pause only the writes, but allows DEBUG.
+Result<void> promote_local_server(Context& ours, const fleet::Node& node, const AofLoading& how) {
+    fleet::Call call{&node, {}};
+    if (how.keeps_expired_keys)
+        call.requests = {{"DEBUG", "SET-ACTIVE-EXPIRE", "0"}, {"CLIENT", "PAUSE", "86400000", "WRITE"}};
+    call.requests.push_back({"REPLICAOF", "NO", "ONE"});
+    TRY_ASSIGN(const auto replies, ours.fleet().exec({&call, 1}, Deadline::after(Millis(10'000))).front().replies);
+    if (replies.back().is_error()) return fail(redis::reply_error(replies.back(), "REPLICAOF"));
+    return {};
+}
+
 Result<void> wait_for_local_server(Context& ours, const fleet::Node& node, LocalServer& server, const AofLoading& how) {
     const changes::WaitOptions wait{how.program.full_name() + " did not load the AOF", how.load_wait,
                                     "NOT_LOADED_IN_TIME", Hint::again("--load-wait", "DURATION")};
@@ -29,7 +41,7 @@ Result<void> wait_for_local_server(Context& ours, const fleet::Node& node, Local
     if (!loaded && loaded.error().code == ErrorCode::timeout) loaded.error().code = ErrorCode::refused;
     TRY(loaded);
     TRY_ASSIGN(const redis::InfoFields info, local_server_info(ours, node, "server"));
-    if (redis::count_of(info, "process_id") == server.process()) return {};
+    if (redis::count_of(info, "process_id") == server.process()) return promote_local_server(ours, node, how);
     return fail(Error{ErrorCode::refused,
                       fmt::format("{} started the server as a separate process", printable(how.program.path)),
                       "redisctl would not be able to stop that process",
@@ -65,8 +77,6 @@ Result<backup::Named> load_aof(Context& context, const backup::AofSet& set, cons
         backup::Manifest manifest;
         manifest.file = "loaded.rdb";
         TRY_ASSIGN(loaded, fetch_loaded(ours, ours.fleet(), node, loading.folder, std::move(manifest)));
-        TRY_ASSIGN(const redis::InfoFields stats, local_server_info(ours, node, "stats"));
-        loaded.loaded.emplace().has_expired_keys = redis::count_of(stats, "expired_keys") > 0;
         return {};
     }));
     loaded.passphrase = set.source.passphrase;

@@ -17,6 +17,7 @@ struct AofLoading {
     std::string folder;      // private, with the copy of the set; the RDB is written there too
     bool truncated = false;  // as of LocalServer
     Millis load_wait{30 * 60'000};
+    bool keeps_expired_keys = true;  // the server then accepts no writes
 };
 
 // Calls `use` with a context whose only node is a server that has loaded the copy in `loading.folder`, and ends the

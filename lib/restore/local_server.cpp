@@ -106,8 +106,9 @@ Result<void> LocalServer::configure(bool truncated) {
         "bind 127.0.0.1\nport {}\nprotected-mode yes\nrequirepass {}\ndaemonize no\ndir .\nlogfile \"\"\n"
         "save \"\"\nappendonly yes\nappendfilename appendonly.aof\nappendfsync no\n"
         "auto-aof-rewrite-percentage 0\naof-use-rdb-preamble yes\naof-load-truncated {}\n"
-        "repl-diskless-sync yes\nrepl-diskless-sync-delay 0\ndatabases 16384\nmaxmemory 0\n",
-        port_, password.reveal(), truncated ? "yes" : "no");
+        "repl-diskless-sync yes\nrepl-diskless-sync-delay 0\ndatabases 16384\nmaxmemory 0\n"
+        "replicaof 127.0.0.1 {}\n",
+        port_, password.reveal(), truncated ? "yes" : "no", port_);
     return storage::write_file(folder_, config_name, text);
 }
 

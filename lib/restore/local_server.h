@@ -25,6 +25,7 @@ class LocalServer {
     ~LocalServer();
 
     // `truncated`: an AOF that ends in the middle of a command is loaded up to there. Errors: io.
+    // It starts as its own replica, because a master would remove the expired keys before they can be counted.
     Result<void> start(bool truncated);
 
     uint16_t port() const { return port_; }

@@ -27,7 +27,14 @@ Result<void> send_once(Context& context, const ReplayTask& task, Replayed& repla
     const fleet::Waiting waiting{Deadline::never(), idle};
     ReplaySender sender(context, context.pipeline(*task.master, waiting), task, replayed);
     TransferProgress progress(context.messages(), task.master->name, task.file->bytes, 0);
-    const auto show = [&](uint64_t bytes) { progress.show(std::min(bytes, task.file->bytes), replayed.keys()); };
+    Deadline next_poll = Deadline::after(Millis(1'000));
+    const auto show = [&](uint64_t bytes) {
+        progress.show(std::min(bytes, task.file->bytes), replayed.keys());
+        // The lock renews itself in the loop, which does not run while keys are skipped.
+        if (!next_poll.passed()) return;
+        (void)context.loop().pause(Deadline::after(Millis(0)));
+        next_poll = Deadline::after(Millis(1'000));
+    };
     Result<void> sent = visit_keys(*task.file, sender, show).and_then([&](const auto&) { return sender.finish(); });
     if (!sent && sent.error().code == ErrorCode::interrupted) {
         const interrupt::Patience patience(2);
@@ -41,7 +48,7 @@ Result<void> same_master(Context& context, const ReplayTask& task) {
     const fleet::Call call{task.master, redis::node_view_requests()};
     const auto replies = context.fleet().exec({&call, 1}, Deadline::after(Millis(5'000))).front().replies;
     TRY_ASSIGN(const redis::NodeView view, replies.and_then(redis::parse_node_view));
-    if (view.run_id != task.run_id)
+    if (view.run_id != task.target->run_id)
         return fail(Error{ErrorCode::conflict, fmt::format("{} was restarted during the restore", task.master->name),
                           "keys that it had received may be lost, or another node may be the master now",
                           Hint("master-info"), "RESTARTED"});

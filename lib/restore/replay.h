@@ -5,6 +5,7 @@
 #include "base/result.h"
 #include "fleet/node.h"
 #include "restore/backup_file.h"
+#include "restore/target.h"
 #include "session/context.h"
 
 #include <cstdint>
@@ -16,10 +17,12 @@
 namespace redisctl {
 
 struct Replayed {
-    // Keys and libraries, in the order of the file, that need not be sent again: acknowledged, expired or refused.
+    // Keys and libraries, in the order of the file, that need not be sent again: acknowledged, left out or refused.
     uint64_t place = 0;
     std::map<uint64_t, uint64_t> restored;  // keys that the master acknowledged, by database
     uint64_t expired = 0;                   // left out: their time had come
+    uint64_t unselected = 0;
+    uint64_t existing = 0;  // not overwritten
     uint64_t functions = 0;
     // What the master would not take of itself, for what it is; the first of them by name.
     uint64_t refused = 0;
@@ -32,9 +35,9 @@ struct Replayed {
 
 struct ReplayTask {
     const fleet::Node* master = nullptr;
-    std::string run_id;          // the process that is to take them
-    int64_t clock_ahead_ms = 0;  // the master's, before this machine's
+    const RestoreTarget* target = nullptr;
     const RestoreFile* file = nullptr;
+    bool replaces = true;  // false: a key that exists is left as it is
     // Now and then, between two keys. An error ends it: the lock is lost.
     std::function<Result<void>()> keep_going = {};
     // Whenever something was acknowledged, often: `replayed` says how far it came by now.

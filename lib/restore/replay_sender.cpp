@@ -1,50 +1,26 @@
 #include "restore/replay_sender.h"
 
+#include "base/reasons.h"
 #include "base/text.h"
-#include "redis/info_fields.h"
 #include "redis/node_view.h"
 #include "redis/reply_error.h"
+#include "redis/request_text.h"
 #include "runner/wait.h"
+#include "session/staging_keys.h"
 
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 namespace redisctl {
 
 namespace {
 
-constexpr size_t most_unanswered = 512;
-constexpr size_t most_refusals = 20;
-// A replica that is further behind than its master's buffer for it holds (client-output-buffer-limit) is hung up on,
-// and copies all anew. The default's soft limit is 64 MiB.
-constexpr uint64_t replay_looks_every = 8u << 20;
-constexpr int64_t furthest_behind = 32 << 20;
-constexpr Millis replica_stalled_after{30'000};
+constexpr size_t most_refusals = 20, longest_reported_name = 200;
+constexpr uint64_t pace_every_bytes = 8u << 20;
 constexpr Millis settled_in{2'000}, no_answer_for{500};
-
-std::string head(size_t words) {
-    return fmt::format("*{}\r\n", words);
-}
-
-std::string word(std::string_view text) {
-    return fmt::format("${}\r\n{}\r\n", text.size(), text);
-}
-
-const std::string ask_replicas = head(2) + word("INFO") + word("replication");
-const std::string after_payload = "\r\n" + word("REPLACE") + word("ABSTTL");
-
-// By how many bytes a connected replica is behind its master at most.
-int64_t furthest_replica(const redis::Value& reply) {
-    const auto info = redis::read_info(reply, "replication");
-    if (!info) return 0;
-    const auto offset = redis::count_of(*info, "master_repl_offset");
-    int64_t behind = 0;
-    for (const redis::AttachedReplica& replica : redis::attached_replicas(*info))
-        if (offset && replica.offset) behind = std::max(behind, *offset - *replica.offset);
-    return behind;
-}
 
 // What the server says of this one key or library, and not of all that would follow.
 bool is_about_itself(const redis::Value& reply) {
@@ -56,28 +32,53 @@ bool is_about_itself(const redis::Value& reply) {
 
 }  // namespace
 
-Result<void> ReplaySender::put(std::string_view bytes) {
-    put_since_look_ += bytes.size();
-    return pipeline_->put(bytes);
-}
+ReplaySender::ReplaySender(Context& context, std::unique_ptr<fleet::Pipeline> pipeline, const ReplayTask& task,
+                           Replayed& replayed)
+    : context_(context),
+      task_(task),
+      replayed_(replayed),
+      window_(std::move(pipeline), std::bind_front(&ReplaySender::take_replies, this)),
+      staging_(staging_key(replayed.reconnected)),
+      payload_format_(task.file->payload_format()) {}
 
 Result<void> ReplaySender::key(const redis::RdbKey& key) {
+    const uint64_t place = place_in_file_++;
+    route_ = Route::dropped;
+    if (++seen_ <= replayed_.place) return {};
+    if (!task_.file->selection.has(key)) return leave_out(&LeftOut::unselected);
+    if (has_expired(key, task_.target->clock_ahead_ms)) return leave_out(&LeftOut::expired);
+    if (task_.target->overlap.existing_large.contains(place)) return leave_out(&LeftOut::existing);
     key_ = key;
-    const uint64_t place_in_file = place_in_file_++;
-    const bool expired = is_over(key, clock_ms() + task_.clock_ahead_ms);
-    left_out_ = ++seen_ <= replayed_.place || expired;
-    if (seen_ > replayed_.place && expired) {
-        pending_.push_back({Pending::What::expired, key.database, {}});
-        step_over_expired();
+    if (selected_ != key.database) {
+        selected_ = key.database;
+        redis::append_request(window_.out(), {"SELECT", std::to_string(key.database)});
+        TRY(end_preparation("SELECT"));
     }
-    if (left_out_) return {};
-    payload_.emplace(key.type);
-    held_.clear();
-    const auto large = task_.file->large.find(place_in_file);
-    streaming_ = large != task_.file->large.end();
-    if (!streaming_) return {};
-    to_come_ = large->second;
-    return send_key(to_come_);
+    return begin_value(place);
+}
+
+Result<void> ReplaySender::begin_value(uint64_t place) {
+    const auto large = task_.file->large.find(place);
+    const bool is_large = large != task_.file->large.end();
+    const bool can_split = is_large && large->second.cost.piece;
+    is_staged_ = task_.target->stages && (can_split || task_.target->overlap.replaced.contains(place));
+    if (is_staged_) {
+        redis::append_request(window_.out(), {"UNLINK", staging_});
+        TRY(end_preparation("UNLINK"));
+    }
+    if (is_staged_ && can_split) {
+        route_ = Route::split;
+        const int64_t now = clock_ms() + task_.target->clock_ahead_ms;
+        pieces_.emplace(window_, std::bind_front(&ReplaySender::end_preparation, this), staging_, key_.type, now);
+    } else if (is_large) {
+        route_ = Route::streamed;
+        to_come_ = large->second.cost.whole.bytes;
+        begin_restore(to_come_);
+    } else {
+        route_ = Route::held;
+        held_.clear();
+    }
+    return {};
 }
 
 Error ReplaySender::changed() const {
@@ -85,162 +86,208 @@ Error ReplaySender::changed() const {
 }
 
 Result<void> ReplaySender::value(std::string_view bytes) {
-    if (left_out_) return {};
-    payload_->add(bytes);
-    if (!streaming_) {
-        held_ += bytes;
-        return {};
-    }
+    if (route_ == Route::split) return pieces_->feed(bytes);
+    if (route_ == Route::held) held_ += bytes;
+    if (route_ != Route::streamed) return {};
     // More than was announced would be taken for commands.
     if (bytes.size() > to_come_) return fail(changed());
     to_come_ -= bytes.size();
-    return put(bytes);
-}
-
-// All of the request that stands before the value. `length`: of the value, behind its type.
-Result<void> ReplaySender::send_key(uint64_t length) {
-    if (selected_ != key_.database) {
-        selected_ = key_.database;
-        pending_.push_back({Pending::What::select, key_.database, {}});
-        awaited_++;
-        TRY(put(head(2) + word("SELECT") + word(std::to_string(key_.database))));
-    }
-    pending_.push_back({Pending::What::key, key_.database, key_.name});
-    awaited_++;
-    const bool has_use = key_.idle_seconds || key_.frequency;
-    const int words = has_use ? 8 : 6;
-    const std::string expiry = std::to_string(key_.expires_at_ms.value_or(0));
-    const uint64_t payload_size = 1 + length + redis::DumpPayload::footer_size;
-    return put(fmt::format("*{}\r\n$7\r\nRESTORE\r\n${}\r\n{}\r\n${}\r\n{}\r\n${}\r\n{}", words, key_.name.size(),
-                           key_.name, expiry.size(), expiry, payload_size, static_cast<char>(key_.type)));
+    payload_->add(bytes);
+    return window_.write(bytes);
 }
 
 Result<void> ReplaySender::value_ends() {
-    if (std::exchange(left_out_, false)) return {};
-    if (streaming_ && to_come_ > 0) return fail(changed());
-    if (!streaming_) {
-        TRY(send_key(held_.size()));
-        TRY(put(held_));
+    if (route_ == Route::dropped) return {};
+    if (route_ == Route::split) {
+        TRY_ASSIGN(const StagedLength length, pieces_->finish());
+        pieces_.reset();
+        return publish(length);
     }
-    std::string end = payload_->footer(task_.file->payload_format()) + after_payload;
-    if (key_.idle_seconds)
-        end += word("IDLETIME") + word(std::to_string(*key_.idle_seconds));
-    else if (key_.frequency)
-        end += word("FREQ") + word(std::to_string(*key_.frequency));
-    TRY(put(end));
-    // Freeing half of the window lets the next requests leave in one large write.
-    if (awaited_ > most_unanswered)
-        while (awaited_ > most_unanswered / 2) TRY(take(1));
-    return put_since_look_ >= replay_looks_every ? look_at_replicas() : Result<void>{};
+    if (to_come_ > 0) return fail(changed());
+    if (route_ == Route::held) {
+        begin_restore(held_.size());
+        payload_->add(held_);
+        TRY(window_.write(held_));
+    }
+    return end_restore();
+}
+
+// `length`: of the value, after its type.
+void ReplaySender::begin_restore(uint64_t length) {
+    const bool expires = key_.expires_at_ms && !is_staged_;
+    size_t words = 5;
+    if (task_.replaces) words++;
+    if (key_.idle_seconds || key_.frequency) words += 2;
+    std::string& out = window_.out();
+    redis::append_header(out, '*', words);
+    redis::append_word(out, "RESTORE");
+    redis::append_word(out, is_staged_ ? staging_ : key_.name);
+    redis::append_word(out, expires ? std::to_string(*key_.expires_at_ms) : "0");
+    redis::append_header(out, '$', 1 + length + redis::DumpPayload::footer_size);
+    out += static_cast<char>(key_.type);
+    payload_.emplace(key_.type);
+}
+
+Result<void> ReplaySender::end_restore() {
+    std::string& out = window_.out();
+    out.append(payload_->footer(payload_format_)).append("\r\n");
+    if (task_.replaces) redis::append_word(out, "REPLACE");
+    redis::append_word(out, "ABSTTL");
+    if (key_.idle_seconds) {
+        redis::append_word(out, "IDLETIME");
+        redis::append_word(out, std::to_string(*key_.idle_seconds));
+    } else if (key_.frequency) {
+        redis::append_word(out, "FREQ");
+        redis::append_word(out, std::to_string(*key_.frequency));
+    }
+    if (!is_staged_) return end_request(Pending::What::key, key_.name);
+    TRY(end_preparation("RESTORE"));
+    return publish({});
+}
+
+Result<void> ReplaySender::publish(const StagedLength& length) {
+    if (has_expired(key_, task_.target->clock_ahead_ms)) {
+        redis::append_request(window_.out(), {"UNLINK", staging_});
+        TRY(end_preparation("UNLINK"));
+        return leave_out(&LeftOut::expired);
+    }
+    append_publish(window_.out(), staging_, key_, length, task_.replaces);
+    return end_request(Pending::What::publish, key_.name);
 }
 
 Result<void> ReplaySender::function(std::string_view code) {
     if (++seen_ <= replayed_.place) return {};
-    pending_.push_back({Pending::What::function, 0, std::string(trim(code.substr(0, code.find('\n'))))});
-    awaited_++;
-    TRY(put(head(4) + word("FUNCTION") + word("LOAD") + word("REPLACE") + word(code)));
-    return take(awaited_);
+    if (task_.file->selected_functions() == 0) return leave_out(&LeftOut::functions);
+    if (task_.replaces)
+        redis::append_request(window_.out(), {"FUNCTION", "LOAD", "REPLACE", code});
+    else
+        redis::append_request(window_.out(), {"FUNCTION", "LOAD", code});
+    TRY(end_request(Pending::What::function, trim(code.substr(0, code.find('\n')))));
+    return finish();
 }
 
-Result<void> ReplaySender::finish() {
-    return take(awaited_);
+Result<void> ReplaySender::end_request(Pending::What what, std::string_view name) {
+    pending_.push_back({what, key_.database, std::string(name.substr(0, longest_reported_name))});
+    TRY(window_.end_request());
+    return window_.sent_bytes() - paced_at_ < pace_every_bytes ? Result<void>{} : keep_pace();
 }
 
-// A value that was put in part is never answered.
+Result<void> ReplaySender::end_preparation(std::string_view command) {
+    return end_request(Pending::What::preparation, command);
+}
+
+Result<void> ReplaySender::leave_out(uint32_t LeftOut::*reason) {
+    LeftOut now;
+    LeftOut& left_out = pending_.empty() ? now : pending_.back().after;
+    ++(left_out.*reason);
+    count(now);
+    return {};
+}
+
+void ReplaySender::count(const LeftOut& left_out) {
+    replayed_.expired += left_out.expired;
+    replayed_.unselected += left_out.unselected;
+    replayed_.existing += left_out.existing;
+    replayed_.place += uint64_t{left_out.expired} + left_out.unselected + left_out.existing + left_out.functions;
+}
+
 void ReplaySender::settle() {
     Deadline silent = Deadline::after(no_answer_for);
     (void)changes::wait_until(context_, {"replies are missing", settled_in}, [&]() -> Result<std::string> {
-        const size_t before = awaited_;
-        TRY(take(0));
-        if (awaited_ < before) silent = Deadline::after(no_answer_for);
-        return awaited_ == 0 || silent.passed() ? "" : "waiting for the last replies";
+        const uint64_t before = window_.unanswered();
+        TRY(window_.receive(0));
+        if (window_.unanswered() < before) silent = Deadline::after(no_answer_for);
+        return window_.unanswered() == 0 || silent.passed() ? "" : "waiting for the last replies";
     });
 }
 
-// What is left out needs no answer, but its turn.
-void ReplaySender::step_over_expired() {
-    while (!pending_.empty() && pending_.front().what == Pending::What::expired) {
-        pending_.pop_front();
-        replayed_.expired++;
-        replayed_.place++;
-    }
-}
-
-Result<void> ReplaySender::take(size_t at_least) {
-    TRY_ASSIGN(const std::vector<redis::Value> replies, pipeline_->take(at_least));
+Result<void> ReplaySender::take_replies(const std::vector<redis::Value>& replies) {
     for (const redis::Value& reply : replies) {
-        if (pending_.empty()) return fail(ErrorCode::protocol, "the node sent more replies than requests");
-        const Pending pending = std::move(pending_.front());
+        TRY(take_reply(pending_.front(), reply));
+        count(pending_.front().after);
         pending_.pop_front();
-        awaited_--;
-        TRY(answered(pending, reply));
-        step_over_expired();
     }
-    if (!replies.empty() && task_.acknowledged) task_.acknowledged();
+    if (task_.acknowledged) task_.acknowledged();
     return {};
 }
 
-Result<void> ReplaySender::answered(const Pending& pending, const redis::Value& reply) {
+Result<void> ReplaySender::take_reply(const Pending& pending, const redis::Value& reply) {
     using What = Pending::What;
-    if (pending.what == What::look) {
-        looking_ = false;
-        behind_ = furthest_replica(reply);
+    if (pending.what == What::replicas) {
+        awaits_replicas_ = false;
+        must_wait_ = pace_.must_wait(redis::parse_info(reply.text), SteadyClock::now());
         return {};
     }
-    if (reply.is_error()) {
-        const std::string_view command = pending.what == What::select     ? "SELECT"
-                                         : pending.what == What::function ? "FUNCTION"
-                                                                          : "RESTORE";
-        Error error = redis::reply_error(reply, command);
-        if (pending.what == What::select || !is_about_itself(reply)) {
-            error.message = fmt::format("{}: {}", task_.master->name, error.message);
-            return fail(std::move(error));
-        }
-        replayed_.refused++;
-        const std::string name =
-            pending.what == What::function
-                ? "library " + printable(pending.name)
-                : fmt::format("{} in db{}", printable(pending.name.substr(0, 200)), pending.database);
-        if (replayed_.refusals.size() < most_refusals) replayed_.refusals.push_back(name + ": " + error.cause);
-    } else if (pending.what == What::key) {
+    if (reply.is_error())
+        TRY(take_error(pending, reply));
+    else if (pending.what == What::publish)
+        TRY(take_published(pending, static_cast<Published>(reply.integer)));
+    else if (pending.what == What::key)
         replayed_.restored[pending.database]++;
-    } else if (pending.what == What::function) {
+    else if (pending.what == What::function)
         replayed_.functions++;
+    if (pending.what != What::preparation) replayed_.place++;
+    return {};
+}
+
+Result<void> ReplaySender::take_published(const Pending& pending, Published published) {
+    if (published == Published::restored)
+        replayed_.restored[pending.database]++;
+    else if (published == Published::exists)
+        replayed_.existing++;
+    else if (published == Published::expired)
+        replayed_.expired++;
+    else
+        return fail(Error{ErrorCode::conflict, key_text(pending.name, pending.database) + " was not restored",
+                          "its temporary key was evicted or deleted while it was written", "", reasons::keys_missing});
+    return {};
+}
+
+Result<void> ReplaySender::take_error(const Pending& pending, const redis::Value& reply) {
+    using What = Pending::What;
+    if (!task_.replaces && reply.text.find("already exists") != std::string::npos) {
+        if (pending.what == What::key) replayed_.existing++;
+        return {};
     }
-    if (pending.what != What::select) replayed_.place++;
+    std::string_view command = "RESTORE";
+    if (pending.what == What::preparation) command = pending.name;
+    if (pending.what == What::publish) command = "EVAL";
+    if (pending.what == What::function) command = "FUNCTION";
+    Error error = redis::reply_error(reply, command);
+    if (pending.what == What::preparation || !is_about_itself(reply)) {
+        error.message = fmt::format("{}: {}", task_.master->name, error.message);
+        return fail(std::move(error));
+    }
+    replayed_.refused++;
+    const std::string name = pending.what == What::function ? "library " + printable(pending.name)
+                                                            : key_text(pending.name, pending.database);
+    if (replayed_.refusals.size() < most_refusals) replayed_.refusals.push_back(name + ": " + error.cause);
     return {};
 }
 
-// Asks behind all that was put how far the replicas are. The answer is waited for when the next look is due, so that
-// the master always has something to do.
-Result<void> ReplaySender::look_at_replicas() {
-    put_since_look_ = 0;
-    while (looking_) TRY(take(1));
-    if (behind_ > furthest_behind) TRY(let_replicas_follow());
+Result<void> ReplaySender::ask_replicas() {
+    redis::append_request(window_.out(), {"INFO", "replication"});
+    pending_.push_back({Pending::What::replicas});
+    awaits_replicas_ = true;
+    return window_.end_request();
+}
+
+// A reply is only awaited when the next request is due, so that the master always has something to do.
+Result<void> ReplaySender::keep_pace() {
+    paced_at_ = window_.sent_bytes();
+    while (awaits_replicas_) TRY(window_.receive(1));
+    if (must_wait_) {
+        const TimePoint begin = SteadyClock::now();
+        TRY(changes::wait_until(context_, {"a replica is behind", std::chrono::hours(24)},
+                                [&]() -> Result<std::string> {
+                                    TRY(ask_replicas());
+                                    TRY(finish());
+                                    return must_wait_ ? "waiting for a replica that is far behind" : "";
+                                }));
+        replayed_.held_back_ms += static_cast<uint64_t>((SteadyClock::now() - begin) / Millis(1));
+    }
     if (task_.keep_going) TRY(task_.keep_going());
-    pending_.push_back({Pending::What::look, 0, {}});
-    awaited_++;
-    looking_ = true;
-    return put(ask_replicas);
-}
-
-Result<void> ReplaySender::let_replicas_follow() {
-    TRY(take(awaited_));
-    const TimePoint begin = SteadyClock::now();
-    Deadline stalled = Deadline::after(replica_stalled_after);
-    const auto reason_to_wait = [&]() -> Result<std::string> {
-        TRY(pipeline_->put(ask_replicas));
-        TRY_ASSIGN(const std::vector<redis::Value> replies, pipeline_->take(1));
-        const int64_t behind = furthest_replica(replies.front());
-        if (behind < behind_) stalled = Deadline::after(replica_stalled_after);
-        behind_ = std::min(behind_, behind);
-        return behind <= furthest_behind || stalled.passed() ? "" : "waiting for a replica that is far behind";
-    };
-    TRY(changes::wait_until(context_, {"a replica is behind", std::chrono::hours(24)}, reason_to_wait));
-    behind_ = 0;
-    replayed_.held_back_ms +=
-        static_cast<uint64_t>(std::chrono::duration_cast<Millis>(SteadyClock::now() - begin).count());
-    return {};
+    return ask_replicas();
 }
 
 }  // namespace redisctl

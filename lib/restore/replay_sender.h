@@ -1,4 +1,4 @@
-// The reader of an RDB tells of each key, and this puts it on the way. Used by replay only.
+// Sends each key of an RDB on one connection, and counts the replies. Used by replay only.
 #pragma once
 
 #include "fleet/pipeline.h"
@@ -6,6 +6,9 @@
 #include "redis/rdb_visitor.h"
 #include "redis/value.h"
 #include "restore/replay.h"
+#include "restore/replica_pace.h"
+#include "restore/request_window.h"
+#include "restore/staged_key.h"
 
 #include <cstdint>
 #include <deque>
@@ -20,54 +23,70 @@ namespace redisctl {
 class ReplaySender final : public redis::RdbVisitor {
   public:
     ReplaySender(Context& context, std::unique_ptr<fleet::Pipeline> pipeline, const ReplayTask& task,
-                 Replayed& replayed)
-        : context_(context), pipeline_(std::move(pipeline)), task_(task), replayed_(replayed) {}
+                 Replayed& replayed);
 
     Result<void> key(const redis::RdbKey& key) override;
     Result<void> value(std::string_view bytes) override;
     Result<void> value_ends() override;
     Result<void> function(std::string_view code) override;
 
-    // Until all that was put is answered.
-    Result<void> finish();
-    // It goes no further: the answers that still come, for as long as some do, and not for long.
+    // Waits for all replies.
+    Result<void> finish() { return window_.receive(window_.unanswered()); }
+    // After an interruption: briefly takes the replies that still come.
     void settle();
 
   private:
-    // What was put and is not answered yet.
-    struct Pending {
-        enum class What { select, expired, key, function, look } what = What::select;
-        uint64_t database = 0;
-        std::string name;
+    // Entries of the file that are not sent. They count only when all before them are answered.
+    struct LeftOut {
+        uint32_t expired = 0, unselected = 0, existing = 0, functions = 0;
     };
+    struct Pending {
+        enum class What : uint8_t { preparation, key, publish, function, replicas } what;
+        uint64_t database = 0;
+        std::string name = {};  // of the key, the library, or the command of a preparation
+        LeftOut after = {};
+    };
+    // What happens to the bytes of the current value.
+    enum class Route : uint8_t { dropped, held, streamed, split };
 
-    Result<void> put(std::string_view bytes);
-    Result<void> send_key(uint64_t length);
-    Result<void> take(size_t at_least);
-    Result<void> answered(const Pending& pending, const redis::Value& reply);
-    void step_over_expired();
-    Result<void> look_at_replicas();
-    Result<void> let_replicas_follow();
+    Result<void> leave_out(uint32_t LeftOut::*reason);
+    void count(const LeftOut& left_out);
+    Result<void> end_request(Pending::What what, std::string_view name);
+    Result<void> end_preparation(std::string_view command);
+    Result<void> begin_value(uint64_t place);
+    void begin_restore(uint64_t length);
+    Result<void> end_restore();
+    Result<void> publish(const StagedLength& length);
+    Result<void> take_replies(const std::vector<redis::Value>& replies);
+    Result<void> take_reply(const Pending& pending, const redis::Value& reply);
+    Result<void> take_error(const Pending& pending, const redis::Value& reply);
+    Result<void> take_published(const Pending& pending, Published published);
+    Result<void> ask_replicas();
+    Result<void> keep_pace();
     Error changed() const;
 
     Context& context_;
-    std::unique_ptr<fleet::Pipeline> pipeline_;
     const ReplayTask& task_;
     Replayed& replayed_;
+    RequestWindow window_;
+    const std::string staging_;
+    const int payload_format_;
     std::deque<Pending> pending_;
-    size_t awaited_ = 0;          // replies; what is expired is pending without one
     uint64_t seen_ = 0;           // keys and libraries of the file
     uint64_t place_in_file_ = 0;  // keys alone, as RestoreFile counts
     std::optional<uint64_t> selected_;
+
     redis::RdbKey key_;
-    bool left_out_ = false;   // the key whose value comes: acknowledged before, or expired
-    bool streaming_ = false;  // its value is too large to be held
-    uint64_t to_come_ = 0;    // of it
+    Route route_ = Route::dropped;
+    bool is_staged_ = false;
+    uint64_t to_come_ = 0;  // bytes of a streamed value
     std::optional<redis::DumpPayload> payload_;
     std::string held_;
-    uint64_t put_since_look_ = 0;
-    bool looking_ = false;  // a look is not answered yet
-    int64_t behind_ = 0;    // the furthest replica, in bytes, by the last look
+    std::optional<PieceWriter> pieces_;
+
+    ReplicaPace pace_;
+    uint64_t paced_at_ = 0;  // sent bytes
+    bool awaits_replicas_ = false, must_wait_ = false;
 };
 
 }  // namespace redisctl

@@ -7,6 +7,9 @@
 #include "model/system.h"
 #include "observe/observe.h"
 #include "restore/journal.h"
+#include "restore/overlap.h"
+#include "restore/staged_key.h"
+#include "restore/stall_limits.h"
 #include "session/identity.h"
 #include "storage/storage.h"
 
@@ -35,19 +38,22 @@ Error base_only_warning(const backup::Manifest& manifest, const Hint& restore_ao
 
 }  // namespace
 
+RestoreMode RestoreOptions::mode() const {
+    if (only_missing) return RestoreMode::only_missing;
+    if (merge) return RestoreMode::merge;
+    return replace_all ? RestoreMode::replace_all : RestoreMode::into_empty;
+}
+
 Restore::Restore(Context& context, const RestoreOptions& options, changes::ChangeObserver& observer)
     : context_(context),
       options_(options),
       change_(context, options.command, observer),
-      mode_(options.merge         ? RestoreMode::merge
-            : options.replace_all ? RestoreMode::replace_all
-                                  : RestoreMode::into_empty),
+      mode_(options.mode()),
       replica_timeout_(parse_duration(options.wait).value_or(Millis(60'000))) {}
 
 Result<changes::Ended> Restore::run(const FetchBackup& fetch) {
     TRY_ASSIGN(const Observation seen, observe::observe(context_, {observe::Depth::members, observe::Scope::one}));
     Result<void> ready = find_master(seen).and_then(fetch).and_then(std::bind_front(&Restore::load, this));
-    if (ready && options_.resume) ready = find_stopped_one();
     if (!ready && ready.error().code == ErrorCode::refused) return change_.refuse(ready.error());
     TRY(ready);
     changes::Plan planned = plan();
@@ -99,7 +105,7 @@ Result<RestorePlace> Restore::find_master(const Observation& seen) {
 
 Result<void> Restore::load(const backup::Named& source) {
     context_.messages().progress(fmt::format("reading {}", printable(source.path)));
-    TRY_ASSIGN(file_, read_restore_file(context_, source, options_.server));
+    TRY_ASSIGN(file_, read_restore_file(context_, source, options_.server, options_.selection));
     TRY_ASSIGN(target_, ask_restore_target(context_, *master_, *file_));
     const InstanceState& state = seen_->state();
     const backup::Manifest ours = backup::manifest_for(context_, state);
@@ -115,12 +121,16 @@ Result<void> Restore::load(const backup::Named& source) {
     if (source.loaded) {
         result_.time = source.loaded->time;
         warnings_ = source.loaded->warnings;
-        if (source.loaded->has_expired_keys || file_->has_expired_keys)
-            warnings_.push_back({ErrorCode::conflict, "keys whose expiry time has passed by now are not restored", "",
-                                 "", "KEYS_EXPIRED"});
+        if (const uint64_t expired = file_->total().expired; expired > 0)
+            warnings_.push_back({ErrorCode::conflict,
+                                 fmt::format("keys whose expiry time has passed by now are not restored: {}", expired),
+                                 "", "", "KEYS_EXPIRED"});
     } else if (has_recorded_writes(source)) {
         const std::string manifest = storage::join(source.folder(), backup::manifest_name(*source.manifest));
-        const Hint restore_aof = with_options(Hint("restore aof", storage::absolute(manifest), "--replace-all"));
+        const char* mode = options_.selection.is_partial() ? "--merge" : "--replace-all";
+        if (options_.only_missing) mode = "--only-missing";
+        const Hint restore_aof =
+            with_options(Hint("restore aof", storage::absolute(manifest), mode, options_.selection.flags()));
         warnings_.push_back(base_only_warning(*source.manifest, restore_aof));
     }
     // The safety backup must not be stored unencrypted next to an encrypted backup.
@@ -128,6 +138,26 @@ Result<void> Restore::load(const backup::Named& source) {
     result_.file = &*file_;
     result_.target = &*target_;
     set_lines();
+    if (options_.resume) TRY(find_stopped_one());
+    return examine_keys();
+}
+
+Result<void> Restore::examine_keys() {
+    RestoreTarget& target = *target_;
+    if (target.select_said || target.restore_said) return {};  // a check refuses the restore
+    const bool overwrites = mode_ == RestoreMode::merge || resumed_at_;
+    const bool may_have_large_key = !target.used_memory || stall_of_freeing(*target.used_memory) > harmless_stall;
+    if (!target.keys.empty() && mode_ == RestoreMode::only_missing) {
+        TRY_ASSIGN(target.overlap, find_existing_keys(context_, *master_, *file_));
+    } else if (!target.keys.empty() && overwrites && may_have_large_key) {
+        TRY_ASSIGN(target.overlap, find_large_replaced_keys(context_, *master_, *file_));
+    }
+    if (file_->large.empty() && target.overlap.replaced.empty()) return {};
+    target.liveness_limit = read_liveness_stall_limit(context_, seen_->state(), *master_);
+    const auto can_split = [](const auto& large) { return large.second.cost.piece.has_value(); };
+    if (std::ranges::none_of(file_->large, can_split) && target.overlap.replaced.empty()) return {};
+    TRY_ASSIGN(target.why_no_staging, why_no_staging(context_, *master_, *file_));
+    target.stages = target.why_no_staging.empty();
     return {};
 }
 
@@ -137,12 +167,19 @@ Result<std::vector<changes::Check>> Restore::checks() const {
 
 // Builds the command hints, which must work from any directory.
 void Restore::set_lines() {
-    const Hint restore = options_.words.empty() ? Hint(options_.command, storage::absolute(file_->path))
-                                                : Hint(options_.command, options_.words);
+    const Hint source = options_.words.empty() ? Hint(options_.command, storage::absolute(file_->path))
+                                               : Hint(options_.command, options_.words);
+    const Hint restore = source.with(options_.selection.flags());
+    const bool keeps_keys = mode_ == RestoreMode::only_missing;
+    const Hint again = restore.with(keeps_keys ? "--only-missing" : "--merge");
+    again_ = with_options(again);
     const bool file_stays = options_.words.empty() && !file_->dumped;
-    const bool empties = mode_ == RestoreMode::replace_all;
-    continue_command_ = with_options(restore.with(file_stays ? "--resume" : empties ? "--replace-all" : "--merge"));
-    again_ = with_options(restore.with("--merge"));
+    if (file_stays)
+        continue_command_ = with_options((keeps_keys ? again : restore).with("--resume"));
+    else if (mode_ == RestoreMode::replace_all)
+        continue_command_ = with_options(restore.with("--replace-all"));
+    else
+        continue_command_ = again_;
 }
 
 std::string Restore::undo_command(const std::string& safety_backup) const {
@@ -174,8 +211,14 @@ Result<void> Restore::find_stopped_one() {
     if (!found && found.error().hint.empty()) found.error().hint = again_;
     TRY_ASSIGN(stopped_, std::move(found));
     const StoppedRestore& stopped = *stopped_;
+    const bool would_overwrite = options_.only_missing && stopped.mode != RestoreMode::only_missing;
+    if (would_overwrite || stopped.selection != options_.selection.id())
+        return fail(Error{ErrorCode::refused, "the interrupted restore was for other keys",
+                          "it differs in --pattern, --db or --only-missing", stopped.recorded.continue_command,
+                          "NOTHING_TO_RESUME"});
     change_.resume(stopped.recorded);
     mode_ = stopped.mode;
+    set_lines();
     if (!stopped.has_begun()) return {};
     const bool same = stopped.goes_on_in(target);
     if (same) {
@@ -194,10 +237,11 @@ std::string Restore::going_on_text() const {
     if (result_.resumed->same_master)
         return fmt::format("the restore resumes after the first {} of {} keys and libraries; these are not sent again",
                            *resumed_at_, places_in(*file_));
+    const char* newer_values = mode_ == RestoreMode::only_missing ? "kept" : "overwritten";
     return fmt::format(
         "{} received some of the keys, but is no longer the master. The restore starts again from the first key, "
-        "without deleting anything and without a new safety backup; newer values of these keys are overwritten",
-        stopped_->master);
+        "without deleting anything and without a new safety backup; newer values of these keys are {}",
+        stopped_->master, newer_values);
 }
 
 changes::Plan Restore::plan() const {
@@ -207,7 +251,9 @@ changes::Plan Restore::plan() const {
     plan.notes.emplace_back("No failover or restart is needed.");
     if (resumed_at_)
         plan.notes.push_back(fmt::format("operation {} on {}: {}", change_.id(), stopped_->master, going_on_text()));
-    if (mode_ != RestoreMode::into_empty || resumed_at_)
+    if (mode_ == RestoreMode::only_missing)
+        plan.notes.emplace_back("Clients can still write during the restore. No existing key is overwritten.");
+    else if (mode_ != RestoreMode::into_empty || resumed_at_)
         plan.notes.emplace_back(
             "Clients can still write during the restore, but restored keys overwrite their changes.");
     return plan;
@@ -215,11 +261,11 @@ changes::Plan Restore::plan() const {
 
 changes::Proposal Restore::proposal() {
     if (!file_) set_lines();
-    const std::string warning = resumed_at_                         ? going_on_text() + ". "
-                                : mode_ == RestoreMode::replace_all ? "All current keys will be DELETED. "
-                                : mode_ == RestoreMode::merge
-                                    ? "Keys that are also in the backup will be overwritten. "
-                                    : "The keys from the backup will be written to the master. ";
+    std::string warning = "The keys from the backup will be written to the master. ";
+    if (mode_ == RestoreMode::replace_all) warning = "All current keys will be DELETED. ";
+    if (mode_ == RestoreMode::merge) warning = "Keys that are also in the backup will be overwritten. ";
+    if (mode_ == RestoreMode::only_missing) warning = "The missing keys will be written to the master. ";
+    if (resumed_at_) warning = going_on_text() + ". ";
     return {.what = "the restore",
             .consent = {warning},
             .continue_with = continue_command_,
@@ -245,6 +291,12 @@ void Restore::describe(changes::OperationResult& operation) {
 Result<void> check_restore_options(const RestoreOptions& options) {
     if (options.merge && options.replace_all)
         return fail(ErrorCode::usage, "--merge and --replace-all cannot be used together");
+    if (options.only_missing && (options.merge || options.replace_all))
+        return fail(ErrorCode::usage, "--only-missing cannot be used with --merge or --replace-all", {},
+                    restore_modes_hint);
+    if (options.replace_all && options.selection.is_partial())
+        return fail(ErrorCode::usage, "--replace-all cannot be used with --pattern or --db",
+                    "it would also delete the keys that are not selected", "use --only-missing or --merge instead");
     if (options.resume && (options.merge || options.replace_all))
         return fail(ErrorCode::usage, "--resume cannot be used with --merge or --replace-all",
                     "--resume continues in the mode of the interrupted restore");

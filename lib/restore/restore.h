@@ -30,6 +30,10 @@ struct RestoreOptions {
     // For a file that is regenerated on each run, with a different key order: the arguments of `command` that
     // regenerate it. Such a restore has no position to resume from, and starts over. Empty: the file is permanent.
     std::vector<std::string> words = {};
+    bool only_missing = false;
+    KeySelection selection = {};
+
+    RestoreMode mode() const;
 };
 
 // The target of a restore: an instance with exactly one master, and not a Redis Cluster. Valid for the whole restore.
@@ -76,8 +80,10 @@ class Restore {
     std::vector<changes::Task> tasks(bool has_keys, const std::string& folder);
 
   private:
-    // With --resume, after load(). Errors: refused, if there is nothing to continue.
+    // With --resume. Errors: refused, if there is nothing to continue.
     Result<void> find_stopped_one();
+    // Asks the master about the keys that it already has, and how it can take large ones.
+    Result<void> examine_keys();
     changes::Check check_safety_backup() const;
     void set_lines();
     Hint with_options(Hint restore) const;
@@ -91,6 +97,7 @@ class Restore {
     std::optional<RestoreRecord> record() const;
     void store_record(changes::TaskRun& run);
     void remove_record(changes::TaskRun& run);
+    void remove_temporary_keys(changes::TaskRun& run);
     Result<void> save_current_data(changes::TaskRun& run);
     Result<void> delete_keys(changes::TaskRun& run);
     Result<void> delete_keys_one_by_one(changes::TaskRun& run);

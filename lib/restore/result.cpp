@@ -33,6 +33,8 @@ Json proof_json(const RestoreResult& result) {
     json["time"] = text_or_null(result.time);
     json["restored"] = replayed.keys();
     json["expired"] = replayed.expired;
+    json["skipped"] = replayed.unselected + replayed.existing;
+    json["existing"] = replayed.existing;
     json["refused"] = replayed.refused;
     json["refusals"] = replayed.refusals;
     json["functions"] = replayed.functions;
@@ -43,7 +45,7 @@ Json proof_json(const RestoreResult& result) {
         const RestoreFile::Database in_file = at(result.file->databases, number);
         json["databases"][fmt::format("db{}", number)] = {
             {"before", at(result.target->keys, number)},
-            {"inFile", in_file.live + in_file.expired},
+            {"inFile", in_file.keys()},
             {"restored", at(replayed.restored, number)},
             {"after", result.compared ? Json(at(result.compared->after, number)) : Json(nullptr)}};
     }
@@ -66,11 +68,15 @@ std::vector<std::string> sentences_of(const RestoreResult& result) {
     const auto say = [&](std::string sentence) { sentences.push_back(std::move(sentence)); };
     if (result.begun) {
         std::string text = fmt::format("restored {} of {} keys", replayed.keys(), result.file->facts.keys());
+        if (replayed.existing > 0) text += fmt::format("; {} already existed", replayed.existing);
+        if (replayed.unselected > 0) text += fmt::format("; {} were not selected", replayed.unselected);
         if (replayed.expired > 0) text += fmt::format("; {} had expired", replayed.expired);
         if (replayed.refused > 0) text += fmt::format("; {} were rejected", replayed.refused);
         if (result.file->facts.functions > 0)
             text += fmt::format("; {} of {} function libraries", replayed.functions, result.file->facts.functions);
         say(std::move(text));
+        if (replayed.existing > 0 && (replayed.reconnected > 0 || result.resumed))
+            say("a key that was restored just before the interruption may be counted as existing");
     }
     if (result.begun && !result.time.empty()) {
         const std::optional<backup::Manifest>& manifest = result.file->manifest;
@@ -103,8 +109,12 @@ Json keys_before(const RestoreFile& file, const RestoreTarget& target) {
     Json databases = Json::object();
     for (const uint64_t number : databases_of(file, target)) {
         const RestoreFile::Database in_file = at(file.databases, number);
-        databases[fmt::format("db{}", number)] = {
-            {"now", at(target.keys, number)}, {"inFile", in_file.live + in_file.expired}, {"expired", in_file.expired}};
+        const uint64_t existing = at(target.overlap.existing, number);
+        databases[fmt::format("db{}", number)] = {{"now", at(target.keys, number)},
+                                                  {"inFile", in_file.keys()},
+                                                  {"expired", in_file.expired},
+                                                  {"skipped", in_file.unselected + existing},
+                                                  {"toRestore", in_file.live - existing}};
     }
     return databases;
 }

@@ -73,7 +73,7 @@ std::optional<int64_t> count_expired(const redis::InfoFields& info) {
 }
 
 Result<RestoreTarget> ask_restore_target(Context& context, const fleet::Node& master, const RestoreFile& file) {
-    const uint64_t highest = file.facts.databases.empty() ? 0 : file.facts.databases.rbegin()->first;
+    const uint64_t highest = file.highest_database();
     const std::string& name = file.first_key.empty() ? std::string(probe_key) : file.first_key;
     const std::vector<redis::Request> requests{
         {"TIME"},

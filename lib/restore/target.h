@@ -7,6 +7,7 @@
 #include "model/instance_state.h"
 #include "redis/info_fields.h"
 #include "restore/backup_file.h"
+#include "restore/overlap.h"
 #include "session/context.h"
 #include "session/restore_record.h"
 
@@ -45,6 +46,12 @@ struct RestoreTarget {
     std::optional<RestoreRecord> record;     // of an earlier restore
     std::optional<uint64_t> spare_database;  // for the record of this one; nullopt: all are in use
     int64_t clock_ahead_ms = 0;  // of this machine's
+
+    // Set by Restore::examine_keys().
+    KeyOverlap overlap;
+    bool stages = false;         // large keys are written under a temporary name
+    std::string why_no_staging;  // although some keys need it
+    std::optional<Millis> liveness_limit;
 };
 
 // Errors: those of the connection; what it answers to INFO.

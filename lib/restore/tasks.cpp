@@ -8,6 +8,7 @@
 #include "restore/restore.h"
 #include "restore/unlink_keys.h"
 #include "runner/task_run.h"
+#include "session/staging_keys.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
@@ -34,8 +35,7 @@ Result<void> Restore::begin(changes::TaskRun& run) {
                           "ROLE_CHANGED"});
     if (!resumed_at_ && mode_ == RestoreMode::into_empty && sum_of(now.keys) > 0)
         return fail(Error{ErrorCode::refused, fmt::format("{} is no longer empty", master_->name),
-                          fmt::format("it has {} keys now", sum_of(now.keys)), "use --merge or --replace-all",
-                          "NOT_EMPTY"});
+                          fmt::format("it has {} keys now", sum_of(now.keys)), restore_modes_hint, "NOT_EMPTY"});
     return {};
 }
 
@@ -64,6 +64,13 @@ void Restore::remove_record(changes::TaskRun& run) {
         if (const Result<void> removed = remove_restore_record(context_, *master_, database); !removed)
             run.add_warning({removed.error().code, "the restore is still marked as unfinished on the master",
                              removed.error().message, Hint("status"), "RESTORE_UNFINISHED"});
+}
+
+void Restore::remove_temporary_keys(changes::TaskRun& run) {
+    const interrupt::Patience until_second_signal(2);
+    if (const Result<void> removed = remove_staging_keys(context_, *master_); !removed)
+        run.add_warning({removed.error().code, fmt::format("a temporary key {}N may be left", staging_key_prefix),
+                         removed.error().message, continue_command_, "RESTORE_UNFINISHED"});
 }
 
 Result<void> Restore::save_current_data(changes::TaskRun& run) {
@@ -121,7 +128,7 @@ Result<void> Restore::send_keys(changes::TaskRun& run) {
     const auto note = [&] {
         if (run.journal()) (void)note_place(*run.journal(), *file_, result_.replayed);
     };
-    ReplayTask task{master_, target_->run_id, target_->clock_ahead_ms, &*file_};
+    ReplayTask task{master_, &*target_, &*file_, mode_ != RestoreMode::only_missing};
     task.keep_going = [&] { return run.lock().check(); };
     constexpr Millis between_notes{1'000};
     Deadline note_at = Deadline::after(between_notes);
@@ -134,11 +141,14 @@ Result<void> Restore::send_keys(changes::TaskRun& run) {
     const Replayed& replayed = result_.replayed;
     const uint64_t behind = replayed.place;
     store_record(run);
+    const bool may_follow_interruption = resumed_at_ || target_->record || !target_->spare_database;
+    if (may_follow_interruption) remove_temporary_keys(run);
     const Result<void> done = replay(context_, task, result_.replayed);
     note();
+    if (target_->stages) remove_temporary_keys(run);
     const bool unsure =
         !done && (done.error().code == ErrorCode::unreachable || done.error().code == ErrorCode::timeout);
-    const bool has_written = unsure || replayed.place > behind;
+    const bool has_written = unsure || replayed.place > behind || target_->stages;
     if (has_written) run.mark_changed();
     if (done || !(has_written || has_emptied_ || resumed_at_ || target_->record)) remove_record(run);
     if (!done) {
@@ -159,24 +169,30 @@ Result<void> Restore::send_keys(changes::TaskRun& run) {
 Result<void> Restore::compare(changes::TaskRun& run) {
     const InstanceState& state = seen_->state();
     std::vector<const fleet::Node*> replicas;
+    ReplicaWait wait{replica_timeout_};
     for (const NodeState& seen : seen_->state().nodes) {
         if (seen.name == master_->name || seen.master_node != master_->name) continue;
         const auto node = std::ranges::find(state.nodes, seen.name, &fleet::Node::name);
         if (node != state.nodes.end()) replicas.push_back(&*node);
+        if (options_.wait.empty() && seen.view && is_resyncing(*seen.view)) wait.resyncing.insert(seen.name);
     }
-    result_.compared =
-        compare_restored(context_, *master_, replicas, *target_, result_.replayed, mode_, replica_timeout_);
+    result_.compared = compare_restored(context_, *master_, replicas, *target_, result_.replayed, mode_, wait);
     for (const Error& warning : result_.compared->warnings) run.add_warning(warning);
     return result_.compared->error ? Result<void>(fail(*result_.compared->error)) : Result<void>{};
 }
 
 std::vector<std::string> Restore::replay_lines() const {
-    if (!file_) return {"RESTORE key ttl value REPLACE ABSTTL, for each key"};
+    const char* replace = mode_ == RestoreMode::only_missing ? "" : " REPLACE";
+    if (!file_) return {fmt::format("RESTORE key ttl value{} ABSTTL, for each key", replace)};
     std::vector<std::string> lines;
-    if (file_->facts.functions > 0) lines.emplace_back("FUNCTION LOAD REPLACE code, for each library");
+    if (file_->selected_functions() > 0)
+        lines.push_back(fmt::format("FUNCTION LOAD{} code, for each library", replace));
     for (const auto& [number, database] : file_->databases)
-        lines.push_back(
-            fmt::format("SELECT {}; RESTORE key ttl value REPLACE ABSTTL, {} times", number, database.live));
+        if (database.live > 0)
+            lines.push_back(
+                fmt::format("SELECT {}; RESTORE key ttl value{} ABSTTL, {} times", number, replace, database.live));
+    if (target_->stages)
+        lines.push_back(fmt::format("large keys: in pieces to {}, then RENAMENX in a script", staging_key(0)));
     if (resumed_at_ && *resumed_at_ > 0)
         lines.push_back(fmt::format("skipping the first {} (already restored)", *resumed_at_));
     return lines;

@@ -7,6 +7,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace redisctl {
 
@@ -23,7 +24,7 @@ void count(const RestoreTarget& before, const Replayed& replayed, RestoreMode mo
         if (mode == RestoreMode::merge && before.keys.contains(number)) least = std::max(least, before.keys.at(number));
         compared.missing += std::max<int64_t>(0, least - after);
     }
-    if (mode == RestoreMode::merge) return;
+    if (mode == RestoreMode::merge || mode == RestoreMode::only_missing) return;
     compared.more =
         std::max<int64_t>(0, sum_of(compared.after) + compared.missing - static_cast<int64_t>(replayed.keys()));
 }
@@ -59,14 +60,19 @@ bool is_in_sync(const ReplicaCompared& replica) {
 
 }  // namespace
 
+bool is_resyncing(const redis::NodeView& replica) {
+    return replica.loading == true || replica.sync_in_progress == true;
+}
+
 Compared compare_restored(Context& context, const fleet::Node& master, const std::vector<const fleet::Node*>& replicas,
-                          const RestoreTarget& before, const Replayed& replayed, RestoreMode mode, Millis patience) {
+                          const RestoreTarget& before, const Replayed& replayed, RestoreMode mode,
+                          const ReplicaWait& replica_wait) {
     Compared compared;
     std::vector<const fleet::Node*> nodes{&master};
     nodes.insert(nodes.end(), replicas.begin(), replicas.end());
     for (const fleet::Node* replica : replicas) compared.replicas[replica->name] = {};
     std::optional<redis::NodeView> when_done;
-    const changes::WaitOptions wait{"the replicas are not in sync", patience, "REPLICA_BEHIND"};
+    const changes::WaitOptions wait{"the replicas are not in sync", replica_wait.timeout, "REPLICA_BEHIND"};
     const Result<void> waited = changes::wait_until(context, wait, [&]() -> Result<std::string> {
         const std::vector<Result<Holding>> holdings = ask_holdings(context, nodes);
         if (!holdings[0]) return fail(holdings[0].error());
@@ -82,6 +88,9 @@ Compared compare_restored(Context& context, const fleet::Node& master, const std
             compared.evicted = since(before.evicted_keys, redis::count_of(now.info, "evicted_keys"));
             count(before, replayed, mode, compared);
             compared.error = judge(master, compared);
+            // This mode is for a live application, which also deletes keys.
+            if (compared.error && mode == RestoreMode::only_missing && compared.evicted == 0)
+                compared.warnings.push_back(*std::exchange(compared.error, {}));
         }
         std::string pending;
         for (size_t i = 1; i < nodes.size(); i++) {
@@ -89,6 +98,8 @@ Compared compare_restored(Context& context, const fleet::Node& master, const std
             if (!is_in_sync(replica) && holdings[i])
                 replica = {has_applied(*holdings[i], now.view, when_done->master_offset), sum_of(holdings[i]->keys),
                            has_same_keys(*holdings[i], now)};
+            const bool was_resyncing = replica_wait.resyncing.contains(nodes[i]->name);
+            if (was_resyncing && (!holdings[i] || is_resyncing(holdings[i]->view))) continue;
             if (!is_in_sync(replica)) pending = "waiting for " + nodes[i]->name;
         }
         return pending;

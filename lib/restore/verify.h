@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -28,11 +29,19 @@ struct Compared {
     std::optional<int64_t> expired, evicted;  // by the master since it was asked before
     std::map<std::string, ReplicaCompared> replicas;
     std::optional<Error> error;   // keys are missing, and it is not that they expired; or the master was changed
-    std::vector<Error> warnings;  // about replicas
+    std::vector<Error> warnings;  // mostly about replicas
 };
 
-// Waits for replicas for so long. `before`: what the master said before the restore.
+bool is_resyncing(const redis::NodeView& replica);
+
+struct ReplicaWait {
+    Millis timeout;
+    std::set<std::string> resyncing = {};  // since before the restore; they are not awaited while that lasts
+};
+
+// `before`: what the master said before the restore.
 Compared compare_restored(Context& context, const fleet::Node& master, const std::vector<const fleet::Node*>& replicas,
-                          const RestoreTarget& before, const Replayed& replayed, RestoreMode mode, Millis patience);
+                          const RestoreTarget& before, const Replayed& replayed, RestoreMode mode,
+                          const ReplicaWait& replica_wait);
 
 }  // namespace redisctl

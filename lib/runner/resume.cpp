@@ -15,6 +15,7 @@
 #include "session/identity.h"
 #include "session/journal_directory.h"
 #include "session/restore_record.h"
+#include "session/staging_keys.h"
 
 #include <fmt/core.h>
 
@@ -223,6 +224,11 @@ Result<Ended> forget_operation(Context& context, const std::string& operation, C
         TRY_ASSIGN(Journal journal, Journal::reopen(context.environment(), path, operation));
         TRY(journal.end({{"outcome", "incomplete"}, {"forgotten", true}}));
         result.journal = path;
+    }
+    // Without an unused database, a restore has no record. A record of another restore means that the keys are its own.
+    if (seen && (restore || !find_recorded_restore(context, seen->state()))) {
+        const NodeState* master = seen->state().node(seen->state().masters.agreed);
+        if (master != nullptr && master->is_master()) TRY(remove_staging_keys(context, *master));
     }
     if (restore) TRY(remove_restore_record(context, *restore->master, restore->record.database));
     result.operation = operation;

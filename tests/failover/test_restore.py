@@ -149,7 +149,7 @@ class WhatIsThere(Restoring):
 
     def test_the_plan_shows_what_is_hit(self):
         plan = self.plan("restore rdb", self.path, "--replace-all", nodes=self.nodes)
-        self.assertEqual(plan["baseline"]["databases"], {"db0": {"now": 2, "inFile": 2, "expired": 0}})
+        self.assertEqual(plan["baseline"]["databases"], {"db0": {"now": 2, "inFile": 2, "expired": 0, "skipped": 0, "toRestore": 2}})
         self.assertEqual([step["id"] for step in plan["steps"]], ["safety-backup", "empty", "replay", "compare"])
         self.assertEqual(self.nodes[0].command("GET", "here"), b"1")
         text = redisctl("restore", "rdb", self.path, "--replace-all", "--dry-run", *self.hosts(self.nodes))

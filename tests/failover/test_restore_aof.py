@@ -164,7 +164,7 @@ class RoundTrip(Aof):
         nodes = self.system(*debug(INSTALLED), replicas=0)
         nodes[0].command("SET", "of before", "1")
         plan = self.plan("restore aof", item["id"], "--dir", self.folder, "--work-dir", self.work, "--merge", nodes=nodes, env={"REDISCTL_READ_ONLY": "1"})
-        self.assertEqual((plan["command"], plan["baseline"]["databases"]), ("restore aof", {"db0": {"now": 1, "inFile": 50, "expired": 0}}))
+        self.assertEqual((plan["command"], plan["baseline"]["databases"]), ("restore aof", {"db0": {"now": 1, "inFile": 50, "expired": 0, "skipped": 0, "toRestore": 50}}))
         self.assertIn(f"of {item['instance']}", next(check["value"] for check in plan["checks"] if check["name"] == "origin"))
         self.assertEqual(self.keys(nodes[0]), 1)
         self.assert_nothing_left()

@@ -147,6 +147,13 @@ class Rules(Asking):
             self.assertEqual(self.fired([now] * 50), expected, made)
         self.assertIn("no-such-folder", self.ask("metrics", *hosts, "--backups", "/no-such-folder", code=3, **WAY).err)
 
+    def test_a_stalled_recording_fires_within_five_minutes(self):
+        scrape = self.scrape(*self.hosts(self.system(replicas=1)))
+        labels = {"namespace": "", "instance": "cache"}
+        scrape["redisctl_last_recording_timestamp_seconds"] = [(labels, 0)]
+        self.assertEqual(self.fired([scrape] * 8), set())
+        self.assertEqual(self.fired([scrape] * 18), {("RedisRecordingStalled", "")})
+
     def test_a_planned_switch_fires_nothing(self):
         servers = self.system()
         hosts = self.hosts(servers)

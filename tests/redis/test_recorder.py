@@ -1,5 +1,9 @@
 """backup aof --follow: what can be restored while it runs, after a kill, and through faults of the storage and the source."""
+import contextlib
 import json
+import re
+import resource
+import shlex
 import signal
 import subprocess
 import tempfile
@@ -9,6 +13,7 @@ from datetime import datetime
 from pathlib import Path
 
 from asking import Asking, said
+from keyboard import Keyboard
 from object_store import BUCKET, FaultyProxy, ObjectStore
 from program import REDISCTL, environment
 from servers import Server, eventually
@@ -44,6 +49,25 @@ class Recorded(Asking):
         self.assertEqual(process.returncode, code, out + (self.home / "log").read_text())
         self.check_document(json.loads(out), "Backup")
         return json.loads(out)
+
+    @contextlib.contextmanager
+    def writing(self, command):
+        """Sends command(0), command(1) and so on. Yields the acknowledged numbers."""
+        written, done = [], threading.Event()
+
+        def write() -> None:
+            with self.source.client() as client:
+                while not done.wait(0.001):
+                    client.command(*command(len(written)))
+                    written.append(len(written))
+
+        thread = threading.Thread(target=write)
+        thread.start()
+        try:
+            yield written
+        finally:
+            done.set()
+            thread.join()
 
     def listed(self) -> list:
         return self.redisctl("backup", "list", "--dir", self.dir, "--json", env=self.env).document["items"]
@@ -98,6 +122,7 @@ class Local(Recorded):
         first = self.only(self.stop(process)["items"])
         uncovered = seconds(first["aof"]["time"]) + 1
         eventually("a second is not recorded", lambda: time.time() > uncovered + 2)
+        self.source.command("DEBUG", "CHANGE-REPL-ID")
         self.record()
         self.source.command("SET", "day", 2)
         today = self.moment()
@@ -237,11 +262,148 @@ class Local(Recorded):
         self.source.command("HSET", "h", "a", 1)
         # In the second recording, the expiry is in the base.
         for words in ("HEXPIRE", "h", 1000, "FIELDS", 1, "a"), ("HINCRBY", "h", "a", 1):
+            self.source.command("DEBUG", "CHANGE-REPL-ID")
             process = self.record()
             self.source.command(*words)
             self.moment()
             self.stop(process)
             self.assertEqual([warning["code"] for warning in self.restore("--server", server)["warnings"]], ["FIELD_EXPIRY"])
+
+
+class Accident(Recorded):
+    def test_the_incident_guide_under_a_writer(self):
+        guide = (Path(__file__).parents[2] / "docs/incident.md").read_text().split("## Keys were deleted by mistake")[1].split("\n## ")[0]
+        listing, preview, restore = re.findall(r"^    \$ (.*)", guide, re.MULTILINE)
+        self.record(segment="1m")
+        self.source.command("EVAL", "for i = 0, 4999 do redis.call('SET', i, 'old') end", 0)
+        self.source.command("FLUSHALL")
+        with self.writing(lambda i: ("SET", 2 * i, "new")) as written:
+            recording = eventually("the flush is listed", lambda: [one for one in self.listed() if one["aof"]["flushes"]])[0]
+
+            def typed(line: str) -> list:
+                line = re.sub(r"\d{8}T\w+-\w+", recording["id"], line).replace("backups", str(self.dir))
+                return shlex.split(line.replace("db1:6379", self.source.address))[1:]
+
+            shown = self.ask(*typed(listing))
+            self.assertIn(shlex.join(typed(restore)), shown.out + shown.err)
+            self.assertIn("TO-RESTORE", self.ask(*typed(preview)).out)
+            self.assertIsNone(self.source.command("GET", 1))
+            with Keyboard([REDISCTL, *typed(restore)], environment()) as terminal:
+                terminal.wait_for("The missing keys")
+                terminal.type(self.source.address + "\n")
+                terminal.wait_for("already existed")
+                self.assertEqual(terminal.end(), 0)
+        expected = dict.fromkeys(range(5000), b"old") | {2 * i: b"new" for i in written}
+        self.assertEqual(self.source.command("MGET", *expected), list(expected.values()))
+
+    def test_each_flush_is_restored_to_the_write_before_it(self):
+        self.record()
+        digests = []
+        with self.source.client() as client:
+            client.command("SELECT", 2)
+            for flush in ["flushdb"], ["SWAPDB", 2, 3], ["EVAL", "redis.call('INCR', 'b') redis.call('FLUSHALL')", 0]:
+                client.command("SET", "a", len(digests))
+                digests.append(client.command("DEBUG", "DIGEST"))
+                client.command(*flush)
+        self.moment()
+        listed = self.document("backup list", "BackupList", "--dir", self.dir)
+        self.assertEqual([flush["command"] for flush in listed["items"][0]["aof"]["flushes"]], ["FLUSHDB", "SWAPDB", "FLUSHALL"])
+        self.assertIn("--before-flush 1 --only-missing --db 2", str(listed["findings"]))
+        for number, digest in enumerate(digests, 1):
+            self.restore("--before-flush", number)
+            self.assertEqual(self.target.command("DEBUG", "DIGEST"), digest)
+        self.assertEqual(self.only(self.restore("--before-flush", 4, code=6)["errors"])["code"], "NO_SUCH_FLUSH")
+
+
+class OnTheMaster(Recorded):
+    def test_it_is_not_counted(self):
+        self.record()
+        self.moment()
+        metrics = self.ask("metrics", "--host", self.source.address, "--dir", self.dir).out
+        self.assertRegex(metrics, r"redis_connected_slaves\{.*\} 0\n")
+        self.assertRegex(metrics, r"redisctl_last_recording_timestamp_seconds\{.*\} \d{10}\n")
+        self.assertRegex(self.ask("role", "--host", self.source.address, "--json").out, r'"replicas": ?0')
+        self.source.command("CONFIG", "SET", "min-replicas-to-write", 1)
+        eventually("writes are refused", lambda: self.source.info()["min_slaves_good_slaves"] == "0")
+        self.enterContext(Server(replica_of=self.source)).wait_linked()
+        self.logged(" from 127", 2)
+
+    def test_it_returns_to_a_replica_under_a_writer(self):
+        self.record()
+        with self.writing(lambda _: ("INCR", "a")):
+            replica = self.enterContext(Server(replica_of=self.source))
+            self.logged(f"from {replica.address}")
+        eventually("it has left the master", lambda: self.source.info()["connected_slaves"] == "1")
+        self.check_moment(self.moment())
+        self.only(self.listed())
+
+    def test_a_shutdown_does_not_wait_for_it(self):
+        self.source.command("CONFIG", "SET", "shutdown-timeout", 600)
+        process = self.record()
+        self.moment()
+        self.source.command("SET", "last", 1)
+        self.source.process.terminate()
+        self.source.process.wait(30)
+        self.stop(process, 7)
+        self.restore()
+        self.assertEqual(self.target.command("GET", "last"), b"1")
+
+
+class Restarted(Recorded):
+    def test_it_continues_after_a_kill_and_after_a_stop(self):
+        client = self.enterContext(self.source.client())
+        client.command("SELECT", 3)
+        for how in signal.SIGKILL, signal.SIGTERM, signal.SIGTERM:
+            process = self.record("--compress")
+            client.command("INCR", "a")
+            client.command("SWAPDB", 4, 5)
+            moment = self.moment()
+            process.send_signal(how)
+            process.wait()
+            client.command("INCR", "between")
+        self.assertEqual(self.source.info("stats")["sync_full"], "1")
+        self.assertEqual([flush["number"] for flush in self.only(self.listed())["aof"]["flushes"]], [1, 2, 3])
+        self.ask("backup", "verify", "--dir", self.dir)
+        self.check_moment(moment)
+
+    def test_only_the_same_passphrase_continues(self):
+        passphrase = self.home / "passphrase"
+        for text, recordings in ("pa55-one", 1), ("pa55-two", 2), ("pa55-two", 2):
+            passphrase.write_text(text)
+            self.source.command("INCR", "a")
+            process = self.record("--encrypt", "--passphrase-file", passphrase)
+            moment = self.moment()
+            self.stop(process)
+            self.assertEqual(len(self.listed()), recordings)
+        self.check_moment(moment, "--passphrase-file", passphrase)
+
+    def test_a_predecessor_that_is_still_alive_damages_nothing(self):
+        first = self.record()
+        self.moment()
+        with self.writing(lambda _: ("INCR", "a")):
+            second = self.record()
+            eventually("the first one has its own recording", lambda: len(self.listed()) == 2, every=0.3)
+        moment = self.moment()
+        self.stop(first)
+        self.stop(second)
+        self.ask("backup", "verify", "--dir", self.dir)
+        Path(self.listed()[1]["manifest"]).unlink()
+        self.restore()
+        self.assertEqual(self.target.command("DEBUG", "DIGEST"), moment[1])
+
+    def test_a_full_buffer_costs_no_full_copy(self):
+        process = self.record()
+        self.moment()
+        limits = resource.prlimit(process.pid, resource.RLIMIT_FSIZE)
+        resource.prlimit(process.pid, resource.RLIMIT_FSIZE, (50_000, limits[1]))
+        self.source.command("SET", "large", "x" * 400_000)
+        self.logged("ended early")
+        eventually("the buffer was tested again", lambda: "warning:" in (self.home / "log").read_text().partition("ended early")[2])
+        resource.prlimit(process.pid, resource.RLIMIT_FSIZE, limits)
+        moment = self.moment()
+        self.stop(process)
+        self.assertEqual(self.source.info("stats")["sync_full"], "1")
+        self.check_moment(moment)
 
 
 class InBucket(Recorded):

@@ -1,5 +1,7 @@
 #include "healthy_instance.h"
 #include "restore/checks.h"
+#include "restore/replica_pace.h"
+#include "restore/stall_limits.h"
 
 #include <doctest/doctest.h>
 
@@ -64,4 +66,52 @@ TEST_CASE("A restore is refused if the master cannot delete its keys or take a v
     one.target.max_bulk_bytes = 1 << 20;
     CHECK(one.check("largest-value", RestoreMode::merge) == "block");
     CHECK_FALSE(restore_checks(one.file, one.target, one.world.state, RestoreMode::merge, {}, {"flush"}));
+}
+
+TEST_CASE("A value that would fail the liveness probe is refused, unless it is split or skipped") {
+    RestoreCase one;
+    one.file.large[0] = {"scores in db0", 5, {{1 << 20, Millis(4'000)}, CommandCost{}}};
+    CHECK(one.check("stall", RestoreMode::merge) == "warn");
+    one.target.liveness_limit = Millis(3'000);
+    CHECK(one.check("stall", RestoreMode::merge) == "block");
+    CHECK(one.check("stall", RestoreMode::merge, {"stall"}) == "warn");
+    one.target.stages = true;
+    CHECK(one.check("stall", RestoreMode::merge) == "ok");
+    one.target.stages = false;
+    one.target.overlap.existing_large.insert(0);
+    CHECK(one.check("stall", RestoreMode::only_missing) == "ok");
+}
+
+TEST_CASE("A liveness probe restarts a container only after all its attempts") {
+    const char* pod = R"({"spec": {"containers": [
+        {"name": "socket", "livenessProbe": {"tcpSocket": {}, "timeoutSeconds": 1}},
+        {"name": "redis", "livenessProbe": {"timeoutSeconds": 6, "periodSeconds": 5, "failureThreshold": 5}}]}})";
+    CHECK(liveness_stall_limit(pod, "redis") == Millis(26'000));
+    CHECK_FALSE(liveness_stall_limit(pod, "socket"));
+}
+
+TEST_CASE("A partial restore needs only its share of the memory") {
+    RestoreCase one;
+    one.target.maxmemory = 6'000;
+    one.file.databases[0] = {.live = 1, .unselected = 9};
+    one.file.all_bytes = 1'000;
+    one.file.live_bytes = 100;
+    CHECK(one.check("memory", RestoreMode::merge) == "ok");
+    one.file.live_bytes = 900;
+    CHECK(one.check("memory", RestoreMode::merge) == "block");
+}
+
+TEST_CASE("A restore waits only for a replica that applies writes, and gives up on a stalled one once") {
+    ReplicaPace pace;
+    const auto waits = [&](const std::string& replica, int second) {
+        const redis::InfoFields info{{"master_repl_offset", "100000000"}, {"slave0", "state=online," + replica}};
+        return pace.must_wait(info, TimePoint() + std::chrono::seconds(second));
+    };
+    CHECK_FALSE(waits("ip=redisctl.invalid,offset=5", 0));
+    CHECK_FALSE(waits("ip=10.0.0.1,offset=0", 0));
+    CHECK(waits("ip=10.0.0.1,offset=5", 0));
+    CHECK_FALSE(waits("ip=10.0.0.1,offset=5", 20));
+    CHECK_FALSE(waits("ip=10.0.0.1,offset=5", 21));
+    CHECK(waits("ip=10.0.0.1,offset=6", 22));
+    CHECK_FALSE(waits("ip=10.0.0.1,offset=99000000", 23));
 }

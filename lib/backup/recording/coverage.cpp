@@ -1,26 +1,24 @@
 #include "backup/recording/coverage.h"
 
 #include "model/surviving_data.h"
+#include "redis/backup_client.h"
 
+#include <algorithm>
 #include <ctime>
 
 namespace redisctl::backup {
 
 namespace {
 
-constexpr Millis source_check_timeout{2'000}, caught_up_within{500}, between_idle_checks{500};
+constexpr Millis source_check_timeout{2'000}, caught_up_within{500}, between_source_checks{500};
 
 }  // namespace
 
 Result<void> CoverageCheck::poll() {
-    if (recording_.is_behind()) {
-        check_caught_up();
-        return {};
-    }
-    const bool is_idle = std::time(nullptr) > recording_.covered_until();
-    if (!is_idle || !next_idle_check_.passed()) return {};
+    if (recording_.is_behind()) check_caught_up();
+    if (!next_check_.passed()) return {};
     Result<void> confirmed = confirm();
-    next_idle_check_ = Deadline::after(between_idle_checks);
+    next_check_ = Deadline::after(between_source_checks);
     return confirmed;
 }
 
@@ -35,14 +33,26 @@ Result<void> CoverageCheck::confirm() {
         return fail(Error{ErrorCode::conflict, source_.name + " has lost its master", {}, {}, "NO_LINK"});
     const bool has_latest_writes = !is_replica || model::has_live_link(*view);
     const bool has_sent_all = view->master_offset && *view->master_offset <= recording_.received();
-    if (view->replid == replid_ && has_latest_writes && has_sent_all) recording_.confirm(now);
+    if (view->replid == recording_.replid() && has_latest_writes && has_sent_all) recording_.confirm(now);
+    has_replica_ = std::ranges::count(view->replicas, "online", &redis::AttachedReplica::state) > 0;
+    if (view->role != role_) return fail(ErrorCode::conflict, source_.name + " has changed its role");
+    if (is_shutting_down_ && has_sent_all) return fail(ErrorCode::conflict, source_.name + " is shutting down");
+    if (!is_replica && view->good_replicas)
+        return fail(Error{ErrorCode::conflict,
+                          source_.name + " would count the recorder for min-replicas-to-write",
+                          "recording continues when there is a replica",
+                          {},
+                          "MIN_REPLICAS"});
     return {};
 }
 
 Result<redis::NodeView> CoverageCheck::read_source() {
     const fleet::Call call{&source_, redis::node_view_requests()};
     const auto outcomes = fleet_.exec({&call, 1}, Deadline::after(source_check_timeout));
-    return outcomes.front().replies.and_then(redis::parse_node_view);
+    TRY(outcomes.front().replies);
+    const auto& replies = *outcomes.front().replies;
+    is_shutting_down_ = redis::is_shutting_down(redis::parse_info(replies.front().text));
+    return redis::parse_node_view(replies);
 }
 
 void CoverageCheck::check_caught_up() {

@@ -11,22 +11,22 @@
 
 #include <cstdint>
 #include <optional>
-#include <string>
-#include <utility>
 
 namespace redisctl::backup {
 
-// For one connection to a source. Errors of its methods: conflict (NO_LINK), if the source has lost its master.
+// For one connection to a source. Errors of its methods: conflict, if the recorder must leave the source. It has lost
+// its master or changed its role, or it takes the recorder for a replica where that matters.
 class CoverageCheck {
   public:
-    // The first three must outlive it. `replid` is that of the stream.
-    CoverageCheck(fleet::Fleet& fleet, const fleet::Node& source, Recording& recording, std::string replid)
-        : fleet_(fleet), source_(source), recording_(recording), replid_(std::move(replid)) {}
+    // The first three must outlive it. `role` is the source's when the stream began.
+    CoverageCheck(fleet::Fleet& fleet, const fleet::Node& source, Recording& recording, redis::Role role)
+        : fleet_(fleet), source_(source), recording_(recording), role_(role) {}
 
-    // Asks only while the recording is behind, or the stream is idle.
+    // Asks twice a second, and more often while the recording is behind.
     Result<void> poll();
     // Confirms the present time if the recording has everything that the source has.
     Result<void> confirm();
+    bool is_on_master_with_replica() const { return role_ == redis::Role::master && has_replica_; }
 
   private:
     // An offset that the source has reported. A recording that reaches it soon afterwards has caught up.
@@ -41,9 +41,11 @@ class CoverageCheck {
     fleet::Fleet& fleet_;
     const fleet::Node& source_;
     Recording& recording_;
-    const std::string replid_;
+    const redis::Role role_;
+    bool has_replica_ = false;
+    bool is_shutting_down_ = false;
     std::optional<CatchUpTarget> catch_up_;
-    Deadline next_idle_check_ = Deadline::after(Millis(0));
+    Deadline next_check_ = Deadline::after(Millis(0));
 };
 
 }  // namespace redisctl::backup

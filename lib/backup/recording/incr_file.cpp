@@ -1,10 +1,12 @@
 #include "backup/recording/incr_file.h"
 
 #include "base/interrupt.h"
+#include "base/text.h"
 #include "redis/codec.h"
 
 #include <algorithm>
 #include <array>
+#include <cstddef>
 #include <utility>
 
 namespace redisctl::backup {
@@ -20,6 +22,12 @@ constexpr std::array<std::string_view, 4> only_for_replicas{"PING", "REPLCONF", 
 
 std::string timestamp_annotation(int64_t seconds) {
     return "#TS:" + std::to_string(seconds) + "\r\n";
+}
+
+// The argument is the last line of the command.
+int64_t selected_database(std::string_view select) {
+    select = trim(select);
+    return parse_int(select.substr(select.rfind('\n') + 1)).value_or(0);
 }
 
 }  // namespace
@@ -51,6 +59,10 @@ Result<void> IncrFile::command(std::string_view name) {
     if (left_out_) return {};
     if (annotated_ && now_ > *annotated_ && !in_transaction_) buffer_ += timestamp_annotation(annotated_.emplace(now_));
     commands_++;
+    if (annotated_ && is_flush(name)) {
+        const int64_t database = selected_database(select_.empty() ? safe_select_ : select_);
+        flushes_.push_back({0, std::string(name), rfc3339(*annotated_), database});
+    }
     if (name == "MULTI") in_transaction_ = true;
     if (name == "EXEC" || name == "DISCARD") in_transaction_ = false;
     return {};
@@ -82,8 +94,20 @@ Result<void> IncrFile::ends() {
     safe_ = buffer_.size();
     safe_offset_ = begin_ + static_cast<int64_t>(handed_on_);
     safe_commands_ = commands_;
+    safe_flushes_ = flushes_.size();
     if (!select_.empty()) safe_select_ = std::exchange(select_, {});
     return {};
+}
+
+int64_t IncrFile::database() const {
+    return selected_database(safe_select_);
+}
+
+std::vector<Flush> IncrFile::take_flushes() {
+    const auto end = flushes_.begin() + static_cast<std::ptrdiff_t>(std::exchange(safe_flushes_, 0));
+    std::vector<Flush> taken(flushes_.begin(), end);
+    flushes_.erase(flushes_.begin(), end);
+    return taken;
 }
 
 Result<void> IncrFile::write_safe() {

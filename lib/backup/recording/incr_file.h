@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace redisctl::backup {
 
@@ -34,6 +35,9 @@ class IncrFile final : private redis::CommandVisitor {
     int64_t offset() const { return safe_offset_; }  // the offset up to which it could end now
     uint64_t commands() const { return safe_commands_; }
     uint64_t size() const { return written_ + safe_; }  // bytes that it would have
+    int64_t database() const;                           // the selected one at offset()
+    // The flushes up to offset() since the last call, without their numbers.
+    std::vector<Flush> take_flushes();
 
     // Drops what follows offset(), and finishes the file. Errors: io.
     Result<storage::Digest> finish();
@@ -53,12 +57,14 @@ class IncrFile final : private redis::CommandVisitor {
     std::string buffer_;  // what is not written yet
     size_t safe_ = 0;     // so much of it can stay
     uint64_t written_ = 0;
-    uint64_t handed_on_ = 0;  // bytes of the stream, of which something was heard
+    uint64_t handed_on_ = 0;                 // bytes of the stream, of which something was heard
     std::optional<ScratchFile> unfinished_;  // comes before buffer_
     int64_t safe_offset_;
     uint64_t safe_commands_ = 0, commands_ = 0;
     std::optional<int64_t> annotated_;  // the last time that was written
     std::string select_, safe_select_;  // the last SELECT; the last one up to offset()
+    std::vector<Flush> flushes_;
+    size_t safe_flushes_ = 0;
     int64_t now_ = 0;
     bool left_out_ = false, in_select_ = false, in_transaction_ = false;
 };

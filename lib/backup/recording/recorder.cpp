@@ -5,10 +5,12 @@
 #include "backup/catalog.h"
 #include "backup/identity.h"
 #include "backup/private_folder.h"
+#include "backup/recording/buffer_space.h"
 #include "backup/recording/coverage.h"
 #include "backup/recording/interleaved_storage.h"
 #include "backup/recording/recorder_sources.h"
 #include "backup/recording/recording.h"
+#include "backup/recording/restart.h"
 #include "base/interrupt.h"
 #include "base/reasons.h"
 #include "base/text.h"
@@ -36,17 +38,21 @@ constexpr Millis last_commit_timeout{60'000};
 constexpr Millis recordings_overlap{2'000}, longest_overlap = minutes(5);
 constexpr Millis shortest_fork_interval{1'000}, longest_fork_interval = minutes(5);
 constexpr Millis between_credential_reads{10'000};
+constexpr Millis between_replica_searches{3'000}, between_buffer_checks{3'000};
+// A flush is committed at once, but frequent ones must not use up the segments.
+constexpr Millis between_flush_commits{30'000};
 constexpr uint64_t largest_segment = 64u << 20;
 constexpr size_t most_segments = 1'000;  // bounds the manifest, which each commit writes again
 
 struct ActiveRecording {
     std::unique_ptr<backup::Recording> recording;
     std::unique_ptr<RecorderLink> link;  // null while it is disconnected; it calls `recording`
-    std::string replid, why;
+    std::string why;
     Deadline next_commit, new_base_at;
     Deadline replaced_at = Deadline::never();
     std::unique_ptr<backup::CoverageCheck> coverage = {};  // of `link`, and valid only with it
     bool is_failing = false;                               // its last commit
+    bool is_taken_over = false;
 };
 
 class Recorder {
@@ -72,12 +78,18 @@ class Recorder {
         TRY_ASSIGN(std::unique_ptr<RecorderLink> link, find_source(settings_.from));
         instance_name_ = link->state().name;
         place_ = {nullptr, save_.dir, backup::work_directory(context_->environment()), save_.encodings.data};
+        if (!settings_.duration) place_.writer = backup::new_id();
         TRY(use_storage_of(*context_));
-        TRY_ASSIGN(auto base, begin_base(*link));
         // A container may have no writable directory but the one for its backups.
         if (!storage::is_url(save_.dir) && !backup::ScratchFile::create(place_.buffer_directory))
             place_.buffer_directory = save_.dir;
-        TRY(backup::ScratchFile::create(place_.buffer_directory));
+        if (!settings_.duration) {
+            if (continue_stored(link->state())) return commit(active_.back());
+            // The attempt may have outlasted the link's connect timeout.
+            TRY_ASSIGN(link, find_source(settings_.from));
+        }
+        TRY_ASSIGN(auto base, begin_base(*link));
+        TRY(buffer_space_.check(place_.buffer_directory));
         TRY(receive_base(std::move(link), std::move(base)));
         backup::Recording& first = *active_.back().recording;
         const interrupt::Patience until_second_signal(2);
@@ -85,6 +97,19 @@ class Recorder {
         if (!committed) remove_base(first);
         active_.back().next_commit = Deadline::after(settings_.segment);
         return committed;
+    }
+
+    // False if there is no such recording, or no node has the commands after it.
+    bool continue_stored(const InstanceState& state) {
+        auto recording = backup::reopen_latest(place_, backup::manifest_for(*context_, state));
+        if (!recording) return false;
+        const seconds age(std::time(nullptr) - parse_rfc3339(recording->manifest().time).value_or(0));
+        ActiveRecording active{std::move(recording), nullptr, "it continues the stored recording",
+                               Deadline::after(Millis(0)), Deadline::after(settings_.new_base - age)};
+        Result<std::unique_ptr<RecorderLink>> link = find_source(settings_.from);
+        if (!link || !resume(active, std::move(*link)).value_or(false)) return false;
+        active_.push_back(std::move(active));
+        return true;
     }
 
     Result<std::unique_ptr<RecorderLink>> find_source(BackupFrom from) {
@@ -147,9 +172,8 @@ class Recorder {
         const int64_t base_time =
             std::clamp(saved_at.value_or(now), std::min(now, *parse_rfc3339(base.manifest.time)), now);
         TRY_ASSIGN(auto recording, backup::Recording::begin(place_, base.manifest, stream_database(*facts), base_time));
-        ActiveRecording active{std::move(recording),       nullptr,
-                               base.manifest.replid,       source.why,
-                               Deadline::after(Millis(0)), Deadline::after(settings_.new_base)};
+        ActiveRecording active{std::move(recording), nullptr, source.why, Deadline::after(Millis(0)),
+                               Deadline::after(settings_.new_base)};
         TRY(follow(active, std::move(link)));
         const interrupt::Patience until_second_signal(2);
         TRY(base.file->commit());
@@ -158,9 +182,13 @@ class Recorder {
         return {};
     }
 
-    Result<void> follow(ActiveRecording& active, std::unique_ptr<RecorderLink> link) {
+    // `repeated`: how many bytes at the start of the stream the recording already has.
+    Result<void> follow(ActiveRecording& active, std::unique_ptr<RecorderLink> link, size_t repeated = 0) {
         backup::Recording* recording = active.recording.get();
-        const auto append = [this, recording](std::string_view bytes) -> Result<int64_t> {
+        const auto append = [this, recording, repeated](std::string_view bytes) mutable -> Result<int64_t> {
+            const size_t skipped = std::min(repeated, bytes.size());
+            repeated -= skipped;
+            bytes.remove_prefix(skipped);
             if (buffered_bytes() >= settings_.buffer_bytes)
                 return fail(Error{ErrorCode::io,
                                   fmt::format("the buffer of {} is full", human_bytes(settings_.buffer_bytes)),
@@ -172,8 +200,8 @@ class Recorder {
         TRY(link->snapshot->stream_commands(append, recording->received()));
         context_->messages().note(
             fmt::format("recording {} from {}", recording->manifest().id, link->source.node->name));
-        active.coverage =
-            std::make_unique<backup::CoverageCheck>(context_->fleet(), *link->source.node, *recording, active.replid);
+        active.coverage = std::make_unique<backup::CoverageCheck>(context_->fleet(), *link->source.node, *recording,
+                                                                  link->source.state->view->role);
         active.link = std::move(link);
         disconnected_by_.reset();
         return {};
@@ -182,7 +210,7 @@ class Recorder {
     Result<void> stay_connected() {
         ActiveRecording* current = active_.empty() || active_.back().recording->has_ended() ? nullptr : &active_.back();
         const bool is_connected = current != nullptr && current->link != nullptr;
-        if (is_connected && !current->new_base_at.passed()) return {};
+        if (is_connected && !current->new_base_at.passed()) return return_to_replica(*current);
         if (!next_attempt_.passed() || (!is_connected && buffered_bytes() > settings_.buffer_bytes / 2)) return {};
         if ((is_connected || current == nullptr) && !next_fork_.passed()) return {};
         next_attempt_ = Deadline::after(between_reconnects);
@@ -191,9 +219,25 @@ class Recorder {
             renew_credentials();
             return fail(link.error());
         }
-        if (current != nullptr && !is_connected) return resume(*current, std::move(*link));
-        TRY_ASSIGN(Base base, begin_base(**link));
-        Result<void> received = receive_base(std::move(*link), std::move(base));
+        if (current == nullptr || is_connected) return start_next(std::move(*link), is_connected);
+        TRY_ASSIGN(const bool is_resumed, resume(*current, std::move(*link)));
+        if (is_resumed) return {};
+        end_as_broken(*current);
+        next_attempt_ = Deadline::after(Millis(0));
+        return {};
+    }
+
+    Result<void> start_next(std::unique_ptr<RecorderLink> link, bool is_connected) {
+        if (Result<void> has_room = buffer_space_.check(place_.buffer_directory); !has_room) {
+            next_attempt_ = Deadline::after(between_buffer_checks);
+            return has_room;
+        }
+        if (std::exchange(has_lost_buffer_, false) && active_.empty()) {
+            if (continue_stored(link->state())) result_.gap = earlier_gap_;
+            return {};
+        }
+        TRY_ASSIGN(Base base, begin_base(*link));
+        Result<void> received = receive_base(std::move(link), std::move(base));
         // Forks cost the server, so they become rarer while recordings keep failing.
         const bool was_stable =
             SteadyClock::now() - next_fork_.at() > longest_fork_interval || (is_connected && received);
@@ -202,22 +246,44 @@ class Recorder {
         return received;
     }
 
-    Result<void> resume(ActiveRecording& active, std::unique_ptr<RecorderLink> link) {
-        TRY_ASSIGN(const auto replid, link->snapshot->resume(active.replid, active.recording->received()));
-        if (replid) {
-            active.replid = *replid;
-            return follow(active, std::move(link));
-        }
+    // False if the node does not have the missing commands. An existing link delivers until the new one works.
+    Result<bool> resume_from(ActiveRecording& active, std::unique_ptr<RecorderLink> link) {
+        backup::Recording& recording = *active.recording;
+        const int64_t offset = recording.received();
+        TRY_ASSIGN(const auto replid, link->snapshot->resume(recording.replid(), offset));
+        if (!replid) return false;
+        recording.set_replid(*replid);
+        TRY(follow(active, std::move(link), static_cast<size_t>(recording.received() - offset)));
+        return true;
+    }
+
+    Result<bool> resume(ActiveRecording& active, std::unique_ptr<RecorderLink> link) {
+        const bool is_replica = link->source.state->is_replica();
+        TRY_ASSIGN(const bool is_resumed, resume_from(active, std::move(link)));
+        if (is_resumed || !is_replica || settings_.from != BackupFrom::best) return is_resumed;
         // A replica may be behind the recording, or have lost its backlog in a restart.
-        const bool is_replica = link->source.state->view->role == redis::Role::replica;
-        if (is_replica && settings_.from == BackupFrom::best)
-            if (auto master = find_source(BackupFrom::master)) return resume(active, std::move(*master));
-        end_as_broken(active);
-        next_attempt_ = Deadline::after(Millis(0));
+        Result<std::unique_ptr<RecorderLink>> master = find_source(BackupFrom::master);
+        if (!master) return false;
+        const bool has_min_replicas = (*master)->source.state->view->good_replicas.has_value();
+        if (has_min_replicas) return false;
+        return resume_from(active, std::move(*master));
+    }
+
+    Result<void> return_to_replica(ActiveRecording& active) {
+        if (settings_.from != BackupFrom::best || context_->globals().nodes.size() == 1) return {};
+        if (!active.coverage->is_on_master_with_replica() || !next_attempt_.passed()) return {};
+        Result<std::unique_ptr<RecorderLink>> replica = find_source(BackupFrom::replica);
+        next_attempt_ = Deadline::after(between_replica_searches);
+        if (replica) TRY(resume_from(active, std::move(*replica)));
         return {};
     }
 
     void end_as_broken(ActiveRecording& active) {
+        if (active.recording->buffer_error()) {
+            has_lost_buffer_ = true;
+            // During an outage of the storage, a buffer of any size fills up.
+            buffer_space_.note_overflow(active.is_failing ? 0 : active.recording->discarded_bytes());
+        }
         active.recording->end("broken");
         active.next_commit = Deadline::after(Millis(0));
         Error error = disconnected_by_.value_or(Error{ErrorCode::conflict, "the stream was lost", {}, {}, {}});
@@ -225,7 +291,7 @@ class Recorder {
         error.hint = "for the times that can be restored: " + Hint("backup list", "--dir", save_.dir);
         if (error.reason.empty()) error.reason = "AOF_ENDS_EARLY";
         note_once(error);
-        result_.gap = std::move(error);
+        earlier_gap_ = std::exchange(result_.gap, std::move(error));
     }
 
     void disconnect(ActiveRecording& active, const Error& why) {
@@ -246,6 +312,14 @@ class Recorder {
         if (const Result<void> polled = active.coverage->poll(); !polled) disconnect(active, polled.error());
     }
 
+    bool needs_early_commit(const ActiveRecording& active) const {
+        if (active.is_failing) return false;
+        if (active.recording->has_uncommitted_flush() && next_flush_commit_.passed()) return true;
+        const uint64_t free = backup::free_bytes(place_.buffer_directory).value_or(largest_segment);
+        return active.recording->buffered_bytes() >
+               std::min<uint64_t>({largest_segment, settings_.buffer_bytes / 4, free});
+    }
+
     void commit_due() {
         for (ActiveRecording& active : active_) {
             if (active.link && active.link->snapshot->stream_error())
@@ -253,11 +327,9 @@ class Recorder {
             poll_coverage(active);
             if (&active != &active_.back() && !active_.back().recording->is_behind())
                 active.replaced_at = active.replaced_at.earlier(Deadline::after(recordings_overlap));
-            const bool is_large =
-                active.recording->buffered_bytes() >= std::min<uint64_t>(largest_segment, settings_.buffer_bytes / 4);
             const bool is_replaced = active.replaced_at.passed() && !active.recording->has_ended();
             if (is_replaced) stop(active, "new-base");
-            if (is_replaced || active.next_commit.passed() || (is_large && !active.is_failing)) (void)commit(active);
+            if (is_replaced || active.next_commit.passed() || needs_early_commit(active)) (void)commit(active);
         }
     }
 
@@ -274,6 +346,14 @@ class Recorder {
     Result<void> commit(ActiveRecording& active) {
         const interrupt::Patience until_second_signal(2);
         backup::Recording& recording = *active.recording;
+        if (!active.is_taken_over && !active.is_failing && recording.is_taken_over()) {
+            context_->messages().note(fmt::format("another recorder continues {}", recording.manifest().id));
+            active.is_taken_over = true;
+            active.link.reset();
+            recording.end("interrupted");
+        }
+        if (active.is_taken_over) return {};
+        if (recording.has_uncommitted_flush()) next_flush_commit_ = Deadline::after(between_flush_commits);
         // Another run's retention may have taken it for abandoned.
         const seconds silence(std::time(nullptr) - *parse_rfc3339(recording.manifest().end_time()));
         const bool needs_base = silence > backup::recording_abandoned_after / 2 && recording.is_stored() &&
@@ -293,6 +373,9 @@ class Recorder {
 
     // A recording replaces older ones only when it is complete.
     void retire_complete() {
+        for (const ActiveRecording& active : active_)
+            if (active.is_taken_over) report(active);
+        active_.remove_if([](const ActiveRecording& active) { return active.is_taken_over; });
         while (!active_.empty() && active_.front().recording->is_complete()) {
             Saved& saved = report(active_.front());
             active_.pop_front();
@@ -376,6 +459,10 @@ class Recorder {
     std::optional<Error> disconnected_by_;
     Deadline next_attempt_{SteadyClock::now()}, next_fork_ = next_attempt_, next_receive_ = next_attempt_,
                                                 repeat_note_ = next_attempt_, next_credential_read_ = next_attempt_;
+    Deadline next_flush_commit_ = next_attempt_;
+    backup::BufferSpace buffer_space_;
+    bool has_lost_buffer_ = false;      // the last recording ended for that reason
+    std::optional<Error> earlier_gap_;  // before that of the last recording
     Millis fork_interval_ = shortest_fork_interval;
     std::string last_note_;
     RecorderResult result_;

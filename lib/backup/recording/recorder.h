@@ -1,6 +1,7 @@
 // Records an instance's writes for as long as it is asked to, through outages of the storage and of the source.
 // After a disconnection it continues the same recording by a partial resync from any suitable node; if none has the
-// missing commands, it starts another recording with a new base.
+// missing commands, it starts another recording with a new base. Without a duration, it does the same with the
+// recording of an earlier run.
 #pragma once
 
 #include "backup/backup_save.h"

@@ -24,7 +24,11 @@ void remember_recorded_instance(Context& context, const InstanceState& state) {
 
 Result<std::unique_ptr<RecorderLink>> find_recorder_source(Context& context, BackupFrom from,
                                                            std::optional<Millis> idle_timeout) {
+    // The source is polled twice a second. A kept connection must not hide that the password has changed.
+    if (context.wired()) context.fleet().close_idle();
     TRY_ASSIGN(Observation seen, observe::observe(context, {.scope = observe::Scope::one}));
+    context.fleet().close_idle();
+    context.fleet().keep_connections();
     auto link = std::make_unique<RecorderLink>(RecorderLink{std::move(seen)});
     const bool is_named = !context.globals().nodes.empty();
     TRY_ASSIGN(const NodeNames wanted, NodeNames::among(link->seen.found, {}, context.globals().nodes));

@@ -1,5 +1,6 @@
 #include "backup/recording/recording.h"
 
+#include "backup/catalog.h"
 #include "base/text.h"
 
 #include <algorithm>
@@ -23,21 +24,64 @@ class Recording::SegmentUpload final : public storage::Upload {
     Segment& segment_;
 };
 
-Recording::Recording(RecordingPlace place, Manifest base, int64_t base_time)
-    : place_(std::move(place)), stored_(std::move(base)), covered_until_(base_time) {
-    const std::string time = rfc3339(base_time);
-    stored_.aof =
-        Aof{.offset = stored_.offset, .time = time, .ended = "open", .version = recording_version, .from = time};
-    pending_ = Pending{stored_, nullptr};
-}
+Recording::Recording(RecordingPlace place, Manifest manifest)
+    : place_(std::move(place)),
+      stored_(std::move(manifest)),
+      delays_(stored_.aof->delays),
+      flushes_(stored_.aof->flushes),
+      replid_(stored_.aof->continuation ? stored_.aof->continuation->replid : stored_.replid),
+      earlier_commands_(stored_.aof->commands),
+      pending_(Pending{stored_, nullptr}),
+      covered_until_(parse_rfc3339(stored_.aof->time).value_or(0)) {}
 
 Result<std::unique_ptr<Recording>> Recording::begin(RecordingPlace place, Manifest base, uint64_t database,
                                                     int64_t base_time) {
-    auto recording = std::make_unique<Recording>(std::move(place), std::move(base), base_time);
-    TRY_ASSIGN(recording->filling_, recording->new_segment());
-    recording->commands_ = std::make_unique<IncrFile>(*recording->filling_->writer, recording->place_.buffer_directory,
-                                                      recording->stored_.offset, database, base_time);
+    const std::string time = rfc3339(base_time);
+    base.aof = Aof{.offset = base.offset, .time = time, .ended = "open", .version = recording_version, .from = time};
+    if (!place.writer.empty())
+        base.aof->continuation = Continuation{place.writer, base.replid, static_cast<int64_t>(database)};
+    auto recording = std::make_unique<Recording>(std::move(place), std::move(base));
+    TRY(recording->start_commands(database));
     return recording;
+}
+
+Result<std::unique_ptr<Recording>> Recording::reopen(RecordingPlace place, Manifest stored) {
+    std::erase_if(stored.parts, [](const Part& part) { return part.name != aof_incr; });
+    stored.aof->ended = "open";
+    stored.aof->continuation->writer = place.writer;
+    const auto database = static_cast<uint64_t>(stored.aof->continuation->database);
+    const std::string mark = place.writer.substr(place.writer.rfind('-'));
+    auto recording = std::make_unique<Recording>(std::move(place), std::move(stored));
+    recording->segment_mark_ = mark;
+    recording->is_stored_ = true;
+    TRY(recording->start_commands(database));
+    return recording;
+}
+
+Result<void> Recording::start_commands(uint64_t database) {
+    TRY_ASSIGN(filling_, new_segment());
+    commands_ = std::make_unique<IncrFile>(*filling_->writer, place_.buffer_directory, stored_.aof->offset, database,
+                                           covered_until_);
+    return {};
+}
+
+bool Recording::is_taken_over() const {
+    if (!is_stored_ || place_.writer.empty()) return false;
+    const Result<Manifest> now = read_manifest(*place_.store, storage::join(place_.directory, manifest_name(stored_)));
+    return now && now->aof && now->aof->continuation && now->aof->continuation->writer > place_.writer;
+}
+
+void Recording::note_flushes() {
+    for (Flush& flush : commands_->take_flushes()) {
+        flush.number = flushes_.empty() ? 1 : flushes_.back().number + 1;
+        flushes_.push_back(std::move(flush));
+    }
+    if (flushes_.size() > most_flushes) flushes_.erase(flushes_.begin(), flushes_.end() - most_flushes);
+}
+
+bool Recording::has_uncommitted_flush() const {
+    const std::vector<Flush>& stored = stored_.aof->flushes;
+    return !flushes_.empty() && (stored.empty() || stored.back().number < flushes_.back().number);
 }
 
 Result<std::unique_ptr<Recording::Segment>> Recording::new_segment() const {
@@ -53,6 +97,7 @@ Result<void> Recording::append(std::string_view bytes, int64_t now) {
     constexpr int64_t longest_unconfirmed_seconds = 3;
     if (now - covered_until_ > longest_unconfirmed_seconds) fall_behind();
     Result<void> fed = commands_->feed(bytes, now);
+    note_flushes();
     if (fed && is_behind_) return fed;
     if (fed)
         confirm(now);
@@ -65,6 +110,7 @@ Result<void> Recording::append(std::string_view bytes, int64_t now) {
 
 // After a failed write the segment is not whole, so the recording ends with the previous one.
 void Recording::discard_buffer(const Error& why) {
+    if (filling_) discarded_bytes_ = filling_->bytes;
     filling_.reset();
     buffer_error_ = why;
     ended_ = "broken";
@@ -105,10 +151,10 @@ Result<void> Recording::cut_segment(Pending& next) {
     TRY_ASSIGN(const storage::Digest digest, commands_->finish());
     std::vector<Part>& parts = next.manifest.parts;
     const std::string file =
-        aof_folder_name(stored_) + "/" + aof_segment_name(parts.size() + 1) + place_.encoding.ending();
+        aof_folder_name(stored_) + "/" + aof_segment_name(parts.size() + 1, segment_mark_) + place_.encoding.ending();
     parts.push_back(
         {std::string(aof_kind), std::string(aof_incr), file, digest.bytes, digest.sha256, stored_.encrypted});
-    next.manifest.aof->commands = commands_->commands();
+    next.manifest.aof->commands = earlier_commands_ + commands_->commands();
     next.segment = std::move(filling_);
     next.segment->writer.reset();
     if (has_ended()) return {};
@@ -129,6 +175,8 @@ void Recording::prepare_commit() {
         aof.offset = commands_->offset();
         aof.time = rfc3339(covered_until_);
         aof.delays = delays_;
+        aof.flushes = flushes_;
+        if (aof.continuation) aof.continuation = Continuation{place_.writer, replid_, commands_->database()};
     }
     if (!cut) discard_buffer(cut.error());
     if (has_ended()) aof.ended = ended_;
@@ -160,7 +208,13 @@ Result<void> Recording::store_pending() {
     const bool is_last = !manifest.aof->is_open();
     if (!is_stored_ || is_last || manifest.parts.size() > stored_.parts.size()) {
         const std::string list = aof_folder_name(manifest) + "/" + aof_list_name;
-        TRY_ASSIGN(const storage::Digest digest, store_text(list, aof_list_text(manifest.parts.size())));
+        std::vector<std::string> segments;
+        segments.reserve(manifest.parts.size());
+        for (const Part& part : manifest.parts) {
+            const std::string name = storage::name_of(part.file);
+            segments.push_back(name.substr(0, name.size() - place_.encoding.ending().size()));
+        }
+        TRY_ASSIGN(const storage::Digest digest, store_text(list, aof_list_text(segments)));
         if (is_last) manifest.parts.push_back({std::string(aof_kind), "manifest", list, digest.bytes, digest.sha256});
     }
     TRY(store_text(manifest_name(manifest), manifest_text(manifest)));

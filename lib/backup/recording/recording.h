@@ -24,6 +24,7 @@ struct RecordingPlace {
     std::shared_ptr<storage::Storage> store;
     std::string directory, buffer_directory;
     storage::Encoding encoding;
+    std::string writer = {};  // see Continuation; empty: no later run may continue the recording
 };
 
 // Times are Unix seconds.
@@ -32,7 +33,10 @@ class Recording {
     // `base` describes the base RDB, after which the commands begin in `database`. Errors: io, of the buffer.
     static Result<std::unique_ptr<Recording>> begin(RecordingPlace place, Manifest base, uint64_t database,
                                                     int64_t base_time);
-    Recording(RecordingPlace place, Manifest base, int64_t base_time);
+    // Continues a stored recording that has a Continuation. Its earlier writer may still be alive, so the new segments
+    // get other names: whichever manifest is written last, it matches its files. Errors: as above.
+    static Result<std::unique_ptr<Recording>> reopen(RecordingPlace place, Manifest stored);
+    Recording(RecordingPlace place, Manifest manifest);
 
     // Takes the next bytes of the replication stream, and never waits. An error ends the recording as broken.
     // Bytes after several seconds without confirm() may be of any of them, so the recording falls behind.
@@ -52,6 +56,13 @@ class Recording {
     // Another client of the same storage. Not during a commit.
     void use_storage(std::shared_ptr<storage::Storage> store) { place_.store = std::move(store); }
 
+    // Whether a later run has reopened it. False if the manifest cannot be read.
+    bool is_taken_over() const;
+
+    // The replication history, which a failover renames.
+    const std::string& replid() const { return replid_; }
+    void set_replid(std::string replid) { replid_ = std::move(replid); }
+    bool has_uncommitted_flush() const;
     int64_t received() const { return commands_->received(); }  // the replication offset
     uint64_t buffered_bytes() const;
     bool has_ended() const { return !ended_.empty(); }
@@ -59,6 +70,7 @@ class Recording {
     bool is_complete() const { return !stored_.aof->is_open(); }  // its end is committed
     const Manifest& manifest() const { return stored_; }          // as it was last committed
     const std::optional<Error>& buffer_error() const { return buffer_error_; }
+    uint64_t discarded_bytes() const { return discarded_bytes_; }  // of the segment that did not fit
 
   private:
     struct Segment {
@@ -73,6 +85,8 @@ class Recording {
         std::unique_ptr<Segment> segment;  // null: there are no new commands, or they are stored
     };
 
+    Result<void> start_commands(uint64_t database);
+    void note_flushes();
     Result<std::unique_ptr<Segment>> new_segment() const;
     Result<void> cut_segment(Pending& next);
     void prepare_commit();
@@ -83,6 +97,11 @@ class Recording {
     RecordingPlace place_;
     Manifest stored_;
     std::vector<Delay> delays_;
+    std::vector<Flush> flushes_;
+    std::string replid_;
+    std::string segment_mark_;
+    uint64_t earlier_commands_ = 0;  // stored by earlier runs
+    uint64_t discarded_bytes_ = 0;
     std::unique_ptr<Segment> filling_;  // null after the last cut
     std::unique_ptr<IncrFile> commands_;
     std::optional<Pending> pending_;

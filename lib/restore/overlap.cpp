@@ -1,0 +1,122 @@
+#include "restore/overlap.h"
+
+#include "redis/reply_error.h"
+#include "redis/request_text.h"
+#include "restore/request_window.h"
+
+#include <fmt/core.h>
+
+#include <deque>
+#include <functional>
+#include <optional>
+#include <utility>
+#include <vector>
+
+namespace redisctl {
+
+namespace {
+
+// Sends one request about each live key of the file.
+class KeyLookup final : public redis::RdbVisitor {
+  public:
+    struct Key {
+        std::string name;
+        uint64_t database = 0, place = 0, bytes = 0;
+    };
+    using Take = std::function<Result<void>(const Key&, const redis::Value&)>;
+
+    KeyLookup(Context& context, const fleet::Node& master, const RestoreFile& file, redis::Request command, Take take)
+        : context_(context),
+          file_(file),
+          command_(std::move(command)),
+          take_(std::move(take)),
+          window_(context.pipeline(master, {Deadline::never(), Millis(60'000)}),
+                  std::bind_front(&KeyLookup::take_replies, this)) {}
+
+    Result<void> run() {
+        const auto show = [&](uint64_t) {
+            context_.messages().progress(fmt::format("looking up key {} of {}", place_, file_.facts.keys()));
+        };
+        TRY(visit_keys(file_, *this, show));
+        return window_.receive(window_.unanswered());
+    }
+
+    Result<void> key(const redis::RdbKey& key) override {
+        is_live_ = file_.selection.has(key) && !has_expired(key);
+        key_ = {key.name, key.database, place_++, key.name.size()};
+        return {};
+    }
+    Result<void> value(std::string_view bytes) override {
+        key_.bytes += bytes.size();
+        return {};
+    }
+    Result<void> value_ends() override {
+        if (!is_live_) return {};
+        if (std::exchange(selected_, key_.database) != key_.database) {
+            redis::append_request(window_.out(), {"SELECT", std::to_string(key_.database)});
+            asked_.emplace_back();
+            TRY(window_.end_request());
+        }
+        redis::append_header(window_.out(), '*', command_.size() + 1);
+        for (const std::string& word : command_) redis::append_word(window_.out(), word);
+        redis::append_word(window_.out(), key_.name);
+        asked_.emplace_back(std::move(key_));
+        return window_.end_request();
+    }
+    Result<void> function(std::string_view /*code*/) override { return {}; }
+
+  private:
+    Result<void> take_replies(const std::vector<redis::Value>& replies) {
+        for (const redis::Value& reply : replies) {
+            const std::optional<Key>& asked = asked_.front();
+            if (!asked && reply.is_error()) return fail(redis::reply_error(reply, "SELECT"));
+            if (asked) TRY(take_(*asked, reply));
+            asked_.pop_front();
+        }
+        return {};
+    }
+
+    Context& context_;
+    const RestoreFile& file_;
+    redis::Request command_;
+    Take take_;
+    RequestWindow window_;
+    std::deque<std::optional<Key>> asked_;  // nullopt: a SELECT
+    Key key_;
+    uint64_t place_ = 0, selected_ = 0;
+    bool is_live_ = false;
+};
+
+}  // namespace
+
+Result<KeyOverlap> find_existing_keys(Context& context, const fleet::Node& master, const RestoreFile& file) {
+    KeyOverlap overlap;
+    const auto take = [&](const KeyLookup::Key& key, const redis::Value& reply) -> Result<void> {
+        if (reply.is_error()) return fail(redis::reply_error(reply, "EXISTS"));
+        if (reply.integer == 0) return {};
+        overlap.existing[key.database]++;
+        overlap.existing_bytes += key.bytes;
+        if (file.large.contains(key.place)) overlap.existing_large.insert(key.place);
+        return {};
+    };
+    TRY(KeyLookup(context, master, file, {"EXISTS"}, take).run());
+    return overlap;
+}
+
+Result<KeyOverlap> find_large_replaced_keys(Context& context, const fleet::Node& master, const RestoreFile& file) {
+    KeyOverlap overlap;
+    const auto take = [&](const KeyLookup::Key& key, const redis::Value& reply) -> Result<void> {
+        if (reply.is_error()) {
+            overlap.why_unknown = redis::reply_error(reply, "MEMORY").message;
+            return fail(ErrorCode::refused, overlap.why_unknown);  // only ends the lookup
+        }
+        const Millis stall = stall_of_freeing(reply.integer);
+        if (stall > harmless_stall) overlap.replaced[key.place] = {key_text(key.name, key.database), stall};
+        return {};
+    };
+    const Result<void> done = KeyLookup(context, master, file, {"MEMORY", "USAGE"}, take).run();
+    if (overlap.why_unknown.empty()) TRY(done);
+    return overlap;
+}
+
+}  // namespace redisctl

@@ -1,0 +1,48 @@
+// Estimates for how long a value blocks the server that takes it. The rates are those of a slow machine. Pure.
+#pragma once
+
+#include "base/time.h"
+#include "redis/rdb_elements.h"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace redisctl {
+
+// A command that takes longer is avoided where possible.
+inline constexpr Millis harmless_stall{50};
+
+struct CommandCost {
+    uint64_t bytes = 0;  // of its largest argument
+    Millis stall{0};
+};
+
+struct ValueCost {
+    CommandCost whole;                      // of one RESTORE
+    std::optional<CommandCost> piece = {};  // of its largest piece; nullopt: it cannot be split, or need not be
+};
+
+// Of freeing a collection that takes this much memory.
+Millis stall_of_freeing(int64_t bytes);
+
+// Measures one value after another. A large collection is decoded, so that it is only split if that will work.
+class ValueMeter {
+  public:
+    void begin(uint8_t type);
+    void add(std::string_view bytes);
+    ValueCost finish();
+
+  private:
+    void decode(std::string_view bytes);
+    uint64_t whole_nanoseconds() const;
+
+    uint8_t type_ = 0;
+    bool is_collection_ = false;
+    std::string head_;
+    std::optional<redis::ElementReader> reader_;
+    uint64_t length_ = 0, elements_ = 0, plain_bytes_ = 0, largest_element_ = 0;
+};
+
+}  // namespace redisctl
