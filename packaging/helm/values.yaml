@@ -61,6 +61,8 @@ recorder:
 
 exporter:
   enabled: false
+  # The s3:// URL of the backups or the recordings, for the alerts on their age.
+  dir: ""
   extraArgs: []
   resources:
     requests: {cpu: 50m, memory: 32Mi}

@@ -1,5 +1,9 @@
 {{- if .Values.exporter.enabled }}
 {{- $exporter := dict "root" . "component" "exporter" }}
+{{- $args := list "metrics" "--serve=0.0.0.0:9121" }}
+{{- with .Values.exporter.dir }}
+{{- $args = append $args (print "--dir=" .) }}
+{{- end }}
 apiVersion: apps/v1
 kind: Deployment
 {{ include "redisctl.metadata" $exporter }}
@@ -9,7 +13,7 @@ spec:
     matchLabels:
       {{- include "redisctl.labels" $exporter | nindent 6 }}
   template:
-    {{- include "redisctl.pod" (set $exporter "args" (list "metrics" "--serve=0.0.0.0:9121")) | nindent 4 }}
+    {{- include "redisctl.pod" (set $exporter "args" $args) | nindent 4 }}
         ports:
         - {name: metrics, containerPort: 9121}
         # A probe waits for a running scrape.
