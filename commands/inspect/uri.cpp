@@ -6,6 +6,7 @@
 #include "commands/command.h"
 #include "commands/flags.h"
 #include "observe/roles.h"
+#include "output/messages.h"
 #include "report/answer.h"
 #include "report/fields.h"
 
@@ -85,6 +86,20 @@ Result<void> check_manifest_flags(const Context& context, const UriOptions& opti
                 Hint("uri", "--outside", "--manifests"));
 }
 
+// Prints the warning, and returns it as a comment for the manifests; empty if every server asks for credentials.
+std::string warn_of_open_servers(Context& context, const InstanceState& state) {
+    for (const NodeState& node : state.nodes) {
+        const Result<std::optional<redis::Login>> login = context.login(node);
+        if (!node.view || !login || *login) continue;
+        const std::string warning = fmt::format(
+            "warning: {} has no password, so anyone who reaches these Services can read and delete its data",
+            state.full_name());
+        context.messages().note(warning);
+        return fmt::format("# {}\n", warning);
+    }
+    return {};
+}
+
 Result<ExitCode> run(Context& context, const UriOptions& options) {
     TRY(check_manifest_flags(context, options));
     clients::SettingsWish request;
@@ -114,6 +129,7 @@ Result<ExitCode> run(Context& context, const UriOptions& options) {
             const std::string type = options.service_type.empty() ? "LoadBalancer" : options.service_type;
             TRY_ASSIGN(settings.text, clients::per_pod_services(seen.instances[i], type));
             settings.findings.clear();
+            settings.text.insert(0, warn_of_open_servers(context, state));
         }
         document.add_item(fields_of(client_settings_fields, upstream, request.library, settings).json);
         for (Finding& finding : settings.findings) document.add_finding(std::move(finding));
