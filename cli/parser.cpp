@@ -5,6 +5,7 @@
 #include "cli/ambiguity.h"
 #include "cli/hints.h"
 #include "cli/missing_subcommand.h"
+#include "cli/synonyms.h"
 #include "cli/words.h"
 #include "commands/flags.h"
 #include "redis/sensitive.h"
@@ -42,10 +43,7 @@ std::string did_you_mean(const std::optional<std::string>& word) {
 
 std::optional<std::string> nearest_command(const std::string& word, const Commands& commands) {
     // The command with the nearest spelling would do something else.
-    constexpr std::array<std::pair<std::string_view, std::string_view>, 3> synonyms{
-        {{"switch", "switchover"}, {"rollback", "upgrade rollback"}, {"undo", "abort"}}};
-    for (const auto& [synonym, name] : synonyms)
-        if (word == synonym && find_command(commands, name) != nullptr) return std::string(name);
+    if (auto name = command_for_synonym(word); name && find_command(commands, *name) != nullptr) return name;
     std::vector<std::string> names;
     for (const Command* command : commands) {
         names.emplace_back(command->name);
@@ -81,8 +79,11 @@ tl::unexpected<Error> unknown_command(const std::string& word, const Commands& c
 tl::unexpected<Error> unknown_flag(const std::string& name, const KnownFlags& known, const Command* command) {
     auto meant = name.starts_with("--") ? nearest(std::string_view(name).substr(2), known.long_names()) : std::nullopt;
     if (meant) meant->insert(0, "--");
+    if (const auto flag = flag_for_synonym(name); flag && known.has(*flag)) meant = flag;
     std::string what = command ? fmt::format("unknown flag '{}' for {}", printable(name), command->name)
                                : fmt::format("unknown flag '{}' before the command", printable(name));
+    const bool wants_watch = command && command->name == "status" && (name == "-w" || name == "--watch");
+    if (wants_watch) return misuse(what + did_you_mean("watch"), "redisctl watch");
     return misuse(what + did_you_mean(meant), help_hint(command));
 }
 
