@@ -8,6 +8,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <tuple>
 
 namespace redisctl::kube {
 
@@ -37,6 +38,19 @@ Result<bool> Client::refresh(int used) {
     const auto took = std::chrono::duration_cast<Millis>(SteadyClock::now() - began);
     renew_again_at_ = Deadline::after(std::max(Millis(1'000), 3 * took));
     return fail(renewed.error());
+}
+
+bool Client::adopt_credentials(const ClusterConfig& fresh) {
+    const auto credentials_of = [](const ClusterConfig& config) {
+        return std::tie(config.ca_pem, config.user.client_cert_pem, config.user.client_key_pem, config.user.token);
+    };
+    if (fresh.server != config_.server || credentials_of(fresh) == credentials_of(config_)) return false;
+    config_.user = fresh.user;
+    config_.ca_pem = fresh.ca_pem;
+    tls_.ca_pem = fresh.ca_pem;
+    credentials_ = Credentials(config_);
+    warm_.clear();
+    return authenticate().has_value();
 }
 
 net::TransferOptions Client::transfer_options(const std::string& path, Deadline deadline) const {

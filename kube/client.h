@@ -53,6 +53,9 @@ class Client {
     // is a newer identity, or now one was made. Several requests that fail together refresh once. A renewal that failed
     // is not tried again at once, but its error given again, for three times as long as it took.
     Result<bool> refresh(int used);
+    // Adopts the certificates and the token of a kubeconfig that was read again. False if they are the same, or are
+    // meant for another server.
+    bool adopt_credentials(const ClusterConfig& fresh);
     int identity_number() const { return identity_number_; }
     // As Credentials::remaining_seconds.
     std::optional<int64_t> credential_seconds() const { return credentials_.remaining_seconds(); }

@@ -52,11 +52,6 @@ std::string route_key(const Node& node) {
     return node.jump ? node_key(node) + " via " + node.jump->pod : node_key(node);
 }
 
-bool turned_away(const Outcome& outcome) {
-    if (!outcome.replies) return outcome.replies.error().code == ErrorCode::unauthenticated;
-    return !outcome.replies->empty() && outcome.replies->front().error_word() == "NOAUTH";
-}
-
 // Waits for a Secret, and for nothing else.
 class LoginWait final : public net::Task {
   public:
@@ -88,6 +83,11 @@ bool is_refused(const Error& error) {
     // The error channel of a port-forward has only the container runtime's text to tell its failures apart.
     if (error.reason == reasons::port_refused) return error.cause.find("connection refused") != std::string::npos;
     return error.reason == reasons::not_running || error.cause == std::strerror(ECONNREFUSED);
+}
+
+bool is_login_refused(const Outcome& outcome) {
+    if (!outcome.replies) return outcome.replies.error().code == ErrorCode::unauthenticated;
+    return !outcome.replies->empty() && outcome.replies->front().error_word() == "NOAUTH";
 }
 
 Fleet::Fleet(Dialer& dialer, Keyring& keyring, std::string client_name)
@@ -166,7 +166,7 @@ std::vector<Outcome> Fleet::exec(std::span<const Call> calls, Deadline deadline)
         std::vector<size_t> places;
         std::set<std::string> with_next;
         for (size_t i = 0; i < calls.size(); i++) {
-            if (calls[i].login || !turned_away(outcomes[i])) continue;
+            if (calls[i].login || !is_login_refused(outcomes[i])) continue;
             const std::string key = node_key(*calls[i].node);
             if (!with_next.contains(key) && !keyring_.try_next(*calls[i].node)) continue;
             with_next.insert(key);
@@ -205,7 +205,11 @@ std::vector<Outcome> Fleet::exec_once(std::span<const Call> calls, Deadline dead
                                        {links[i]->take(), links[i]->took(), links[i]->sent()});
                 if (ask_follow_up(calls[i], *outcomes[i], *links[i])) return false;
             }
-            put_away(calls[i], std::move(links[i]));
+            // A connection logs in only once, so it could not use a password that is found later.
+            if (is_login_refused(*outcomes[i]))
+                links[i].reset();
+            else
+                put_away(calls[i], std::move(links[i]));
             return true;
         });
         for (; next < calls.size() && active.size() < dialer_.in_flight(); next++) {

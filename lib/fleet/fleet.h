@@ -48,6 +48,9 @@ struct Outcome {
 // such as "no route to host", say nothing about it.
 bool is_refused(const Error& error);
 
+// The node rejected the password, or needs one.
+bool is_login_refused(const Outcome& outcome);
+
 class Fleet {
   public:
     // client_name: what CLIENT LIST shows for our connections.

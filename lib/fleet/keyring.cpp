@@ -7,6 +7,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace redisctl::fleet {
 
@@ -66,14 +67,25 @@ Keyring::Keyring(kube::Client* client, GivenLogin redis, GivenLogin sentinel, Gi
       sentinel_(std::move(sentinel)),
       tls_(std::move(tls)) {}
 
-Keyring::Lookup& Keyring::look_up(const Node& node, const std::string& name) {
-    Lookup& lookup = secrets_[{client_of(node), node.ns, name}];
-    if (lookup.fetch) return lookup;
+void Keyring::start_reading(const ObjectKey& key, Lookup& lookup) {
+    const auto& [client, ns, name] = key;
     if (name.starts_with(config_map_prefix))
-        start_fetch(lookup, *client_of(node), "/api/v1",
-                    {"get", "", "configmaps", node.ns, name.substr(config_map_prefix.size())}, parse_password_files);
+        start_fetch(lookup, *client, "/api/v1", {"get", "", "configmaps", ns, name.substr(config_map_prefix.size())},
+                    parse_password_files);
     else
-        start_fetch(lookup, *client_of(node), "/api/v1", {"get", "", "secrets", node.ns, name}, kube::parse_secret);
+        start_fetch(lookup, *client, "/api/v1", {"get", "", "secrets", ns, name}, kube::parse_secret);
+}
+
+void Keyring::start_reading(const ObjectKey& key, FailoverLookup& lookup) {
+    const auto& [client, ns, name] = key;
+    start_fetch(lookup, *client, "/apis/databases.spotahome.com/v1",
+                {"get", "databases.spotahome.com", "redisfailovers", ns, name}, kube::parse_failover_spec);
+}
+
+Keyring::Lookup& Keyring::look_up(const Node& node, const std::string& name) {
+    const ObjectKey key{client_of(node), node.ns, name};
+    Lookup& lookup = secrets_[key];
+    if (!lookup.fetch) start_reading(key, lookup);
     return lookup;
 }
 
@@ -84,11 +96,9 @@ std::optional<std::optional<SecretRef>> Keyring::secret_for(const Node& node, ne
     if (named || !client_of(node) || failover == node.labels.end() || node.kind == NodeKind::sentinel ||
         !node.spelled_password.empty())
         return named;
-    FailoverLookup& lookup = failovers_[{client_of(node), node.ns, failover->second}];
-    if (!lookup.fetch)
-        start_fetch(lookup, *client_of(node), "/apis/databases.spotahome.com/v1",
-                    {"get", "databases.spotahome.com", "redisfailovers", node.ns, failover->second},
-                    kube::parse_failover_spec);
+    const ObjectKey key{client_of(node), node.ns, failover->second};
+    FailoverLookup& lookup = failovers_[key];
+    if (!lookup.fetch) start_reading(key, lookup);
     if (must_wait(*lookup.fetch, waiter)) return std::nullopt;
     // A CR that cannot be read is no reason to give up: the node says whether it wants a password.
     if (lookup.fetch->result() && !lookup.object.auth_secret.empty())
@@ -104,6 +114,15 @@ std::optional<SecretRef> Keyring::secret_of(const Node& node) const {
 }
 
 Keyring::PendingLogin Keyring::login(const Node& node, net::Task& waiter) {
+    const std::string key = node_key(node);
+    const auto previous = previous_.find(key);
+    const bool uses_previous = previous != previous_.end() && previous->second.is_in_use;
+    PendingLogin chosen = uses_previous ? PendingLogin(previous->second.login) : current_login(node, waiter);
+    if (chosen && *chosen && **chosen) offered_.insert_or_assign(key, ***chosen);
+    return chosen;
+}
+
+Keyring::PendingLogin Keyring::current_login(const Node& node, net::Task& waiter) {
     PendingLogin first = first_choice(node, waiter);
     const auto search = searches_.find(node_key(node));
     if (!first || !*first || search == searches_.end() || uses_other(node)) return first;
@@ -216,6 +235,11 @@ std::optional<Result<std::optional<net::TlsOptions>>> Keyring::tls(const Node& n
 }
 
 bool Keyring::try_next(const Node& node) {
+    if (const auto previous = previous_.find(node_key(node)); previous != previous_.end()) {
+        const bool was_refused = std::exchange(previous->second.is_in_use, true);
+        if (was_refused) previous_.erase(previous);
+        return true;
+    }
     const GivenLogin& flags = given(node);
     const bool chosen =
         trusted_ && ((flags.password && !beside_hosts(node)) || (flags.secret && !node.of_other_system));

@@ -1,5 +1,5 @@
-// Passwords and certificates for each node, and where they come from. Secrets are read by name, never listed, each
-// once, while the connections are being made. First hit: flag → the Secret that the pod itself names → the chart's or
+// Passwords and certificates for each node, and where they come from. Secrets are read by name, never listed,
+// while the connections are being made. First hit: flag → the Secret that the pod itself names → the chart's or
 // the operator's CR's Secret → REDISCLI_AUTH. A node that refuses the result is offered the other Secrets that its
 // container references, unless a flag chose the password. What a flag or the environment gives is offered only to hosts
 // that the user named, or when exactly one instance is selected: never to a stranger's Redis.
@@ -29,11 +29,13 @@ struct GivenLogin {
     std::optional<SecretRef> secret;         // --password-secret NAME:KEY
     std::optional<Secret> from_environment;  // REDISCLI_AUTH
     std::optional<Secret> other;             // --to-password-file, for those who refuse all of these
+    std::string password_file = {};          // of `password`
 };
 
 struct GivenTls {
     bool enabled = false;     // --tls
     net::TlsOptions options;  // --cacert --cert --key --sni --insecure
+    std::string ca_file = {}, cert_file = {}, key_file = {};
 };
 
 class Keyring {
@@ -52,6 +54,12 @@ class Keyring {
     // The node has refused what login() gave. From now on that gives the next password; false: there is none left.
     bool try_next(const Node& node);
     bool uses_other(const Node& node) const { return refused_first_.contains(net::to_string(node.address)); }
+
+    // Reads all files and Secrets again, and returns whether one has changed. What cannot be read keeps its value.
+    // A node that refuses its new password is offered the previous one, because pods restart one at a time.
+    bool reload(Deadline deadline);
+    // Whether a Secret is unknown because its request has failed.
+    bool has_failed_read() const;
 
     // The Secret that login() took the node's password from; nullptr: none.
     const SecretRef* secret_in_use(const Node& node) const;
@@ -77,7 +85,18 @@ class Keyring {
         Secret password;
         SecretRef ref;  // its key is empty when the password is only a part of the value
     };
+    struct PreviousLogin {
+        redis::Login login;
+        bool is_in_use = false;
+    };
+    using ObjectKey = std::tuple<kube::Client*, std::string, std::string>;  // namespace, name
     using PendingLogin = std::optional<Result<std::optional<redis::Login>>>;
+    static void start_reading(const ObjectKey& key, Lookup& lookup);
+    static void start_reading(const ObjectKey& key, FailoverLookup& lookup);
+    template <class Object>
+    static bool reload_objects(std::map<ObjectKey, Fetched<Object>>& known, Deadline deadline);
+    bool reload_files();
+    PendingLogin current_login(const Node& node, net::Task& waiter);
     PendingLogin first_choice(const Node& node, net::Task& waiter);
     PendingLogin next_choice(const Node& node, Search& search, const std::optional<redis::Login>& first,
                              net::Task& waiter);
@@ -98,7 +117,8 @@ class Keyring {
     std::map<std::string, SecretRef> in_use_;  // by node_key(node)
     std::map<std::string, Search> searches_;   // likewise
     std::set<std::string> refused_first_;      // addresses of nodes that want the other password
-    using ObjectKey = std::tuple<kube::Client*, std::string, std::string>;  // namespace, name
+    std::map<std::string, redis::Login> offered_;    // by node_key(node): the latest result of login()
+    std::map<std::string, PreviousLogin> previous_;  // likewise, before the last change
     std::map<ObjectKey, Lookup> secrets_;
     std::map<ObjectKey, FailoverLookup> failovers_;
 };

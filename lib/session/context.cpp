@@ -1,6 +1,7 @@
 #include "session/context.h"
 
 #include "base/input_text.h"
+#include "base/reasons.h"
 #include "base/text.h"
 #include "output/output.h"
 #include "redis/info_fields.h"
@@ -22,11 +23,27 @@ constexpr Millis looking_timeout{10'000};
 constexpr Millis answer_in{2'000};
 // A jump pod needs two seconds to find that it cannot connect.
 constexpr Millis answer_through_jump_in{6'000};
+// Open connections outlive a rotation, so a refusal alone would reveal it only when a new one is urgently needed.
+constexpr Millis credentials_lifetime{60'000};
+constexpr Millis between_credential_reloads{5'000}, credential_reload_timeout{5'000};
+
+bool suggests_outdated_credentials(const Error& error) {
+    // A missing Secret is not_found, and a certificate that does not match its key is a usage error.
+    for (const ErrorCode code : {ErrorCode::unauthenticated, ErrorCode::not_found, ErrorCode::usage})
+        if (error.code == code) return true;
+    // A reset can overtake the alert about a client certificate.
+    return error.reason == reasons::tls || error.reason == reasons::certificate || error.reason == reasons::closed;
+}
+
+kube::ConfigSources kubeconfig_sources(const Environment& environment) {
+    return {.env = [&environment](const std::string& name) { return environment(name.c_str()); }};
+}
 
 Result<fleet::GivenLogin> given_login(const PasswordFlags& flags, const Environment& environment,
                                       bool with_environment) {
     fleet::GivenLogin login;
     login.user = flags.user;
+    login.password_file = flags.file;
     if (!flags.file.empty() || flags.from_stdin) {
         TRY_ASSIGN(std::string text, flags.from_stdin ? text_of_stdin() : text_of_file(flags.file));
         text = without_line_end(std::move(text));
@@ -54,6 +71,9 @@ Result<fleet::GivenTls> given_tls(const Globals& globals) {
     tls.enabled = globals.tls;
     tls.options.server_name = globals.sni;
     tls.options.insecure = globals.insecure;
+    tls.ca_file = globals.cacert;
+    tls.cert_file = globals.cert;
+    tls.key_file = globals.key;
     if (!globals.cacert.empty()) {
         TRY_ASSIGN(tls.options.ca_pem, text_of_file(globals.cacert));
     }
@@ -90,6 +110,21 @@ struct Context::Wiring {
     std::optional<fleet::Dialer> dialer;
     std::optional<fleet::Fleet> fleet;
     Membership membership;
+    Deadline credentials_expire = Deadline::after(credentials_lifetime);
+    Deadline next_reload = Deadline::after(between_credential_reloads);
+
+    bool reload_credentials() {
+        const bool has_changed = keyring->reload(Deadline::after(credential_reload_timeout));
+        credentials_expire = Deadline::after(credentials_lifetime);
+        next_reload = Deadline::after(between_credential_reloads);
+        return has_changed;
+    }
+
+    // Each observation may reload once.
+    void begin_next_observation() {
+        next_reload = Deadline::after(Millis(0));
+        if (credentials_expire.passed()) reload_credentials();
+    }
 
     // Passwords from flags are not offered yet, because these Sentinels may belong to another instance. A silent
     // Sentinel must leave time for the servers.
@@ -142,8 +177,7 @@ Result<void> Context::wire() {
         if (flags->from_stdin) from_stdin_ = *login->password;
     TRY_ASSIGN(fleet::GivenTls tls, given_tls(globals_));
     kube::Client* client = nullptr;
-    kube::ConfigSources sources;
-    sources.env = [this](const std::string& name) { return environment_(name.c_str()); };
+    const kube::ConfigSources sources = kubeconfig_sources(environment_);
     if (!globals_.without_kubernetes()) {
         TRY_ASSIGN(kube::ClusterConfig config, kube::load_config(config_flags(globals_), sources));
         kube_context_ = config.context;
@@ -173,6 +207,7 @@ Result<void> Context::wire() {
 Result<fleet::Found> Context::find(Services services) {
     asked_ = false;
     const bool again = wiring_ != nullptr;
+    if (again) wiring_->begin_next_observation();
     if (end_)
         deadline_ = Deadline::after(looking_timeout).earlier(*end_);
     else if (again)
@@ -198,14 +233,36 @@ Result<fleet::Found> Context::find(Services services) {
         selection.port_forwards = !again && !wiring_->dialer->direct();
         // Each page of a list has its own timeout. The servers' timeout starts after discovery.
         const bool limited = end_ || globals_.timeout;
-        TRY_ASSIGN(found,
-                   fleet::find_in_kubernetes(*wiring_->client, selection, limited ? deadline_ : Deadline::never()));
+        const Deadline listed_by = limited ? deadline_ : Deadline::never();
+        Result<fleet::Found> listed = fleet::find_in_kubernetes(*wiring_->client, selection, listed_by);
+        if (!listed && again && renew_kubeconfig())
+            listed = fleet::find_in_kubernetes(*wiring_->client, selection, listed_by);
+        TRY_ASSIGN(found, std::move(listed));
         if (!limited) deadline_ = Deadline::after(looking_timeout);
     }
     wiring_->keyring->trust_nodes(!wiring_->client || found.inventory.instances.size() == 1);
     if (!wiring_->client) read_tcp_addresses(found.inventory.instances.front());
     if (other_.given()) TRY(find_other(found));
     return found;
+}
+
+bool Context::renew_kubeconfig() {
+    kube::ConfigFlags flags = config_flags(globals_);
+    // The user may have switched to another context meanwhile.
+    if (!wiring_->client->config().in_cluster) flags.context = kube_context_;
+    const Result<kube::ClusterConfig> config = kube::load_config(flags, kubeconfig_sources(environment_));
+    return config && wiring_->client->adopt_credentials(*config);
+}
+
+bool Context::renew_credentials(std::span<const fleet::Outcome> outcomes) {
+    const auto is_suspect = [this](const fleet::Outcome& outcome) {
+        if (outcome.replies) return fleet::is_login_refused(outcome);
+        return suggests_outdated_credentials(outcome.replies.error()) || wiring_->keyring->has_failed_read();
+    };
+    if (!wiring_->next_reload.passed() || std::ranges::none_of(outcomes, is_suspect)) return false;
+    if (!wiring_->reload_credentials()) return false;
+    messages().note("the credentials have changed, and were read again");
+    return true;
 }
 
 // Other nodes know a node that was given by its Unix socket under its TCP port.

@@ -96,6 +96,10 @@ class Context {
     // later has 2 s at least, or all of a shorter --timeout: the time that silent ones used up is not taken from them.
     std::vector<fleet::Outcome> ask(std::span<const fleet::Call> calls);
 
+    // Reads the passwords and certificates again if outdated ones can explain one of these outcomes. Returns whether
+    // they have changed. Every observation calls it, so no command has to.
+    bool renew_credentials(std::span<const fleet::Outcome> outcomes);
+
     // After find(): the kubeconfig's context (empty without Kubernetes), how nodes are reached, and where a node's
     // password comes from.
     const std::string& kube_context() const { return kube_context_; }
@@ -132,6 +136,7 @@ class Context {
     struct Wiring;
 
     Result<void> wire();
+    bool renew_kubeconfig();
     void read_tcp_addresses(fleet::Instance& instance);
     Result<void> find_other(fleet::Found& found);
 

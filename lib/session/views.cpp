@@ -93,20 +93,34 @@ std::string expected_master_name(const Context& context) {
 
 constexpr auto has_timed_out = [](const auto& view) { return !view && view.error().code == ErrorCode::timeout; };
 
+bool was_cut_off(const fleet::Outcome& outcome) {
+    return !outcome.replies && outcome.replies.error().reason == reasons::closed;
+}
+
+bool lacks_answer(const fleet::Outcome& outcome) {
+    return !outcome.replies || fleet::is_login_refused(outcome);
+}
+
+void repeat_calls(Context& context, const std::vector<fleet::Call>& calls, std::vector<fleet::Outcome>& outcomes,
+                  bool (*is_wanted)(const fleet::Outcome&)) {
+    std::vector<size_t> indexes;
+    std::vector<fleet::Call> again;
+    for (size_t i = 0; i < calls.size(); i++) {
+        if (!is_wanted(outcomes[i])) continue;
+        indexes.push_back(i);
+        again.push_back(calls[i]);
+    }
+    if (again.empty()) return;
+    std::vector<fleet::Outcome> later = context.ask(again);
+    for (size_t i = 0; i < indexes.size(); i++) outcomes[indexes[i]] = std::move(later[i]);
+}
+
 }  // namespace
 
 std::vector<fleet::Outcome> ask_with_retry(Context& context, const std::vector<fleet::Call>& calls) {
     std::vector<fleet::Outcome> outcomes = context.ask(calls);
-    std::vector<size_t> cut_off;
-    std::vector<fleet::Call> again;
-    for (size_t i = 0; i < calls.size(); i++) {
-        if (outcomes[i].replies || outcomes[i].replies.error().reason != reasons::closed) continue;
-        cut_off.push_back(i);
-        again.push_back(calls[i]);
-    }
-    if (again.empty()) return outcomes;
-    std::vector<fleet::Outcome> later = context.ask(again);
-    for (size_t i = 0; i < cut_off.size(); i++) outcomes[cut_off[i]] = std::move(later[i]);
+    repeat_calls(context, calls, outcomes, was_cut_off);
+    if (context.renew_credentials(outcomes)) repeat_calls(context, calls, outcomes, lacks_answer);
     return outcomes;
 }
 

@@ -35,7 +35,6 @@ constexpr Millis last_commit_timeout{60'000};
 // The old recording continues until a moment after the new one has caught up.
 constexpr Millis recordings_overlap{2'000}, longest_overlap = minutes(5);
 constexpr Millis shortest_fork_interval{1'000}, longest_fork_interval = minutes(5);
-constexpr Millis between_credential_reads{10'000};
 constexpr uint64_t largest_segment = 64u << 20;
 constexpr size_t most_segments = 1'000;  // bounds the manifest, which each commit writes again
 
@@ -96,24 +95,7 @@ class Recorder {
         TRY_ASSIGN(const auto store, backup::open_storage(context, save_.dir));
         place_.store = backup::interleaved(store, [this] { receive_meanwhile(); });
         slow_store_ = backup::interleaved(place_.store, [this] { commit_due(); });
-        for (ActiveRecording& active : active_) active.recording->use_storage(place_.store);
         return {};
-    }
-
-    // The connections belong to the old context, so the recording continues by a partial resync.
-    void renew_credentials() {
-        if (!next_credential_read_.passed()) return;
-        std::unique_ptr<Context> renewed = context_with_new_credentials(*context_, settings_.from);
-        next_credential_read_ = Deadline::after(between_credential_reads);
-        if (!renewed || !use_storage_of(*renewed)) return;
-        for (ActiveRecording& active : active_) {
-            if (&active != &active_.back()) stop(active, "new-base");
-            active.link.reset();
-        }
-        renewed_context_ = std::move(renewed);
-        context_ = renewed_context_.get();
-        context_->messages().note("the credentials have changed, and were read again");
-        next_attempt_ = Deadline::after(Millis(0));
     }
 
     struct Base {
@@ -187,10 +169,7 @@ class Recorder {
         if ((is_connected || current == nullptr) && !next_fork_.passed()) return {};
         next_attempt_ = Deadline::after(between_reconnects);
         Result<std::unique_ptr<RecorderLink>> link = find_source(settings_.from);
-        if (!link) {
-            renew_credentials();
-            return fail(link.error());
-        }
+        TRY(link);
         if (current != nullptr && !is_connected) return resume(*current, std::move(*link));
         TRY_ASSIGN(Base base, begin_base(**link));
         Result<void> received = receive_base(std::move(*link), std::move(base));
@@ -366,7 +345,6 @@ class Recorder {
     }
 
     Context* context_;
-    std::unique_ptr<Context> renewed_context_;  // outlives the storage and the links, which use its loop
     const SaveSettings& save_;
     const RecorderSettings& settings_;
     std::string instance_name_;
@@ -375,7 +353,7 @@ class Recorder {
     std::list<ActiveRecording> active_;             // the oldest first; all that are not completely stored
     std::optional<Error> disconnected_by_;
     Deadline next_attempt_{SteadyClock::now()}, next_fork_ = next_attempt_, next_receive_ = next_attempt_,
-                                                repeat_note_ = next_attempt_, next_credential_read_ = next_attempt_;
+                                                repeat_note_ = next_attempt_;
     Millis fork_interval_ = shortest_fork_interval;
     std::string last_note_;
     RecorderResult result_;

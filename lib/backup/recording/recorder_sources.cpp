@@ -34,14 +34,4 @@ Result<std::unique_ptr<RecorderLink>> find_recorder_source(Context& context, Bac
     return link;
 }
 
-std::unique_ptr<Context> context_with_new_credentials(Context& context, BackupFrom from) {
-    const Globals& globals = context.globals();
-    if (globals.redis.from_stdin || globals.sentinel.from_stdin) return nullptr;
-    auto renewed = std::make_unique<Context>("backup aof", globals, context);
-    if (!find_recorder_source(*renewed, from, {})) return nullptr;
-    // The source may simply have come back.
-    if (find_recorder_source(context, from, {})) return nullptr;
-    return renewed;
-}
-
 }  // namespace redisctl

@@ -28,8 +28,4 @@ struct RecorderLink {
 Result<std::unique_ptr<RecorderLink>> find_recorder_source(Context& context, BackupFrom from,
                                                            std::optional<Millis> idle_timeout);
 
-// A context reads passwords and certificates only once. Returns one that has read them again, if that one finds a
-// source and `context` does not; otherwise nullptr.
-std::unique_ptr<Context> context_with_new_credentials(Context& context, BackupFrom from);
-
 }  // namespace redisctl

@@ -49,8 +49,6 @@ class Recording {
     // Stores everything that has arrived. append() may be called meanwhile, and a failed commit can be repeated.
     // Errors: those of the storage.
     Result<void> commit();
-    // Another client of the same storage. Not during a commit.
-    void use_storage(std::shared_ptr<storage::Storage> store) { place_.store = std::move(store); }
 
     int64_t received() const { return commands_->received(); }  // the replication offset
     uint64_t buffered_bytes() const;
