@@ -94,7 +94,12 @@ std::string expected_master_name(const Context& context) {
 constexpr auto has_timed_out = [](const auto& view) { return !view && view.error().code == ErrorCode::timeout; };
 
 bool was_cut_off(const fleet::Outcome& outcome) {
-    return !outcome.replies && outcome.replies.error().reason == reasons::closed;
+    if (outcome.replies) return false;
+    const Error& error = outcome.replies.error();
+    // With TLS or a port-forward, a reset has another reason than an orderly close.
+    if (error.reason == reasons::tls) return error.cause.find("alert") == std::string::npos;
+    if (error.reason == reasons::port_refused) return error.cause.find("connection reset") != std::string::npos;
+    return error.reason == reasons::closed;
 }
 
 bool lacks_answer(const fleet::Outcome& outcome) {
@@ -119,7 +124,12 @@ void repeat_calls(Context& context, const std::vector<fleet::Call>& calls, std::
 
 std::vector<fleet::Outcome> ask_with_retry(Context& context, const std::vector<fleet::Call>& calls) {
     std::vector<fleet::Outcome> outcomes = context.ask(calls);
-    repeat_calls(context, calls, outcomes, was_cut_off);
+    const Deadline give_up = Deadline::after(Millis(2'000));
+    for (const Millis pause : {Millis(0), Millis(10), Millis(30), Millis(60)}) {
+        if (give_up.passed() || std::ranges::none_of(outcomes, was_cut_off)) break;
+        if (!context.loop().pause(Deadline::after(pause))) break;
+        repeat_calls(context, calls, outcomes, was_cut_off);
+    }
     if (context.renew_credentials(outcomes)) repeat_calls(context, calls, outcomes, lacks_answer);
     return outcomes;
 }

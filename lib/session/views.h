@@ -27,7 +27,8 @@ void ask_proxies(Context& context, const std::vector<fleet::Instance>& instances
 fleet::Call sentinel_call(const fleet::Node& sentinel, const std::string& expected);
 Result<redis::SentinelView> sentinel_view(const fleet::Outcome& outcome, const std::string& expected);
 
-// A switch closes client connections, including ours, so a call that was cut off is retried once. For reads only.
+// For reads only. Repeats a call that was cut off up to four times, because one switch closes all client connections
+// several times: in the hand-over, after it, and through the Sentinels. Also repeats it with renewed credentials.
 std::vector<fleet::Outcome> ask_with_retry(Context& context, const std::vector<fleet::Call>& calls);
 
 }  // namespace redisctl

@@ -79,7 +79,7 @@ class Borders {
             calls.push_back({&instance_.nodes[i], {{"CLIENT", "LIST"}, {"INFO", "keyspace"}}});
             nodes.push_back(i);
         }
-        const std::vector<fleet::Outcome> outcomes = context_.ask(calls);
+        const std::vector<fleet::Outcome> outcomes = ask_with_retry(context_, calls);
         // Nodes come first, because their data decides whether a Sentinel's entry for them is foreign.
         for (size_t i = outcomes.size(); i-- > 0;) {
             if (!outcomes[i].replies) continue;

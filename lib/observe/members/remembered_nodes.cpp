@@ -103,7 +103,7 @@ void RememberedNodes::ask_sentinels(fleet::Instance& instance, Views& views) {
         names.push_back(master->name);
     }
     if (calls.empty()) return;
-    const std::vector<fleet::Outcome> outcomes = context_.ask(calls);
+    const std::vector<fleet::Outcome> outcomes = ask_with_retry(context_, calls);
 
     std::vector<fleet::Instance> others(1);
     for (size_t i = 0; i < outcomes.size(); i++) {
