@@ -105,7 +105,7 @@ std::vector<FlagGroup> shared_flags(TypedFlags& typed, Uses uses, Group group) {
                       {"auto", "always", "never"}});
     answer.push_back({"-q,--quiet", "", "Print only errors on stderr, no notes", &typed.quiet});
     answer.push_back(
-        {"-v,--verbose", "", "Print every check, command and finding, and details on stderr", &typed.verbose});
+        {"-v,--verbose", "", "Print every check, command and finding; -vv also traces requests", &typed.verbose});
     answer.push_back({"-h,--help", "", "Show this help", &typed.help});
     groups.push_back({kOutputFlags, std::move(answer)});
     return groups;

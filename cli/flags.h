@@ -32,6 +32,7 @@ struct TypedFlags {
     std::vector<std::string> words;  // those but the output's, as argv had them
     std::vector<std::string> own_words;  // the command's own flags and arguments
     bool json = false, no_headers = false, quiet = false, verbose = false, help = false;
+    bool traces = false;  // -v was given twice
 };
 
 inline constexpr std::string_view kOutputFlags = "Output";
@@ -57,6 +58,7 @@ struct CheckedFlags {
     output::Headers headers = output::Headers::shown;
     output::ColorWhen color = output::ColorWhen::automatic;
     output::Verbosity verbosity = output::Verbosity::normal;
+    bool traces = false;
     bool read_only = false;  // --read-only: as $REDISCTL_READ_ONLY
 };
 

@@ -300,6 +300,8 @@ Result<TypedFlags> fill(Invocation& invocation, std::span<const char* const> arg
     }
     TRY(fill_flags(words.words, options, known, command));
     if (typed.help) return typed;
+    const auto is_verbose = [](const Word& word) { return word.name == "-v" || word.name == "--verbose"; };
+    typed.traces = std::ranges::count_if(words.words, is_verbose) > 1;
     for (const Word& word : words.words) {
         const Option* option = option_named(spec.options, word.name);
         if (option && word.value) invocation.values[option->names] = *word.value;

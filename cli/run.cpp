@@ -3,6 +3,7 @@
 #include "base/interrupt.h"
 #include "base/reasons.h"
 #include "base/shell_words.h"
+#include "base/trace.h"
 #include "base/version.h"
 #include "cli/called_as.h"
 #include "cli/complete.h"
@@ -150,6 +151,8 @@ ExitCode run_command(const Invocation& invocation, const Environment& outside, O
         output.note(fmt::format("using the default system '{}'; did you mean '{}'?", globals.system_name, *meant));
     // The tools wait for nothing, so Ctrl-C may end them as it ends any program.
     if (command.uses == Uses::target) interrupt::install();
+    std::optional<trace::Sink> trace_sink;
+    if (invocation.flags.traces) trace_sink.emplace([&output](std::string_view line) { output.detail(line); });
     Context context(command.name, std::move(globals), output, environment);
     context.join_systems = migrate::join_instances;
     if (command.group == Group::change) context.track_changes();

@@ -34,6 +34,8 @@ void ChannelSocket::dial() {
     if (!client_.identity().authorization.empty())
         headers.push_back(fmt::format("Authorization: {}", client_.identity().authorization.reveal()));
     from_server_.clear();
+    // The query of an exec holds its command line.
+    span_.begin("GET " + request_.path.substr(0, request_.path.find('?')));
     to_server_ = socket_.upgrade_request(client_.host_header(), client_.path_prefix() + request_.path,
                                          request_.protocols, headers);
 }
@@ -46,6 +48,7 @@ net::Interest ChannelSocket::interest(bool sending) const {
 Result<void> ChannelSocket::upgrade(bool closed) {
     TRY_ASSIGN(const std::optional<net::HttpHead> head, net::parse_http_head(from_server_));
     if (!head) return {};
+    span_.end(std::to_string(head->status));
     if (head->status == 101) {
         TRY(socket_.check_upgrade(*head));
         from_server_.erase(0, head->size);

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "base/result.h"
+#include "base/trace.h"
 #include "kube/api_error.h"
 #include "kube/client.h"
 #include "net/stream.h"
@@ -70,6 +71,7 @@ class ChannelSocket final : private net::Task {
     net::Task* owner_ = nullptr;
     net::WebSocket socket_;
     std::string to_server_, from_server_;
+    trace::Span span_;
     uint64_t received_ = 0;
     int identity_ = 0, retries_ = 0;
     bool upgraded_ = false, renewed_ = false;

@@ -57,6 +57,7 @@ net::TransferOptions Client::transfer_options(const std::string& path, Deadline 
     net::TransferOptions options;
     options.url = config_.server + path;
     options.tls = &tls_;
+    options.traces_path = true;
     options.proxy = config_.proxy.url;
     options.proxy_source = config_.proxy.source;
     options.connect_deadline = deadline;

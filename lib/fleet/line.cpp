@@ -1,6 +1,8 @@
 #include "fleet/line.h"
 
 #include "base/reasons.h"
+#include "base/trace.h"
+#include "fleet/command_trace.h"
 #include "net/tls_stream.h"
 
 #include <fmt/core.h>
@@ -16,7 +18,8 @@ Line::Line(const Node& node, Dialer& dialer, Keyring& keyring, std::string clien
       client_name_(std::move(client_name)),
       connect_deadline_(connect_deadline),
       owner_(owner),
-      login_(std::move(login)) {}
+      login_(std::move(login)),
+      trace_(trace::is_enabled() ? std::make_unique<CommandTrace>(node.name) : nullptr) {}
 
 Line::~Line() {
     keyring_.forget(owner_);
@@ -40,7 +43,21 @@ Result<void> Line::pump(std::span<const redis::Request> questions) {
         }
         if (connection_) connection_->ask(questions, out);
     }
-    return stream_->pump(out, in);
+    return trace_ ? pump_traced() : stream_->pump(out, in);
+}
+
+Result<void> Line::pump_traced() {
+    // The time to connect has its own line. The first commands can leave in the call that completes the connection.
+    const bool was_connected = connected();
+    const std::string first_commands = was_connected ? "" : out;
+    const size_t unread = in.size();
+    if (was_connected) trace_->sending(out);
+    Result<void> pumped = stream_->pump(out, in);
+    if (!was_connected && !connected()) return pumped;
+    if (!was_connected) trace_->sending(first_commands);
+    trace_->left_unsent(out.size());
+    trace_->received(std::string_view(in).substr(unread));
+    return pumped;
 }
 
 void Line::reset_on_close(bool on) {

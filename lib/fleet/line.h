@@ -14,6 +14,8 @@
 
 namespace redisctl::fleet {
 
+class CommandTrace;
+
 class Line {
   public:
     // The node is read until the login is sent. The owner is woken whenever pump() could go on, and outlives the line.
@@ -47,6 +49,8 @@ class Line {
     std::string out, in;
 
   private:
+    Result<void> pump_traced();
+
     const Node& node_;
     Dialer& dialer_;
     Keyring& keyring_;
@@ -56,6 +60,7 @@ class Line {
     std::optional<redis::Login> login_;
     std::unique_ptr<net::Stream> stream_;
     std::optional<redis::Connection> connection_;
+    std::unique_ptr<CommandTrace> trace_;  // only with -vv
     bool encrypted_ = false, resets_ = false;
 };
 

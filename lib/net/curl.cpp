@@ -1,6 +1,7 @@
 #include "net/curl.h"
 
 #include "base/reasons.h"
+#include "net/parsed_credentials.h"
 
 #include <curl/curl.h>
 #include <fmt/core.h>
@@ -58,6 +59,18 @@ Parts take_apart(const std::string& url) {
     }
     curl_url_cleanup(handle);
     return parts;
+}
+
+// The query is left out, because it can hold tokens.
+std::string traced_request(const TransferOptions& options, const Parts& url, const std::string& peer) {
+    if (options.connect_only) return "connect " + peer;
+    if (!options.traces_path && options.signature == nullptr) return options.method + " " + peer;
+    const bool is_watch = url.rest.find("watch=1") != std::string::npos;
+    return (is_watch ? "WATCH" : options.method) + " " + url.rest.substr(0, url.rest.find('?'));
+}
+
+CURLcode install_credentials(CURL* /*easy*/, void* ssl_context, void* credentials) {
+    return static_cast<ParsedCredentials*>(credentials)->install(ssl_context) ? CURLE_OK : CURLE_SSL_CERTPROBLEM;
 }
 
 }  // namespace
@@ -120,6 +133,7 @@ Transfer::Transfer(Loop& loop, const TransferOptions& options, Task* owner)
     const Parts url = take_apart(options.url);
     peer_ = options.unix_socket.empty() ? url.host + ":" + url.port : options.unix_socket;
     if (!options.unix_socket.empty()) set(easy_, CURLOPT_UNIX_SOCKET_PATH, options.unix_socket.c_str());
+    if (trace::is_enabled()) span_.begin(traced_request(options, url, peer_));
     set(easy_, CURLOPT_PRIVATE, this);
     set(easy_, CURLOPT_NOSIGNAL, 1L);
     set(easy_, CURLOPT_ERRORBUFFER, error_text_);
@@ -154,14 +168,7 @@ Transfer::Transfer(Loop& loop, const TransferOptions& options, Task* owner)
             set(easy_, CURLOPT_CONNECT_TO, static_cast<curl_slist*>(connect_to_));
             headers = curl_slist_append(headers, fmt::format("Host: {}:{}", url.host, url.port).c_str());
         }
-        if (!tls.ca_pem.empty()) {
-            set_blob(easy_, CURLOPT_CAINFO_BLOB, tls.ca_pem);
-            set(easy_, CURLOPT_CAPATH, static_cast<char*>(nullptr));  // the named CA replaces the system's
-        }
-        if (!tls.cert_pem.empty()) {
-            set_blob(easy_, CURLOPT_SSLCERT_BLOB, tls.cert_pem);
-            set_blob(easy_, CURLOPT_SSLKEY_BLOB, tls.key_pem.reveal());
-        }
+        set_certificates(options);
         if (tls.insecure) {
             set(easy_, CURLOPT_SSL_VERIFYPEER, 0L);
             set(easy_, CURLOPT_SSL_VERIFYHOST, 0L);
@@ -195,7 +202,49 @@ Transfer::Transfer(Loop& loop, const TransferOptions& options, Task* owner)
     curl_multi_add_handle(static_cast<CURLM*>(curl.multi_), static_cast<CURL*>(easy_));
 }
 
+std::shared_ptr<ParsedCredentials> Curl::parsed_credentials(const TlsOptions& tls) {
+    constexpr size_t most_kept = 4;
+    const char* backend = curl_version_info(CURLVERSION_NOW)->ssl_version;
+    if (backend == nullptr || !ParsedCredentials::works_with(backend)) return nullptr;
+    for (const auto& known : credentials_)
+        if (known->was_parsed_from(tls)) return known;
+    std::shared_ptr<ParsedCredentials> parsed = ParsedCredentials::parse(tls);
+    if (parsed) credentials_.push_back(parsed);
+    if (credentials_.size() > most_kept) credentials_.erase(credentials_.begin());
+    return parsed;
+}
+
+void Transfer::set_certificates(const TransferOptions& options) {
+    const TlsOptions& tls = *options.tls;
+    // libcurl would also install them in the connection to an HTTPS proxy.
+    if (options.proxy.empty()) credentials_ = loop_.curl().parsed_credentials(tls);
+    if (credentials_) {
+        set(easy_, CURLOPT_SSL_CTX_FUNCTION, install_credentials);
+        set(easy_, CURLOPT_SSL_CTX_DATA, credentials_.get());
+        set(easy_, CURLOPT_CAINFO, static_cast<char*>(nullptr));
+        // libcurl reuses a connection or a TLS session if the options match, and ignores the callback in that. A path
+        // that cannot exist keeps different credentials apart.
+        set(easy_, CURLOPT_CAPATH, fmt::format("/dev/null/{}", credentials_->id()).c_str());
+        return;
+    }
+    if (!tls.ca_pem.empty()) {
+        set_blob(easy_, CURLOPT_CAINFO_BLOB, tls.ca_pem);
+        set(easy_, CURLOPT_CAPATH, static_cast<char*>(nullptr));  // the named CA replaces the system's
+    }
+    if (!tls.cert_pem.empty()) {
+        set_blob(easy_, CURLOPT_SSLCERT_BLOB, tls.cert_pem);
+        set_blob(easy_, CURLOPT_SSLKEY_BLOB, tls.key_pem.reveal());
+    }
+}
+
+std::string Transfer::traced_result() const {
+    if (!result_) return std::string(result_.error().name());
+    if (status() != 0) return std::to_string(status());
+    return finished_ ? "ok" : "no reply";
+}
+
 Transfer::~Transfer() {
+    span_.end(traced_result());
     if (!connect_only_ && !finished_) loop_.curl().requests_--;
     curl_multi_remove_handle(static_cast<CURLM*>(loop_.curl().multi_), static_cast<CURL*>(easy_));
     curl_easy_cleanup(static_cast<CURL*>(easy_));
@@ -213,6 +262,7 @@ void Transfer::finish(int code) {
         curl_easy_getinfo(static_cast<CURL*>(easy_), CURLINFO_ACTIVESOCKET, &fd);
         fd_ = fd;
     }
+    span_.end(traced_result());
     if (owner_) loop_.wake(*owner_);
 }
 

@@ -5,6 +5,7 @@
 #include "base/result.h"
 #include "base/secret.h"
 #include "base/time.h"
+#include "base/trace.h"
 #include "net/endpoint.h"
 #include "net/loop.h"
 
@@ -16,6 +17,8 @@
 #include <vector>
 
 namespace redisctl::net {
+
+class ParsedCredentials;
 
 // AWS Signature Version 4. libcurl 7.88 signs path and query as they are and adds no x-amz-content-sha256, so the
 // caller encodes both, sorts the query, and sends that header.
@@ -44,6 +47,7 @@ struct TransferOptions {
     const AwsSignature* signature = nullptr;  // read at the start only
     // Large bodies: each transfer has an HTTP/1.1 connection of its own, and fails after a minute without progress.
     bool bulk = false;
+    bool traces_path = false;  // -vv shows the path instead of the host; that of a credential endpoint is a secret
 };
 
 // One request or one connection. Starts when made; dies with its object.
@@ -85,6 +89,8 @@ class Transfer {
     void finish(int code);
     void send_body(const TransferOptions& options);
     void tune_for_bulk();
+    void set_certificates(const TransferOptions& options);
+    std::string traced_result() const;
     static size_t take_answer(char* data, size_t size, size_t count, void* transfer);
     static size_t give_body(char* data, size_t size, size_t count, void* transfer);
     Error explain(int code) const;
@@ -107,6 +113,8 @@ class Transfer {
     size_t body_sent_ = 0;
     bool wake_on_body_;
     char error_text_[256] = {};
+    std::shared_ptr<ParsedCredentials> credentials_;
+    trace::Span span_;
 };
 
 // The multi handle and what transfers share: TLS sessions (a resumed handshake saves the certificates' work) and name
@@ -134,6 +142,9 @@ class Curl {
 
   private:
     friend class Transfer;
+    std::shared_ptr<ParsedCredentials> parsed_credentials(const TlsOptions& tls);
+
+    std::vector<std::shared_ptr<ParsedCredentials>> credentials_;  // the latest few
     void* multi_ = nullptr;
     int requests_ = 0;  // requests under way
     void* request_share_ = nullptr;
