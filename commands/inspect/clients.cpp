@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 
@@ -60,8 +61,9 @@ std::vector<Crowd> crowds_of(const std::vector<ConnectedClient>& clients, const 
         crowd.value = value;
         crowds.push_back(std::move(crowd));
     }
-    std::stable_sort(crowds.begin(), crowds.end(),
-                     [](const Crowd& a, const Crowd& b) { return a.connections > b.connections; });
+    // One connection that fills the memory must not be cut off by --limit.
+    const auto weight = [](const Crowd& group) { return std::pair(group.output_bytes >> 20, group.connections); };
+    std::ranges::stable_sort(crowds, std::greater(), weight);
     return crowds;
 }
 
@@ -91,7 +93,7 @@ void client_group_fields(Fields& out, const Crowd& group, const std::string& by)
     out.add("idleSeconds", group.idle_seconds, "time since the last command on any connection in this group")
         .column("IDLE", seconds_cell);
     out.move_to_end({"BLOCKED"});
-    out.add("outputBytes", group.output_bytes, "bytes waiting to be sent").column("OUTPUT", bytes_cell).wide();
+    out.add("outputBytes", group.output_bytes, "bytes waiting to be sent").column("OUTPUT", bytes_cell);
 }
 
 void clients_fields(Fields& out, redis::Role role, std::optional<size_t> connections, const std::string& by,

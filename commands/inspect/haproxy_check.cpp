@@ -11,6 +11,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <memory>
 
 namespace redisctl {
@@ -72,6 +73,27 @@ void haproxy_check_fields(Fields& out, const std::string& file, const clients::U
     out.list("problems", haproxy_problem_fields, verdict.problems);
 }
 
+// A mistake is usually repeated for each server and backend, so text output states each kind once.
+void add_haproxy_findings(output::Document& document, const std::string& file, const std::string& instance,
+                          const std::vector<clients::HaproxyProblem>& problems) {
+    std::vector<Finding> all, summary;
+    for (const clients::HaproxyProblem& problem : problems) {
+        std::string message = fmt::format("{}:{}: {}", file, problem.line, problem.message);
+        if (!problem.cause.empty()) message += ": " + problem.cause;
+        all.push_back({problem.code, problem.severity, instance, "", message, problem.hint});
+        const auto first = std::ranges::find_if(summary, [&](const Finding& earlier) {
+            return earlier.code == problem.code && earlier.severity == problem.severity;
+        });
+        if (first == summary.end())
+            summary.push_back(all.back());
+        else if (first->folded.empty())
+            first->folded.push_back(fmt::format("more of this kind (-v shows each): line {}", problem.line));
+        else
+            first->folded.back() += fmt::format(", {}", problem.line);
+    }
+    document.add_findings(all, summary);
+}
+
 Result<ExitCode> run(Context& context, const HaproxyCheckOptions& options) {
     const std::string& file = options.file.front();
     auto content = kube::read_local_file(file, kMaxBytes);
@@ -101,11 +123,7 @@ Result<ExitCode> run(Context& context, const HaproxyCheckOptions& options) {
     document.add_item(fields_of(haproxy_check_fields, file, or_empty(upstream), verdict).json);
     document.add_table(tabulate(file, backend_fields, verdict.backends));
     for (const clients::HaproxyJudged& judged : verdict.backends) document.add_name(judged.backend->name);
-    for (const clients::HaproxyProblem& problem : verdict.problems)
-        document.add_finding({problem.code, problem.severity, instance, "",
-                              fmt::format("{}:{}: {}{}{}", file, problem.line, problem.message,
-                                          problem.cause.empty() ? "" : ": ", problem.cause),
-                              problem.hint});
+    add_haproxy_findings(document, file, instance, verdict.problems);
     TRY(context.output().print(document));
     Answered answered = count_answers(seen);
     // The file was checked, even if no server responded.

@@ -49,7 +49,7 @@ void memory_fields(Fields& out, const redis::InfoFields& info) {
     out.add("replicationBuffersBytes", count("mem_total_replication_buffers"), "Redis 7.0 and later")
         .column("REPLICATION", bytes_cell)
         .wide();
-    out.add("clientsBytes", count("mem_clients_normal")).column("CLIENTS", bytes_cell).wide();
+    out.add("clientsBytes", count("mem_clients_normal")).column("CLIENTS", bytes_cell).if_room();
     out.add("fragmentation", number_of(info, "mem_fragmentation_ratio"), "ratio of resident to used memory")
         .column("FRAG", ratio_cell)
         .if_room();

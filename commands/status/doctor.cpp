@@ -8,6 +8,7 @@
 #include "report/fields.h"
 #include "report/node_columns.h"
 #include "rules/codes/finding_codes.h"
+#include "rules/disabled_commands.h"
 #include "rules/findings.h"
 
 #include <algorithm>
@@ -106,6 +107,7 @@ Result<ExitCode> run_doctor(Context& context) {
     TRY_ASSIGN(Observation seen, examine(context));
     TRY(observe::add_trends(context, seen));
     migrate::explain_migrations(context, seen);
+    for (InstanceState& state : seen.instances) rules::replace_impossible_hints(state);
     output::Document document = begin_document("Doctor", context, seen);
     for (const InstanceState& state : seen.instances) add_item(document, state);
     return print_judged(context, document, seen);

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "model/lag.h"
+#include "model/liveness.h"
 #include "model/workers.h"
 #include "redis/statistics.h"
 #include "report/node_columns.h"
@@ -24,11 +25,16 @@ namespace {
 
 std::string sentence(const InstanceState& state) {
     size_t replicas = 0, linked = 0, silent = 0;
+    bool has_vouched_replica = false;
     for (const NodeState& node : state.nodes) {
         silent += !node.view;
         // An unreachable node counts as a replica unless it is the known master.
         replicas += node.view ? node.view->role == redis::Role::replica : node.name != state.masters.agreed;
         linked += node.is_replica() && node.view->link_up.value_or(false);
+        const bool is_vouched_for = model::who_vouches_for(state, node) != model::Voucher::nobody;
+        if (!is_vouched_for || node.name == state.masters.agreed) continue;
+        linked++;
+        has_vouched_replica = true;
     }
     if (state.nodes.empty()) return "only Sentinels were found or selected";
     if (silent == state.nodes.size() && std::ranges::none_of(state.findings, rules::is_worker_finding)) {
@@ -37,6 +43,9 @@ std::string sentence(const InstanceState& state) {
                 return cause + ", and no node answered";
         for (const NodeState& node : state.nodes)
             if (!model::is_gone(*node.error())) return fmt::format("{}: {}", node.name, model::shown(*node.error()));
+        for (const NodeState& node : state.nodes)
+            if (model::who_vouches_for(state, node) != model::Voucher::nobody)
+                return "the Sentinels reach the nodes, but give out addresses that are unreachable from this machine";
         return "no node answered";
     }
     const std::vector<Finding> findings = rules::summarize_findings(state);
@@ -47,7 +56,8 @@ std::string sentence(const InstanceState& state) {
         const auto others = std::count_if(findings.begin(), findings.end(),
                                           [](const Finding& finding) { return finding.severity != Severity::info; }) -
                             1;
-        const std::string rest = linked < replicas && !state.masters.agreed.empty() ? "; " + followers : std::string();
+        const bool needs_count = linked < replicas || has_vouched_replica;
+        const std::string rest = needs_count && !state.masters.agreed.empty() ? "; " + followers : std::string();
         return fmt::format("{}{}{}", worst->message, others > 0 ? fmt::format(" (and {} more)", others) : "", rest);
     }
     const auto is_unknown = [](const Finding& finding) { return finding.code.ends_with("_UNKNOWN"); };

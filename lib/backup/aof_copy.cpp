@@ -50,8 +50,11 @@ class AofCopy final : private redis::CommandVisitor {
                 return fail(damaged_aof(set_, "the file before " + printable(path) + " is truncated"));
             const Result<void> copied = copy(path);
             if (stopped_at_ && copied) break;
-            if (!copied && copied.error().code == ErrorCode::protocol)
-                return fail(damaged_aof(set_, copied.error().message + ": " + copied.error().cause));
+            if (!copied && copied.error().code == ErrorCode::protocol) {
+                Error damaged = damaged_aof(set_, copied.error().message + ": " + copied.error().cause);
+                if (!copied.error().hint.empty()) damaged.hint = copied.error().hint;
+                return fail(std::move(damaged));
+            }
             TRY(copied);
         }
         if (written_ == 0) return fail(damaged_aof(set_, "it is empty"));

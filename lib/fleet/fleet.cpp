@@ -245,6 +245,8 @@ std::vector<Outcome> Fleet::exec_once(std::span<const Call> calls, Deadline dead
         }
         if (auto& replies = outcomes[i]->replies; !replies && calls[i].node->kind == NodeKind::sentinel)
             replies.error() = redis::as_sentinel_error(std::move(replies.error()));
+        if (auto& replies = outcomes[i]->replies; !replies && !calls[i].login)
+            keyring_.explain_rejection(*calls[i].node, replies.error());
         result.push_back(std::move(*outcomes[i]));
     }
     return result;

@@ -1,5 +1,6 @@
 #include "fleet/keyring.h"
 
+#include "base/reasons.h"
 #include "base/text.h"
 #include "fleet/pod_secrets.h"
 #include "kube/config_files.h"
@@ -253,6 +254,14 @@ bool Keyring::try_next(const Node& node) {
 void Keyring::forget(net::Task& waiter) {
     for (auto& [name, lookup] : secrets_) lookup.fetch->forget(&waiter);
     for (auto& [name, lookup] : failovers_) lookup.fetch->forget(&waiter);
+}
+
+void Keyring::explain_rejection(const Node& node, Error& error) const {
+    const GivenLogin& flags = given(node);
+    if (error.reason != reasons::wrongpass || !trusted_ || !flags.password || flags.password_file.empty()) return;
+    const std::string_view password = flags.password->reveal();
+    if (trim(password) == password) return;
+    error.hint = fmt::format("remove the whitespace before or after the password in {}", flags.password_file);
 }
 
 const SecretRef* Keyring::secret_in_use(const Node& node) const {

@@ -61,6 +61,9 @@ class Keyring {
     // Whether a Secret is unknown because its request has failed.
     bool has_failed_read() const;
 
+    // Replaces the hint of a rejected password if its file has a likely mistake.
+    void explain_rejection(const Node& node, Error& error) const;
+
     // The Secret that login() took the node's password from; nullptr: none.
     const SecretRef* secret_in_use(const Node& node) const;
 
@@ -114,9 +117,9 @@ class Keyring {
     GivenLogin redis_, sentinel_;
     GivenTls tls_;
     bool trusted_ = false;
-    std::map<std::string, SecretRef> in_use_;  // by node_key(node)
-    std::map<std::string, Search> searches_;   // likewise
-    std::set<std::string> refused_first_;      // addresses of nodes that want the other password
+    std::map<std::string, SecretRef> in_use_;        // by node_key(node)
+    std::map<std::string, Search> searches_;         // likewise
+    std::set<std::string> refused_first_;            // addresses of nodes that want the other password
     std::map<std::string, redis::Login> offered_;    // by node_key(node): the latest result of login()
     std::map<std::string, PreviousLogin> previous_;  // likewise, before the last change
     std::map<ObjectKey, Lookup> secrets_;

@@ -104,7 +104,7 @@ Result<void> Link::move() {
     if (pumped || (connection && connection->complete())) return {};
     Error error = pumped.error();
     if (error.reason == reasons::closed && error.hint.empty() && !heard_ && !line_.encrypted())
-        error.hint = "if it is a TLS port, add --tls";
+        error.hint = "if it is a TLS port, add --tls; if it is a proxy such as twemproxy, name a server behind it";
     return fail(std::move(error));
 }
 

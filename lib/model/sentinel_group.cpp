@@ -3,12 +3,14 @@
 #include "base/text.h"
 #include "model/addresses.h"
 #include "model/candidacy.h"
+#include "model/duplicate_addresses.h"
 #include "redis/sentinel_view.h"
 
 #include <fmt/core.h>
 
 #include <algorithm>
 #include <array>
+#include <set>
 
 namespace redisctl::model {
 
@@ -38,6 +40,7 @@ class Comparison {
         : state_(state), owner_of_(owner_of), nodes_(state), sentinels_(AddressBook::of_sentinels(state)) {}
 
     void run() {
+        for (const NodeState& node : state_.nodes) stale_duplicates_.merge(duplicate_addresses(state_, node).stale);
         for (size_t i = 0; i < state_.sentinels.size(); i++) state_.sentinels[i].group = member(i);
         for (size_t i = 0; i < state_.sentinels.size(); i++) count_votes(i);
         state_.sentinel_group = {};
@@ -73,6 +76,7 @@ class Comparison {
         ListedProcess out;
         out.reported = reported;
         out.address = reported_address(reported.host, reported.port);
+        out.is_stale_duplicate = stale_duplicates_.contains(out.address);
         const bool down = has_flag(reported.flags, "s_down") || has_flag(reported.flags, "o_down") ||
                           has_flag(reported.flags, "disconnected");
         out.heard = !down && reported.silent_ms.value_or(fresh_ms + 1) <= fresh_ms;
@@ -224,6 +228,7 @@ class Comparison {
     InstanceState& state_;
     const OwnerOf& owner_of_;
     AddressBook nodes_, sentinels_;
+    std::set<std::string> stale_duplicates_;
 };
 
 }  // namespace

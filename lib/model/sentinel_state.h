@@ -37,7 +37,8 @@ struct ListedProcess {
     std::string address;  // "host:port", as the Sentinel reports it
     std::string node;     // a name, or "namespace/instance/node" in another instance; empty if unknown
     Standing standing = Standing::ghost;
-    bool heard = false;  // the Sentinel has a recent reply from it
+    bool heard = false;               // the Sentinel has a recent reply from it
+    bool is_stale_duplicate = false;  // model/duplicate_addresses.h
 };
 
 // One Sentinel compared with the others (model/sentinel_group.h).

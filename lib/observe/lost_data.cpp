@@ -5,6 +5,7 @@
 #include "model/surviving_data.h"
 #include "redis/info_fields.h"
 #include "redis/keyspace.h"
+#include "redis/statistics.h"
 #include "rules/findings.h"
 
 #include <fmt/core.h>
@@ -34,6 +35,8 @@ void add_lost_data_finding(Context& context, InstanceState& state) {
     const bool can_be_saved = model::find_emptied_master(state).master != nullptr ||
                               model::better_than_master(state) != nullptr || state.masters.claimed.size() > 1;
     if (master == state.nodes.end() || can_be_saved) return;
+    // A replica with an earlier history is refused a partial resync, so other instances need no second reading.
+    if (redis::info_count(*master->view, "sync_partial_err") == 0) return;
     std::vector<fleet::Call> calls{{&*master, {{"INFO", "all"}}}};
     for (size_t i = 0; i < state.nodes.size(); i++)
         if (may_have_emptied(*master, state.nodes[i])) calls.push_back({&state.nodes[i], {{"INFO", "all"}}});

@@ -72,8 +72,9 @@ void merge_trends(InstanceState& state, const std::vector<Finding>& trends) {
     std::vector<Finding> added;
     for (const Finding& trend : trends) {
         const auto is_same = [&](const Finding& other) { return other.code == trend.code && other.node == trend.node; };
-        std::erase_if(state.findings,
-                      [&](const Finding& other) { return is_same(other) && other.severity < trend.severity; });
+        const auto is_weaker = [&](const Finding& other) { return is_same(other) && other.severity < trend.severity; };
+        std::erase_if(state.findings, is_weaker);
+        std::erase_if(added, is_weaker);
         if (std::ranges::none_of(state.findings, is_same) && std::ranges::none_of(added, is_same))
             added.push_back(trend);
     }

@@ -74,6 +74,9 @@ Result<void> CommandStream::feed(std::string_view bytes) {
 Result<void> CommandStream::line_ends() {
     const char mark = in_ == In::count ? '*' : '$';
     const std::string_view line = line_;
+    if (!line.ends_with("\r\n") && line.front() == mark && parse_int(line.substr(1, line.size() - 2)))
+        return fail(broken("a line ends with LF instead of CR LF, as after a copy in text mode")
+                        .with_hint("copy the original file again in binary mode; do not truncate this one"));
     const auto number = line.size() > 3 && line.ends_with("\r\n") && line.front() == mark
                             ? parse_int(line.substr(1, line.size() - 3))
                             : std::nullopt;

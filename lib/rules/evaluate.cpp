@@ -1,6 +1,7 @@
 #include "rules/evaluate.h"
 
 #include "model/join.h"
+#include "rules/address_findings.h"
 #include "rules/findings.h"
 #include "rules/hardening_findings.h"
 #include "rules/listed_replicas.h"
@@ -46,6 +47,8 @@ InstanceState evaluate(InstanceState state, const std::vector<model::ProxyAnswer
     find_oom_kills(findings, state);
     find_about_nodes(findings, state, graph);
     find_about_listed_replicas(findings, state, graph);
+    find_duplicate_addresses(findings, state);
+    find_translated_address(findings, state);
     find_about_surroundings(findings, state);
     state.findings = findings.take();
     if (!state.masters.unselected.empty() || follows_another_system(state, graph))

@@ -2,8 +2,10 @@
 #include "base/text.h"
 #include "model/data_difference.h"
 #include "model/lag.h"
+#include "model/liveness.h"
 #include "model/role_labels.h"
 #include "redis/keyspace.h"
+#include "rules/address_findings.h"
 #include "rules/capacity.h"
 #include "rules/emergency_findings.h"
 #include "rules/findings.h"
@@ -23,10 +25,6 @@ using redis::Role;
 std::string master_text(const NodeState& node) {
     return node.master_node.empty() ? model::reported_address(node.view->master_host, node.view->master_port)
                                     : node.master_node;
-}
-
-bool is_tls_error(const Error& error) {
-    return error.reason == reasons::certificate || error.reason == reasons::tls;
 }
 
 bool are_ready_pods_closed_to_port_forward(const InstanceState& state) {
@@ -90,10 +88,17 @@ void about_error(Findings& out, const std::string& name, const Error& error, con
     out.add(may_be_removed ? Severity::warning : Severity::critical, code, name, std::move(message), std::move(hint));
 }
 
+void about_silence(Findings& out, const auto& process, const InstanceState& state) {
+    if (process.view) return;
+    const model::Voucher voucher = model::who_vouches_for(state, process);
+    if (voucher != model::Voucher::nobody) return add_missing_route(out, process, voucher);
+    about_error(out, process.name, *process.error(), process, state);
+}
+
 void about_writes(Findings& out, const fleet::Node& asked, const NodeState& node, const InstanceState& state) {
     const std::string& word = node.view->refuses_writes;
     if (word.empty()) return;
-    std::string why;
+    std::string why, advice;
     std::optional<Hint> fix;
     if (word == "PAUSED") {
         return out.add(
@@ -110,7 +115,8 @@ void about_writes(Findings& out, const fleet::Node& asked, const NodeState& node
         why = "it cannot save to disk; check its disk and its log";
         if (another_saves) fix = out.command("failover");
     } else if (word == "OOM") {
-        why = "its memory is full, and it cannot evict any key";
+        why = "its memory is full, and it cannot evict any key" + memory_holders(node);
+        advice = memory_overhead_hint(out, node);
         // A pod's server reports the memory of its machine, not the limit of its container.
         fix = asked.pod.empty() && node.view->larger_maxmemory > 0
                   ? set_maxmemory(out, state, node, node.view->larger_maxmemory)
@@ -137,6 +143,7 @@ void about_writes(Findings& out, const fleet::Node& asked, const NodeState& node
         fix = out.command("config set", "min-replicas-to-write", follow, "--node", node.name);
     }
     std::string message = fmt::format("{} refuses every write with {}: {}", node.name, word, why);
+    if (!advice.empty()) return out.add(Severity::critical, "WRITES_REFUSED", node.name, std::move(message), advice);
     if (fix) return out.add(Severity::critical, "WRITES_REFUSED", node.name, std::move(message), *fix);
     out.add(Severity::critical, "WRITES_REFUSED", node.name, std::move(message), out.look_at(asked));
 }
@@ -248,18 +255,7 @@ void find_about_nodes(Findings& out, const InstanceState& state, const model::Gr
     for (size_t i = 0; i < state.nodes.size(); i++) {
         const auto& node = state.nodes[i];
         const auto& asked = state.nodes[i];
-        // A frozen process still accepts connections.
-        const bool no_way =
-            node.error() && !is_tls_error(*node.error()) &&
-            (node.error()->code == ErrorCode::unreachable || node.error()->reason == reasons::connect_timeout);
-        if (no_way && asked.pod.empty() && heard_by_master(asked, state))
-            out.add(Severity::warning, "NODE_UNREACHABLE", node.name,
-                    fmt::format("{} is connected to its master, but unreachable from this machine: check its bind and "
-                                "port settings, or pass a reachable address with --host",
-                                node.name),
-                    out.command("replication-info"));
-        else if (node.error())
-            about_error(out, node.name, *node.error(), asked, state);
+        about_silence(out, node, state);
         if (!node.view) continue;
         const auto& view = *node.view;
         if (graph.first[i] != i) {
@@ -327,8 +323,7 @@ void find_about_nodes(Findings& out, const InstanceState& state, const model::Gr
             end.kind == model::ChainEnd::node && state.nodes[end.last].is_master())
             about_history(out, node, state.nodes[end.last]);
     }
-    for (const SentinelState& sentinel : state.sentinels)
-        if (sentinel.error()) about_error(out, sentinel.name, *sentinel.error(), sentinel, state);
+    for (const SentinelState& sentinel : state.sentinels) about_silence(out, sentinel, state);
 
     for (const fleet::Stranger& foreign : state.strangers)
         if (!foreign.named && !foreign.certain && foreign.master && !state.sentinels.empty())

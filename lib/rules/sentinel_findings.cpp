@@ -1,7 +1,9 @@
 #include "base/text.h"
 #include "model/candidacy.h"
 #include "model/lag.h"
+#include "model/liveness.h"
 #include "model/sentinel_group.h"
+#include "rules/address_findings.h"
 #include "rules/findings.h"
 #include "rules/sync_hint.h"
 
@@ -43,6 +45,7 @@ class Judgement {
         about_timeouts();
         about_quorum();
         about_memory();
+        find_duplicate_addresses(out_, state_);
         about_failover();
     }
 
@@ -104,8 +107,9 @@ class Judgement {
 
     bool is_dead(const SentinelState& sentinel) const {
         if (!sentinel.master_node.empty()) {
-            const auto& error = state_.node(sentinel.master_node)->error();
-            return error && model::is_gone(*error);
+            const NodeState& master = *state_.node(sentinel.master_node);
+            if (model::who_vouches_for(state_, master) != model::Voucher::nobody) return false;
+            return master.error() != nullptr && model::is_gone(*master.error());
         }
         return redis::is_unreachable(sentinel.master->flags);
     }
@@ -287,7 +291,17 @@ class Judgement {
                 list.push_back(
                     fmt::format("{} {} (no response for {})", ghost.first, address, model::rough_time(ghost.second)));
         // During an outage, silent nodes are its cause, and a reset would make the Sentinels forget the replicas.
-        if (!list.empty() && state_.has_master())
+        if (list.empty() || !state_.has_master()) return;
+        // A replaced pod does not return to its address, but a process on a host is usually started again.
+        const auto has_just_stopped = [](const auto& ghost) {
+            constexpr int64_t recent_ms = 600'000;
+            return std::string_view(ghost.second.first) == "Sentinel" && ghost.second.second < recent_ms;
+        };
+        if (state_.ns.empty() && std::ranges::all_of(ghosts, has_just_stopped))
+            out_.add(Severity::warning, "SENTINEL_GHOSTS", "",
+                     "some Sentinels are down, but still count toward the majority: " + some_of(list),
+                     "start them again; if they are permanently gone: " + out_.command("sentinel reset"));
+        else
             out_.add(Severity::warning, "SENTINEL_GHOSTS", "",
                      fmt::format("the Sentinels still list nodes that no longer exist: {}; stale Sentinels still count "
                                  "toward the majority",

@@ -1,5 +1,6 @@
 #include "model/addresses.h"
 #include "model/candidacy.h"
+#include "model/liveness.h"
 #include "model/role_labels.h"
 #include "model/services.h"
 #include "rules/findings.h"
@@ -71,15 +72,23 @@ void about_sentinels(Findings& out, const InstanceState& state) {
     const auto lists_peers = [](const SentinelState& sentinel) { return sentinel.master && sentinel.master->memory; };
     const bool may_have_unasked =
         state.ns.empty() && std::ssize(state.sentinels) < known && std::ranges::none_of(state.sentinels, lists_peers);
-    if (known > 0 && known < answered && known < needed)
+    const auto has_lost_running_master = [&](const SentinelState& sentinel) {
+        return state.view_of(sentinel.master_node) != nullptr && redis::has_flag(sentinel.master->flags, "s_down");
+    };
+    // What counts is whom the Sentinels reach, not whom this machine does.
+    const int64_t running = std::max(answered, model::sentinels_in_contact(state));
+    if (known > 0 && known < needed && std::ranges::all_of(state.sentinels, has_lost_running_master))
+        out.add_undiagnosed(Severity::critical, "SENTINEL_NO_QUORUM", "",
+                            "the Sentinels have no working link to the master, so they cannot discover each other");
+    else if (known > 0 && known < answered && known < needed)
         out.add(Severity::critical, "SENTINEL_NO_QUORUM", "",
                 fmt::format("{} Sentinels respond, but none lists more than {} (including itself): a failover needs {} "
                             "Sentinels that have discovered each other",
                             answered, known, needed),
                 hint);
-    else if (known > 0 && answered < needed && !may_have_unasked)
+    else if (known > 0 && running < needed && !may_have_unasked)
         out.add(Severity::critical, "SENTINEL_NO_QUORUM", "",
-                fmt::format("only {} of {} Sentinels respond, and a failover needs {}", answered, known, needed), hint);
+                fmt::format("only {} of {} Sentinels respond, and a failover needs {}", running, known, needed), hint);
     else if (state.ns.empty() && known > std::ssize(state.sentinels))
         about_unnamed_sentinels(out, state);
     if (const NodeState* barred = answered > 0 ? barred_by_priority(state) : nullptr)
@@ -87,8 +96,12 @@ void about_sentinels(Findings& out, const InstanceState& state) {
                 "no replica can take over if the master fails: all replicas have replica-priority 0",
                 out.command("config set", "replica-priority", 100, "--node", barred->name));
     const bool silent = std::ranges::any_of(state.nodes, [](const NodeState& node) { return !node.view; });
+    const auto is_running_replica = [&](const NodeState& node) {
+        if (node.view || node.name == state.masters.agreed) return node.is_replica();
+        return model::who_vouches_for(state, node) != model::Voucher::nobody;
+    };
     if (answered > 0 && !state.masters.agreed.empty() && silent &&
-        std::ranges::none_of(state.nodes, &NodeState::is_replica))
+        std::ranges::none_of(state.nodes, is_running_replica))
         out.add(Severity::critical, "SENTINEL_CANNOT_FAIL_OVER", "",
                 "no replica can take over if the master fails: all replicas are unresponsive",
                 out.command("sentinel check"));

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace redisctl::rules {
 
@@ -17,12 +18,11 @@ struct SampledNode {
     const NodeState& node;
     const Samples& samples;
     const Samples* master_samples;  // of the node that it replicates from; may be nullptr
+    const std::vector<Samples>& all_samples;
     const Findings& hints;
 
     // A field of INFO in the newest sample; 0 if it is missing.
     int64_t latest(std::string_view field) const { return redis::count_of(samples.back().info, field).value_or(0); }
-    // Whether a lifetime counter is so high that the events can hardly all be long past.
-    bool is_frequent(int64_t count, int64_t least) const;
     double seconds_sampled() const;
 };
 
@@ -33,6 +33,7 @@ struct Trend {
 
 // rules/trend_stalls.cpp
 std::optional<Trend> logged_slow_commands(const SampledNode& at);
+std::optional<Trend> newly_slow_commands(const SampledNode& at);
 std::optional<Trend> saturating_command(const SampledNode& at);
 std::optional<Trend> unlogged_slow_command(const SampledNode& at);
 std::optional<Trend> internal_stall(const SampledNode& at);

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <ctime>
+#include <functional>
 #include <map>
 
 namespace redisctl::rules {
@@ -45,6 +46,16 @@ std::map<std::string, CommandCost> command_costs(const redis::InfoFields& info) 
     return costs;
 }
 
+// Between the first sample and the last.
+std::map<std::string, CommandCost> sampled_costs(const SampledNode& at) {
+    std::map<std::string, CommandCost> costs = command_costs(at.samples.back().info);
+    for (const auto& [name, before] : command_costs(at.samples.front().info)) {
+        costs[name].calls -= before.calls;
+        costs[name].micros -= before.micros;
+    }
+    return costs;
+}
+
 struct LoggedStalls {
     int64_t count = 0, micros = 0, longest = 0, oldest = INT64_MAX, newest = 0;
     const redis::SlowCommand* worst = nullptr;
@@ -72,17 +83,15 @@ struct LoggedStalls {
     }
 };
 
-LoggedStalls recent_stalls(const SampledNode& at) {
+LoggedStalls recent_stalls(const SampledNode& at, const std::function<bool(const std::string&)>& is_costly) {
     const redis::Statistics& sample = at.samples.front();
     LoggedStalls stalls;
     std::map<std::string, LoggedStalls> by_command;
-    if (sample.slow_log.empty()) return stalls;
-    std::map<std::string, CommandCost> costs = command_costs(sample.info);
     for (const redis::SlowCommand& entry : sample.slow_log) {
         const bool is_own = entry.client_name.starts_with("redisctl") || entry.client_name.starts_with("sentinel-");
         if (is_own || entry.command.empty() || entry.time < server_time(at) - stall_window_seconds) continue;
         const std::string name = lower(entry.command.front());
-        if (entry.micros < long_stall_micros && !costs[name].is_costly()) continue;
+        if (entry.micros < long_stall_micros && !is_costly(name)) continue;
         stalls.add(entry);
         by_command[name].add(entry);
     }
@@ -112,10 +121,7 @@ std::string stall_remedy(const SampledNode& at, std::string_view event) {
     return at.hints.command("exec", "--node", at.node.name, "--", "LATENCY", "DOCTOR");
 }
 
-}  // namespace
-
-std::optional<Trend> logged_slow_commands(const SampledNode& at) {
-    const LoggedStalls stalls = recent_stalls(at);
+std::optional<Trend> describe_stalls(const SampledNode& at, const LoggedStalls& stalls) {
     if (stalls.worst == nullptr || !stalls.is_substantial()) return std::nullopt;
     const redis::SlowCommand& worst = *stalls.worst;
     const std::string& command = worst.command.front();
@@ -130,17 +136,36 @@ std::optional<Trend> logged_slow_commands(const SampledNode& at) {
                  slow_command_hint(at, lower(command)), stalls.continues(now) ? Severity::warning : Severity::info};
 }
 
+}  // namespace
+
+std::optional<Trend> logged_slow_commands(const SampledNode& at) {
+    if (at.samples.front().slow_log.empty()) return std::nullopt;
+    std::map<std::string, CommandCost> costs = command_costs(at.samples.front().info);
+    return describe_stalls(at, recent_stalls(at, [&](const std::string& name) { return costs[name].is_costly(); }));
+}
+
+// Months of fast calls keep the lifetime mean of a command low after it has become slow.
+std::optional<Trend> newly_slow_commands(const SampledNode& at) {
+    if (at.samples.front().slow_log.empty()) return std::nullopt;
+    std::map<std::string, CommandCost> costs = sampled_costs(at);
+    const auto may_be_costly = [&](const std::string& name) {
+        if (at.samples.size() < max_samples) return true;
+        return costs[name].is_costly() && costs[name].micros >= micros_per_second / 10;
+    };
+    const LoggedStalls stalls = recent_stalls(at, may_be_costly);
+    if (!stalls.continues(server_time(at))) return std::nullopt;
+    return describe_stalls(at, stalls);
+}
+
 // This needs no slow log, which may be disabled, or have a threshold above the command's duration.
 std::optional<Trend> saturating_command(const SampledNode& at) {
     constexpr int64_t least_calls = 20;
-    const bool is_first = at.samples.size() == 1;
-    const double seconds = is_first ? static_cast<double>(at.latest("uptime_in_seconds") + 1) : at.seconds_sampled();
-    std::map<std::string, CommandCost> before;
-    if (!is_first) before = command_costs(at.samples.front().info);
-    for (const auto& [name, total] : command_costs(at.samples.back().info)) {
-        const CommandCost cost{total.calls - before[name].calls, total.micros - before[name].micros};
-        const double share = static_cast<double>(cost.micros) / micros_per_second / seconds;
-        if (total.calls < least_calls || !cost.is_costly() || share < (is_first ? 0.05 : 0.5)) continue;
+    const std::map<std::string, CommandCost> totals = command_costs(at.samples.back().info);
+    std::map<std::string, CommandCost> recent = at.samples.size() == 1 ? totals : sampled_costs(at);
+    for (const auto& [name, total] : totals) {
+        const CommandCost cost = recent[name];
+        const double share = static_cast<double>(cost.micros) / micros_per_second / at.seconds_sampled();
+        if (total.calls < least_calls || !cost.is_costly() || share < 0.5) continue;
         return Trend{"SLOW_COMMANDS",
                      fmt::format("{} spends {:.0f} % of its time on the slow command {} ({} ms per call), and other "
                                  "clients wait meanwhile",

@@ -1,6 +1,7 @@
 #include "rules/trends.h"
 
 #include "base/text.h"
+#include "model/sentinel_group.h"
 #include "redis/keyspace.h"
 #include "rules/capacity.h"
 #include "rules/trend_rules.h"
@@ -72,7 +73,7 @@ std::string maxclients_hint(const SampledNode& at) {
 }
 
 std::string slow_reader_hint(const SampledNode& at) {
-    return "repair or stop the client that does not read its replies: " + at.hints.command("clients", at.node.name);
+    return unread_replies_hint(at.hints, at.node);
 }
 
 std::string client_memory_hint(const SampledNode& at) {
@@ -105,12 +106,20 @@ bool has_reconnecting_links(const InstanceState& state) {
     });
 }
 
+// A replica begins each handshake with a PING before AUTH (redis src/replication.c syncWithMaster).
+int64_t rejections_of_clients(const SampledNode& at, std::string_view field) {
+    const int64_t count = sampled_value(at.samples.back(), field);
+    if (field != "errorstat_NOAUTH") return count;
+    const int64_t refused_pings = redis::statistic_of(at.samples.back().info, "cmdstat_ping", "rejected_calls");
+    return count - std::min(refused_pings, at.latest("sync_full") + at.latest("sync_partial_ok"));
+}
+
 std::optional<Trend> rejected_requests(const SampledNode& at) {
     constexpr int64_t least_count = 10;
     const bool is_first = at.samples.size() == 1;
     const bool is_idle = redis::text_of(at.samples.back().info, "instantaneous_input_kbps") == "0.00";
     for (const Rejection& rejection : rejections) {
-        if (!at.is_frequent(sampled_value(at.samples.back(), rejection.field), least_count)) continue;
+        if (rejections_of_clients(at, rejection.field) < least_count) continue;
         const bool is_about_logins = rejection.hint == login_hint || rejection.hint == permission_hint;
         if (is_about_logins && has_reconnecting_links(at.state)) continue;
         if (is_first && is_idle && rejection.field.starts_with("errorstat_")) continue;
@@ -140,7 +149,7 @@ std::optional<Trend> failing_command(const SampledNode& at) {
             const int64_t failed = count(later, "failed_calls") - count(earlier, "failed_calls");
             return failed < least_step || 2 * failed < count(later, "calls") - count(earlier, "calls");
         };
-        if (!at.is_frequent(count(at.samples.back(), "failed_calls"), least_count)) continue;
+        if (count(at.samples.back(), "failed_calls") < least_count) continue;
         if (std::ranges::adjacent_find(at.samples, mostly_works) != at.samples.end()) continue;
         return Trend{"COMMANDS_REJECTED",
                      fmt::format("most {} commands on {} are failing", printable(upper(name)), at.node.name),
@@ -162,7 +171,7 @@ int64_t unknown_command_count(const redis::Statistics& sample) {
 
 std::optional<Trend> unknown_commands(const SampledNode& at) {
     constexpr int64_t least_count = 100, least_step = 5;
-    if (!at.is_frequent(unknown_command_count(at.samples.back()), least_count)) return std::nullopt;
+    if (sampled_value(at.samples.back(), "errorstat_ERR") < least_count) return std::nullopt;
     const auto pauses = [](const redis::Statistics& earlier, const redis::Statistics& later) {
         return unknown_command_count(later) - unknown_command_count(earlier) < least_step;
     };
@@ -203,53 +212,111 @@ std::optional<Trend> missing_acknowledgements(const SampledNode& at) {
         fmt::format("repair the network between {} and {}", at.node.name, at.node.master_node)};
 }
 
+int64_t command_calls(const SampledNode& at, const std::string& command) {
+    return redis::statistic_of(at.samples.back().info, "cmdstat_" + command, "calls");
+}
+
+// A replica attaches after each promotion, and again if it then moves to the Service. Between two promotions of a node
+// lies a command that has demoted it.
+int64_t resyncs_by_failovers(const SampledNode& at) {
+    if (at.node.view->replid2.empty()) return 0;
+    const int64_t demotions =
+        command_calls(at, "replicaof") + command_calls(at, "slaveof") + command_calls(at, "failover");
+    return 2 * at.latest("connected_slaves") * (demotions + 1);
+}
+
+// The servers record only the time of the latest event. With a count this high, the earlier ones are recent too.
+bool is_count_recent(const SampledNode& at, int64_t count) {
+    constexpr int64_t longest_mean_gap_seconds = 600;
+    return count * longest_mean_gap_seconds >= at.latest("uptime_in_seconds");
+}
+
+std::string reconnects_hint(const SampledNode& at, bool has_full_resyncs) {
+    std::string hint = at.hints.kubectl("logs", at.node.pod, "--all-containers", "--tail=50");
+    if (hint.empty()) hint = "the log of " + at.node.name + " says why the link breaks";
+    if (!has_full_resyncs) return hint;
+    if (const std::string buffer = replica_buffer_hint(at.hints, at.node); !buffer.empty()) return buffer + "\n" + hint;
+    return "to avoid the full resyncs: " +
+           at.hints.command("config set", "repl-backlog-size", larger_backlog(*at.node.view, 0)) + "\n" + hint;
+}
+
 // A failover or a backup adds one resync. Only a link that breaks again and again adds many, and is always new.
 std::optional<Trend> repeated_resyncs(const SampledNode& at) {
-    constexpr int64_t least_per_replica = 5, longest_link_seconds = 120;
-    const int64_t replicas = at.latest("connected_slaves");
-    // A replica that restarts without its data tries no partial resync, like a backup. Pods count their restarts.
+    constexpr int64_t least_per_replica = 5, longest_link_seconds = 120, new_link_seconds = 30;
+    const int64_t least = least_per_replica * at.latest("connected_slaves");
+    if (!at.node.is_master() || least == 0) return std::nullopt;
     const auto has_restarted = [&](const NodeState& node) {
-        if (!node.is_replica() || !node.pod.empty()) return false;
+        if (!node.is_replica()) return false;
         const int64_t uptime = node.view->uptime_seconds.value_or(0) + 1;
         return uptime <= longest_link_seconds && least_per_replica * uptime < at.latest("uptime_in_seconds");
     };
-    const int64_t failed =
-        at.latest(std::ranges::any_of(at.state.nodes, has_restarted) ? "sync_full" : "sync_partial_err");
-    const int64_t resyncs = at.latest("sync_partial_ok") + failed;
-    if (!at.node.is_master() || replicas == 0 || !at.is_frequent(resyncs, least_per_replica * replicas))
-        return std::nullopt;
-    if (at.samples.back().newest_link_seconds.value_or(0) > longest_link_seconds) return std::nullopt;
-    // Failovers back and forth explain the count of a promoted master, so there it must still be rising.
-    const bool was_promoted = !at.node.view->replid2.empty();
-    if (was_promoted && !keeps_rising(at.samples, "sync_partial_ok")) return std::nullopt;
-    const std::string log = at.hints.kubectl("logs", at.node.pod, "--all-containers", "--tail=50");
-    std::string hint = log.empty() ? "the log of " + at.node.name + " says why the link breaks" : log;
-    if (at.latest("sync_partial_err") >= least_per_replica)
-        hint = "to avoid the full resyncs: " +
-               at.hints.command("config set", "repl-backlog-size", larger_backlog(*at.node.view, 0)) + "\n" + hint;
-    return Trend{"REPLICA_RECONNECTS",
-                 fmt::format("the replicas of {} have reconnected {} in {} s, and {} of those needed a full resync",
-                             at.node.name, counted(resyncs, "time"), at.latest("uptime_in_seconds"), failed),
-                 hint};
+    const auto restarted = std::ranges::find_if(at.state.nodes, has_restarted);
+    const bool has_restart = restarted != at.state.nodes.end();
+    // A replica that restarts without its data tries no partial resync, like a backup. Pods count their restarts.
+    const char* failures = has_restart && restarted->pod.empty() ? "sync_full" : "sync_partial_err";
+    const auto resyncs_in = [&](const redis::Statistics& sample) {
+        return sampled_value(sample, "sync_partial_ok") + sampled_value(sample, failures);
+    };
+    const int64_t resyncs = resyncs_in(at.samples.back());
+    const int64_t link_seconds = at.samples.back().newest_link_seconds.value_or(0);
+    if (resyncs < least || link_seconds > longest_link_seconds) return std::nullopt;
+    if (resyncs - resyncs_by_failovers(at) < least && !keeps_rising(at.samples, "sync_partial_ok")) return std::nullopt;
+
+    const bool is_dated = at.samples.back().newest_link_seconds.has_value();
+    const bool has_just_broken = is_dated && link_seconds <= new_link_seconds && !has_restart;
+    const bool continues = resyncs > resyncs_in(at.samples.front()) || has_just_broken || is_count_recent(at, resyncs);
+    std::string message = fmt::format(
+        "the replicas of {} have reconnected {} in {}, and {} of those needed a full resync", at.node.name,
+        counted(resyncs, "time"), model::rough_time(1000 * at.latest("uptime_in_seconds")), at.latest(failures));
+    if (has_restart)
+        message += fmt::format("; {} restarted {} s ago", restarted->name, restarted->view->uptime_seconds.value_or(0));
+    else if (is_dated)
+        message += fmt::format("; the latest was {} s ago", link_seconds);
+    return Trend{"REPLICA_RECONNECTS", message, reconnects_hint(at, at.latest("sync_partial_err") >= least_per_replica),
+                 continues ? Severity::warning : Severity::info};
 }
 
 // In each failover the Sentinels send SLAVEOF to every node. redisctl itself uses REPLICAOF.
 std::optional<Trend> repeated_elections(const SampledNode& at) {
-    constexpr int64_t least_failovers = 5;
-    const int64_t orders = redis::statistic_of(at.samples.front().info, "cmdstat_slaveof", "calls");
-    if (!at.node.is_master() || !at.is_frequent(orders, least_failovers)) return std::nullopt;
+    constexpr int64_t least_failovers = 5, recent_ms = 300'000;
+    int64_t epoch = 0, master_for_ms = 0, down_after = 0;
     for (const SentinelState& sentinel : at.state.sentinels) {
-        if (!sentinel.master || sentinel.master->config_epoch.value_or(0) < least_failovers) continue;
-        const int64_t down_after = sentinel.master->down_after_ms.value_or(0);
+        if (!sentinel.master) continue;
+        epoch = std::max(epoch, sentinel.master->config_epoch.value_or(0));
+        // A reset or a restart of one Sentinel also starts this clock anew.
+        master_for_ms = std::max(master_for_ms, sentinel.master->reported_role_ms.value_or(0));
+        down_after = std::max(down_after, sentinel.master->down_after_ms.value_or(0));
+    }
+    const bool was_elected = at.node.is_master() && command_calls(at, "slaveof") > 0;
+    if (!was_elected || epoch < least_failovers || master_for_ms > recent_ms) return std::nullopt;
+
+    // A master that has crashed has lost its count, so that of any node will do.
+    int64_t orders = 0;
+    for (const Samples& samples : at.all_samples)
+        if (!samples.empty())
+            orders = std::max(orders, redis::statistic_of(samples.front().info, "cmdstat_slaveof", "calls"));
+    const std::string latest = model::rough_time(master_for_ms);
+    if (orders >= least_failovers)
         return Trend{
             "FAILOVERS_REPEAT",
-            fmt::format("the Sentinels have reconfigured {} {} in {} s: they replace a master that is silent "
+            fmt::format("the Sentinels have failed over {}, most recently {} ago: they replace a master that is silent "
                         "for {} ms",
-                        at.node.name, counted(orders, "time"), at.latest("uptime_in_seconds"), down_after),
+                        counted(std::min(orders, epoch), "time"), latest, down_after),
             "if those failovers were not planned: " +
                 at.hints.command("sentinel set", "down-after-milliseconds", std::max<int64_t>(2 * down_after, 5'000))};
-    }
-    return std::nullopt;
+
+    // A rolling restart looks the same as masters that crash in turn, so this is no warning.
+    const auto has_restarted = [](const NodeState& node) {
+        return node.view && node.view->uptime_seconds < recent_ms / 1000;
+    };
+    const int64_t restarted = std::ranges::count_if(at.state.nodes, has_restarted);
+    if (restarted < 2) return std::nullopt;
+    return Trend{
+        "FAILOVERS_REPEAT",
+        fmt::format(
+            "the Sentinels have held {} elections, most recently {} ago, and {} nodes have restarted in the last {}",
+            epoch, latest, restarted, model::rough_time(recent_ms)),
+        "if the restarts were not planned: " + at.hints.read_log(at.node, ""), Severity::info};
 }
 
 std::optional<Trend> repeated_restarts(const SampledNode& at) {
@@ -282,7 +349,7 @@ std::optional<Trend> slow_fsync(const SampledNode& at) {
     const auto is_syncing = [](const redis::Statistics& sample) {
         return sampled_value(sample, "aof_pending_bio_fsync") > 0;
     };
-    if (!at.is_frequent(delays, least_delays) || !std::ranges::all_of(at.samples, is_syncing)) return std::nullopt;
+    if (delays < least_delays || !std::ranges::all_of(at.samples, is_syncing)) return std::nullopt;
     return Trend{"SERVER_STALLS",
                  fmt::format("the disk of {} is too slow for its AOF: an fsync has blocked writes {}", at.node.name,
                              counted(delays, "time")),
@@ -298,6 +365,21 @@ std::optional<Trend> growing_client_buffers(const SampledNode& at) {
     return Trend{"BUFFERS_GROW",
                  fmt::format("the client buffers of {} hold {}, and grow by {} per second", at.node.name,
                              human_bytes(at.latest(field)), human_bytes(rate_of(at, field))),
+                 slow_reader_hint(at)};
+}
+
+// Without eviction the server refuses writes instead, and that finding names the buffers.
+std::optional<Trend> displacing_client_buffers(const SampledNode& at) {
+    const int64_t limit = at.latest("maxmemory");
+    const int64_t usual = at.latest("connected_clients") * (trend_mib / 16);
+    const auto is_filled = [&](const redis::Statistics& sample) {
+        return sampled_value(sample, "mem_clients_normal") > usual + limit / 2;
+    };
+    if (limit == 0 || !at.node.is_master() || !redis::can_evict(at.samples.back().info)) return std::nullopt;
+    if (!std::ranges::all_of(at.samples, is_filled)) return std::nullopt;
+    return Trend{"BUFFERS_GROW",
+                 fmt::format("the client buffers of {} hold {} of its maxmemory {}, so keys are evicted for them",
+                             at.node.name, human_bytes(at.latest("mem_clients_normal")), human_bytes(limit)),
                  slow_reader_hint(at)};
 }
 
@@ -338,9 +420,11 @@ constexpr std::array trend_rules{
     TrendRule{logged_slow_commands, 1},
     TrendRule{saturating_command, 2},
     TrendRule{unlogged_slow_command, 1},
+    TrendRule{newly_slow_commands, max_samples},
     TrendRule{slow_fsync, max_samples},
     TrendRule{internal_stall, 1},
     TrendRule{growing_client_buffers, max_samples},
+    TrendRule{displacing_client_buffers, max_samples},
     TrendRule{repeated_restarts, 1},
     TrendRule{rejected_requests, max_samples},
     TrendRule{failing_command, max_samples},
@@ -363,11 +447,6 @@ void about_tilted_majority(Findings& out, const InstanceState& state) {
 
 }  // namespace
 
-bool SampledNode::is_frequent(int64_t count, int64_t least) const {
-    constexpr int64_t longest_mean_gap_seconds = 600;
-    return count >= least && count >= latest("uptime_in_seconds") / longest_mean_gap_seconds;
-}
-
 double SampledNode::seconds_sampled() const {
     const std::chrono::duration<double> elapsed = samples.back().read_at - samples.front().read_at;
     return std::max(elapsed.count(), 1.0);
@@ -383,7 +462,7 @@ Trends find_trends(const InstanceState& state, const std::vector<Samples>& sampl
         for (size_t i = 0; i < samples.size(); i++) {
             if (samples[i].empty()) continue;
             const NodeState& node = state.nodes[i];
-            std::optional<Trend> trend = rule.test({state, node, samples[i], by_name[node.master_node], out});
+            std::optional<Trend> trend = rule.test({state, node, samples[i], by_name[node.master_node], samples, out});
             if (!trend || warned.contains({trend->code, i})) continue;
             if (samples[i].size() < rule.samples) {
                 trends.needs_sample = true;

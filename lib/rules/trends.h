@@ -2,6 +2,8 @@
 //
 // A rule tests all samples that exist so far. If it holds on fewer samples than it needs, it is only a suspicion, and
 // asks for another sample. No rule is critical: a trend never changes the exit code without --fail-on warning.
+// A lifetime counter only raises a suspicion. A long uptime never dismisses it, which would hide a new fault of an old
+// server: its growth between the samples decides, or the age of the latest event.
 #pragma once
 
 #include "base/finding.h"

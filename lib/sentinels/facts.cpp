@@ -46,6 +46,7 @@ std::vector<Condition> stable_conditions(const InstanceState& state) {
 SentinelKnows live_nodes(const InstanceState& state, size_t sentinel, const std::string& master_name) {
     SentinelKnows knows{state.sentinels[sentinel].name, master_name, {}, {}, true};
     const auto is_live = [](const ListedProcess& entry) {
+        if (entry.is_stale_duplicate) return false;
         return entry.standing == Standing::here || (entry.standing == Standing::elsewhere && entry.heard);
     };
     for (const SentinelState& one : state.sentinels) {

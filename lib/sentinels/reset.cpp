@@ -25,7 +25,14 @@ constexpr const char* quorum_left = "quorum-left";
 constexpr int64_t hello_fresh_ms = 10'000;  // a Sentinel sends a hello every 2 s
 
 bool is_stale(const ListedProcess& entry) {
-    return entry.standing == Standing::ghost || entry.standing == Standing::crossed;
+    return entry.standing == Standing::ghost || entry.standing == Standing::crossed || entry.is_stale_duplicate;
+}
+
+std::string describe_stale_entry(const ListedProcess& entry) {
+    if (entry.is_stale_duplicate) return entry.address + " (a second address of a running node)";
+    if (entry.standing == Standing::crossed) return fmt::format("{} ({})", entry.address, entry.node);
+    if (!entry.reported.silent_ms) return entry.address;
+    return fmt::format("{} (no response for {})", entry.address, rough_time(*entry.reported.silent_ms));
 }
 
 std::vector<const ListedProcess*> stale_entries(const GroupMember& member) {
@@ -176,10 +183,7 @@ Plan plan_reset(const InstanceState& state, const ResetOptions& options) {
         std::vector<std::string> gone;
         for (const ListedProcess* entry : stale_entries(state.sentinels[i].group)) {
             forgot.addresses.push_back(entry->address);
-            gone.push_back(entry->standing == Standing::crossed ? fmt::format("{} ({})", entry->address, entry->node)
-                           : entry->reported.silent_ms          ? fmt::format("{} (no response for {})", entry->address,
-                                                                              rough_time(*entry->reported.silent_ms))
-                                                                : entry->address);
+            gone.push_back(describe_stale_entry(*entry));
         }
         for (const ListedProcess& entry : state.sentinels[i].group.sentinels)
             if (entry.standing == Standing::silent) silent.insert(entry.node);

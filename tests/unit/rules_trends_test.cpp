@@ -47,10 +47,41 @@ TEST_CASE("Rejected writes count only while they continue") {
     CHECK(pods.warnings() == "WRITES_TO_REPLICA");
 }
 
-TEST_CASE("The errors of a failover long ago cost no second sample") {
+TEST_CASE("Errors cost a second sample at any uptime, and no third if they have stopped") {
     SampledPods pods;
-    pods.sample({}, {{"errorstat_READONLY", "count=100"}, {"uptime_in_seconds", "864000"}});
+    const redis::InfoFields old{{"errorstat_READONLY", "count=100"}, {"uptime_in_seconds", "7776000"}};
+    pods.sample({}, old);
+    CHECK(pods.trends().needs_sample);
+    pods.sample({}, old);
     CHECK(!pods.trends().needs_sample);
+    CHECK(pods.warnings().empty());
+}
+
+TEST_CASE("A command that has become slow is found despite its lifetime mean") {
+    const auto warnings_with = [](int64_t calls_per_sample) {
+        SampledPods pods;
+        for (int64_t i = 0; i < 3; i++)
+            pods.sample({{"cmdstat_eval", "calls=" + std::to_string(9'000'000 + calls_per_sample * i) +
+                                              ",usec=" + std::to_string(90'000'000 + 200'000 * i)}});
+        pods.samples[0][0].slow_log.assign(10, {1, sampled_at - 1, 200'000, {"EVAL"}, "10.0.0.9:1", "shop"});
+        return pods.warnings();
+    };
+    CHECK(warnings_with(1) == "SLOW_COMMANDS");
+    CHECK(warnings_with(10'000).empty());
+}
+
+TEST_CASE("The reconnects of an old master count while a link is new, unless a restart explains that") {
+    SampledPods pods;
+    for (size_t i = 0; i < rules::max_samples; i++)
+        pods.sample({{"connected_slaves", "2"}, {"sync_partial_ok", "15"}, {"uptime_in_seconds", "7776000"}});
+    for (NodeState& node : pods.state.nodes) node.view->uptime_seconds = 7'776'000;
+    pods.samples[0].back().newest_link_seconds = 3'600;
+    CHECK(pods.trends().findings.empty());
+    pods.samples[0].back().newest_link_seconds = 5;
+    CHECK(pods.warnings() == "REPLICA_RECONNECTS");
+    pods.state.nodes[1].view->uptime_seconds = 6;
+    CHECK(pods.warnings().empty());
+    CHECK(pods.trends().findings.size() == 1);
 }
 
 TEST_CASE("The handshakes of a replica that reconnects are no rejected clients") {
@@ -126,6 +157,10 @@ TEST_CASE("Repeated elections need both the Sentinels' epoch and their commands"
     CHECK(pods.warnings().empty());
     pods.samples[0][0].info["cmdstat_slaveof"] = "calls=9,usec=90";
     CHECK(pods.warnings() == "FAILOVERS_REPEAT");
+    pods.samples[0][0].info["uptime_in_seconds"] = "7776000";
+    CHECK(pods.warnings() == "FAILOVERS_REPEAT");
+    pods.state.sentinels.back().master->reported_role_ms = 3'600'000;
+    CHECK(pods.warnings().empty());
 }
 
 TEST_CASE("Unknown commands count, except for the probes of new connections") {

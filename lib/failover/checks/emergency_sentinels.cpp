@@ -56,6 +56,7 @@ void check_calm(const Outlook& outlook, const SwitchOptions& options, Checks& ou
 
 void check_sentinels_in_emergency(const InstanceState& state, const SwitchOptions& options, const std::string& target,
                                   Checks& out) {
+    check_listed_once(state, target, Mode::emergency, out);
     if (!watched_by_sentinels(state)) {
         if (state.sentinels.empty())
             return check_no_sentinels(state, out, "specify a reachable Sentinel: --sentinel HOST:PORT");

@@ -99,6 +99,8 @@ void check_other_operations(const InstanceState& state, Checks& out);
 void check_selection(const InstanceState& state, Checks& out);
 void check_cluster_mode(const InstanceState& state, Checks& out);
 void check_sentinels(const Pair& pair, Checks& out);
+// Adds a check only if the Sentinels know the target under two addresses.
+void check_listed_once(const InstanceState& state, const std::string& target, Mode mode, Checks& out);
 void check_no_sentinels(const InstanceState& state, Checks& out, std::string hint);
 // The master is dead: what the Sentinels do about it, and per replica why they do not promote it.
 void check_sentinels_in_emergency(const InstanceState& state, const SwitchOptions& options, const std::string& target,

@@ -3,7 +3,9 @@
 #include "failover/checks/pre_checks_parts.h"
 #include "failover/engine_choice.h"
 #include "model/addresses.h"
+#include "model/duplicate_addresses.h"
 #include "model/replication.h"
+#include "rules/address_findings.h"
 #include "rules/broken_replicas.h"
 
 #include <fmt/format.h>
@@ -270,6 +272,19 @@ void check_no_sentinels(const InstanceState& state, Checks& out, std::string hin
     watching.block_if_any(found, "none", ", ");
 }
 
+void check_listed_once(const InstanceState& state, const std::string& target, Mode mode, Checks& out) {
+    const NodeState* node = state.node(target);
+    if (node == nullptr) return;
+    const model::DuplicateAddresses addresses = model::duplicate_addresses(state, *node);
+    if (addresses.all.empty()) return;
+    const Verdicts once(out, "listed-once", target, "one address, or the Sentinels make it a replica of itself",
+                        rules::duplicate_addresses_hint(rules::Findings(state), addresses));
+    // Without a master the Sentinels cannot be reset, so a refusal would only prolong the outage.
+    const std::string value = "the Sentinels list it as " + join_or(addresses.all, "", " and ");
+    if (mode == Mode::emergency) return once.hint("right after the failover: " + Hint("sentinel reset")).warn(value);
+    once.block(value);
+}
+
 void check_sentinels(const Pair& pair, Checks& out) {
     const bool watched = watched_by_sentinels(pair.state);
     const std::string& engine = pair.options.engine;
@@ -289,6 +304,7 @@ void check_sentinels(const Pair& pair, Checks& out) {
     check_ghosts(pair.state, out);
     if (pair.engine == engines::sentinel_ahead) check_reachable(pair.state, out);
     check_promotable(pair, out);
+    check_listed_once(pair.state, pair.target_name, Mode::planned, out);
     if (pair.engine != engines::sentinel_ahead) check_orders(pair, out);
 }
 

@@ -18,6 +18,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 
 namespace redisctl::observe {
 
@@ -98,20 +99,6 @@ void drop(fleet::Instance& instance, Views& views, size_t node, size_t is_really
     views.nodes.erase(views.nodes.begin() + static_cast<std::ptrdiff_t>(node));
 }
 
-// Nodes from `first` on were reported; those that turn out to be one that we had are dropped.
-void drop_known(fleet::Instance& instance, Views& views, size_t first) {
-    std::map<std::string, size_t> by_run_id;
-    for (size_t i = 0; i < instance.nodes.size();) {
-        const Result<redis::NodeView>& view = views.nodes[i];
-        const bool telling = view && !view->run_id.empty();
-        const size_t node = telling ? by_run_id.try_emplace(view->run_id, i).first->second : i;
-        if (node == i || i < first)
-            i++;
-        else
-            drop(instance, views, i, node);
-    }
-}
-
 bool listed_by_master(const fleet::Instance& instance, const Views& views, size_t replica) {
     for (size_t m = 0; m < instance.nodes.size(); m++) {
         if (!views.nodes[m]) continue;
@@ -119,6 +106,27 @@ bool listed_by_master(const fleet::Instance& instance, const Views& views, size_
             if (known_as(instance.nodes[replica], as_we_see(line.host, line.port, instance.nodes[m]))) return true;
     }
     return false;
+}
+
+// Nodes from `first` on were reported; those that turn out to be one that we had are dropped.
+void drop_known(fleet::Instance& instance, Views& views, size_t first) {
+    std::map<std::string, size_t> by_run_id;
+    for (size_t i = 0; i < instance.nodes.size();) {
+        const Result<redis::NodeView>& view = views.nodes[i];
+        const bool telling = view && !view->run_id.empty();
+        const size_t node = telling ? by_run_id.try_emplace(view->run_id, i).first->second : i;
+        if (node == i || i < first) {
+            i++;
+            continue;
+        }
+        // A Sentinel also keeps a replica's former addresses. The present one is the name that the user expects.
+        if (instance.nodes[node].remembered && !listed_by_master(instance, views, node) &&
+            listed_by_master(instance, views, i)) {
+            std::swap(instance.nodes[node].name, instance.nodes[i].name);
+            std::swap(instance.nodes[node].address, instance.nodes[i].address);
+        }
+        drop(instance, views, i, node);
+    }
 }
 
 // A master lists a replica under its replica-announce-ip, or else under the source address of the link.
@@ -145,7 +153,7 @@ OwnAddresses ask_own_addresses(Context& context, const fleet::Instance& instance
     }
     OwnAddresses own;
     if (calls.empty()) return own;
-    const std::vector<fleet::Outcome> outcomes = context.ask(calls);
+    const std::vector<fleet::Outcome> outcomes = ask_with_retry(context, calls);
     for (size_t k = 0; k < unlisted.size(); k++) {
         const fleet::Node& node = instance.nodes[unlisted[k]];
         if (outcomes[k].replies) own[node.name] = own_address_in(*outcomes[k].replies, node, *views.nodes[unlisted[k]]);
@@ -191,6 +199,7 @@ Result<void> ask_reported_nodes(Context& context, std::vector<fleet::Instance>& 
     const size_t named = instance.nodes.size();
     RememberedNodes remembered(context, context.globals().master_name);
     for (int round = 0; round < max_rounds; round++) {
+        add_aliases_by_id(instance, views.front());
         std::vector<net::HostPort> addresses;
         // A migration names both masters, whatever Sentinels call them.
         if (!context.has_two_systems()) {

@@ -1,9 +1,11 @@
 #include "observe/members/silent_addresses.h"
 
 #include "fleet/relay_port.h"
+#include "model/liveness.h"
 #include "observe/members/reported_nodes.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace redisctl::observe {
 
@@ -96,7 +98,41 @@ class AliasSearch {
     std::vector<size_t> responding_, linked_;
 };
 
+void add_alias_by_id(std::vector<fleet::Node>& processes, const std::map<std::string, size_t>& by_id,
+                     const redis::Remembered& entry, const fleet::Node& sentinel) {
+    const auto owner = by_id.find(entry.id);
+    // A Sentinel keeps the ID of an address that it no longer reaches, and another process may be there now.
+    if (owner == by_id.end() || !model::answers_sentinel(entry)) return;
+    const net::HostPort address = as_we_see(entry.host, entry.port, sentinel);
+    if (!any_known_as(processes, address)) processes[owner->second].aliases.push_back(address);
+}
+
 }  // namespace
+
+void add_aliases_by_id(fleet::Instance& instance, const model::Answers& views) {
+    std::map<std::string, size_t> nodes, sentinels;
+    for (size_t i = 0; i < views.nodes.size(); i++)
+        if (views.nodes[i]) nodes.try_emplace(views.nodes[i]->run_id, i);
+    std::vector<std::pair<size_t, const redis::SentinelMaster*>> monitored;
+    for (size_t i = 0; i < views.sentinels.size(); i++) {
+        if (!views.sentinels[i]) continue;
+        for (const redis::SentinelMaster& master : views.sentinels[i]->masters) {
+            monitored.emplace_back(i, &master);
+            // A copied sentinel.conf gives two Sentinels one ID, so it is used only behind a translated port.
+            const bool is_translated = views.sentinels[i]->tcp_port != instance.sentinels[i].address.port;
+            if (master.memory && is_translated) sentinels.try_emplace(master.memory->my_id, i);
+        }
+    }
+    for (const auto& [index, master] : monitored) {
+        const fleet::Node& sentinel = instance.sentinels[index];
+        add_alias_by_id(instance.nodes, nodes, master->link, sentinel);
+        if (!master->memory) continue;
+        for (const redis::Remembered& replica : master->memory->replicas)
+            add_alias_by_id(instance.nodes, nodes, replica, sentinel);
+        for (const redis::Remembered& peer : master->memory->sentinels)
+            add_alias_by_id(instance.sentinels, sentinels, peer, sentinel);
+    }
+}
 
 std::optional<ProvenAlias> find_proven_alias(const std::vector<fleet::Node>& nodes, const model::Answers& views,
                                              size_t named, const OwnAddresses& own) {

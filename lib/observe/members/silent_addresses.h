@@ -1,5 +1,5 @@
 // Plain hosts: behind NAT, a tunnel or a published port, the servers know each other by addresses that do not respond
-// from here. No run ID can be read there, so only a live replication link can show whose such an address is.
+// from here. Only a Sentinel that has read the ID there, or a live replication link, shows whose such an address is.
 #pragma once
 
 #include "fleet/node.h"
@@ -15,6 +15,10 @@ namespace redisctl::observe {
 
 // By the name of a replica: the address under which it expects its master to list it. An unknown host is empty.
 using OwnAddresses = std::map<std::string, net::HostPort>;
+
+// Adds each new address at which a Sentinel is connected to a known process as an alias of that process, so that it
+// need not be dialed. Pure.
+void add_aliases_by_id(fleet::Instance& instance, const model::Answers& views);
 
 struct ProvenAlias {
     size_t silent = 0, owner = 0;  // indexes of nodes

@@ -41,6 +41,18 @@ std::vector<FindingCode> sentinel_finding_codes() {
          "replicas",
          "remove the stale entries from one Sentinel at a time",
          {"redisctl sentinel reset --dry-run"}},
+        {"NODE_LISTED_TWICE",
+         warning,
+         "the Sentinels list one process under two addresses: as the master, it would be made a replica of itself",
+         "reset the Sentinels; if the address returns, set `replica-announce-ip` and `replica-announce-port`",
+         {"redisctl sentinel reset --dry-run"}},
+        {"ADDRESS_TRANSLATED",
+         Severity::info,
+         "redisctl reaches the master through a tunnel or a published port, but the Sentinels give clients another "
+         "address",
+         "for clients outside, use the published addresses in `sentinel monitor`, `replica-announce-ip` and "
+         "`replica-announce-port`",
+         {"redisctl sentinel"}},
         {"SENTINEL_WATCHES_NOTHING",
          warning,
          "a Sentinel is not monitoring this instance's master",

@@ -185,8 +185,8 @@ class Examination {
                          evicted > 0 ? "to keep more keys: " + memory_hint(i) : "");
         } else if (limit > 0 && used && static_cast<double>(*used) > nearly_full * static_cast<double>(limit)) {
             out_.add(Severity::warning, "MEMORY_NEARLY_FULL", name(i),
-                     fmt::format("{} uses {} of its maxmemory {}: when it is full, writes are refused (OOM)", name(i),
-                                 human_bytes(*used), human_bytes(limit)),
+                     fmt::format("{} uses {} of its maxmemory {}: when it is full, writes are refused (OOM){}", name(i),
+                                 human_bytes(*used), human_bytes(limit), memory_holders(state_.nodes[i])),
                      memory_hint(i));
         }
         const std::optional<int64_t> allowed = memory_limit(i);
@@ -287,18 +287,22 @@ class Examination {
                                           larger_backlog(*state_.nodes[*master].view, rate.value_or(0)));
         // A node that becomes a replica fails its first partial resync with any backlog.
         const bool has_done_harm = failed.now >= std::ssize(state_.nodes);
+        std::string remedy = has_done_harm ? replica_buffer_hint(out_, state_.nodes[*master]) : "";
+        const char* cause = remedy.empty() ? "backlog" : "output buffer or the backlog";
+        if (!remedy.empty()) remedy += "\n";
+        remedy += enlarge.text();
         if (rate && size && *rate > 0 && *size / *rate < least_backlog_seconds)
             out_.add(has_done_harm ? Severity::warning : Severity::info, "BACKLOG_SHORT", name(*master),
                      fmt::format("the backlog of {} ({}) holds {} s of writes at the current rate: a replica that is "
                                  "disconnected for longer needs a full resync",
                                  name(*master), human_bytes(*size), *size / *rate),
-                     enlarge);
+                     remedy);
         if (failed.now > 0)
             out_.add(failed.severity(), "FULL_COPIES", name(*master),
                      fmt::format("{} has served {} full resyncs since startup: a partial resync failed {}, because the "
-                                 "backlog was too small or the replica had a different history",
-                                 name(*master), full, counted(failed.now, "time")),
-                     has_done_harm ? enlarge.text() : "");
+                                 "{} was too small or the replica had a different history",
+                                 name(*master), full, counted(failed.now, "time"), cause),
+                     has_done_harm ? remedy : "");
     }
 
     const InstanceState& state_;

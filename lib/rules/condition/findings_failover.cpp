@@ -19,15 +19,22 @@ namespace redisctl::rules {
 
 namespace {
 
-// The recommended value never disables persistence or removes a database. Otherwise it is the most common value, and in
-// a tie the master's.
+int64_t capacity_of(std::string_view setting, const std::string& value) {
+    if (setting == "databases") return parse_int(value).value_or(0);
+    if (setting != "client-output-buffer-limit") return 0;
+    const redis::BufferLimit limit = redis::replica_buffer_limit(value).value_or(redis::BufferLimit());
+    return std::min(limit.hard > 0 ? limit.hard : INT64_MAX, limit.soft > 0 ? limit.soft : INT64_MAX);
+}
+
+// The recommended value never disables persistence, removes a database or shrinks the replicas' buffer. Otherwise it is
+// the most common value, and in a tie the master's.
 std::string preferred_value(std::string_view setting, const std::map<std::string, std::vector<std::string>>& values,
                             const std::string& master) {
     const auto rank = [&](const auto& entry) {
         const bool persists =
             (setting == "save" && !entry.first.empty()) || (setting == "appendonly" && entry.first == "yes");
-        const int64_t databases = setting == "databases" ? parse_int(entry.first).value_or(0) : 0;
-        return std::tuple(persists, databases, entry.second.size(), std::ranges::count(entry.second, master));
+        const int64_t capacity = capacity_of(setting, entry.first);
+        return std::tuple(persists, capacity, entry.second.size(), std::ranges::count(entry.second, master));
     };
     return std::ranges::max_element(values, {}, rank)->first;
 }
