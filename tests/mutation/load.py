@@ -7,6 +7,7 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
+from conditions import add_old_errors, backdate
 from links import DOWN, Relay
 from resp import Client, ReplyError
 from servers import Server, eventually
@@ -24,14 +25,18 @@ class Experience:
 
 
 class LoadedSystem(contextlib.ExitStack):
-    def start(self, options: tuple[str, ...], link_rate: int | None) -> None:
+    def start(self, options: tuple[str, ...], link_rate: int | None, is_old: bool = False) -> None:
         self.ended, self.experience = threading.Event(), Experience()
         options = ("enable-debug-command yes", f"masterauth {PASSWORD}", *options)
-        self.master = self.enter_context(Server(*options, password=PASSWORD))
-        self.replica = self.enter_context(Server(*options, password=PASSWORD))
+        self.master, self.replica = Server(*options, password=PASSWORD), Server(*options, password=PASSWORD)
+        for server in (self.master, self.replica):
+            self.enter_context(backdate(server) if is_old else server)
         self.link = self.enter_context(Relay(self.master.address).throttle(link_rate, DOWN)) if link_rate else None
         self.replica.command("REPLICAOF", *(self.link or self.master).address.split(":"))
         eventually("the replica is linked", lambda: self.replica.info()["master_link_status"] == "up")
+        if is_old:
+            add_old_errors(self.master)
+            add_old_errors(self.replica)
 
     def every(self, seconds: float, action: Callable[[int], object]) -> None:
         def repeat() -> None:

@@ -82,6 +82,13 @@ def subscriber(reads: bool) -> Step:
     return start
 
 
+def unread_replies(system: LoadedSystem) -> None:
+    system.master.command("SETRANGE", "large", 100 * KIB, "x")
+    client = system.enter_context(system.master.client())
+    for _ in range(300):
+        client.send("GET", "large")
+
+
 def idle_connections(count: int) -> Step:
     return lambda system: [system.enter_context(system.master.client()) for _ in range(count)]
 
@@ -123,6 +130,7 @@ WORKLOADS = [
     Workload("rejected.nothing_to_evict_while_idle", both(once("SETRANGE", "large", 8 * MIB, "x"), once("CONFIG", "SET", "maxmemory", "4mb"),
                                                           sends("SET", "key", 1, pause=60)),
              "WRITES_REFUSED", "OOM", lambda system: "OOM" in system.experience.errors, ("maxmemory-policy volatile-lru",)),
+    Workload("rejected.buffers_fill_memory", both(unread_replies, WRITER), "WRITES_REFUSED", "client buffers", errors("OOM"), ("maxmemory 12mb",)),
     Workload("rejected.missing_script", sends("EVALSHA", "0" * 40, 0), "COMMANDS_REJECTED", "EVALSHA", errors("NOSCRIPT")),
     Workload("rejected.wrong_type", both(once("SET", "key", 1), sends("LPUSH", "key", 1)), "COMMANDS_REJECTED", "LPUSH", errors("WRONGTYPE")),
     Workload("rejected.missing_module", sends("JSON.GET", "key", pause=0.01), "COMMANDS_REJECTED", "unknown",
@@ -138,6 +146,8 @@ WORKLOADS = [
     Workload("lag.link_breaks", both(WRITER, cut_links), "REPLICA_RECONNECTS", "reconnected", after_cuts),
     Workload("growth.subscriber_does_not_read", both(subscriber(reads=False), sends("PUBLISH", "news", b"x" * 256 * KIB)), "BUFFERS_GROW", "buffers",
              counter("mem_clients_normal", 20 * MIB), ("client-output-buffer-limit pubsub 0 0 0",)),
+    Workload("growth.buffers_displace_keys", unread_replies, "BUFFERS_GROW", "evicted", counter("mem_clients_normal", 16 * MIB),
+             ("maxmemory 30mb", "maxmemory-policy allkeys-lru")),
     Workload("growth.aof", fill_aof, "AOF_GROWS", "AOF", counter("aof_current_size", 64 * MIB),
              ("appendonly yes", "appendfsync no", "auto-aof-rewrite-percentage 0")),
     Workload("growth.memory", both(once("SETRANGE", "large", 47 * MIB, "x"), sends("SET", "key:{}", b"x" * 10 * KIB)), "MEMORY_NEARLY_FULL", "maxmemory",
@@ -163,10 +173,10 @@ WORKLOADS = [
 ]
 
 
-def disagreement(workload: Workload) -> str | None:
+def disagreement(workload: Workload, is_old: bool = False) -> str | None:
     """Runs the workload, and returns what is wrong with the verdict of `status`."""
     with LoadedSystem() as system:
-        system.start(workload.options, workload.link_rate)
+        system.start(workload.options, workload.link_rate, is_old)
         workload.start(system)
         if workload.harm:
             eventually("the workload does harm", lambda: workload.harm(system), 60, 0.1)

@@ -1,10 +1,12 @@
 """An instance for a test: a master, its replicas and the Sentinels that monitor it, all real processes."""
+import functools
 import itertools
 from collections.abc import Callable
-from contextlib import AbstractContextManager, ExitStack
+from contextlib import AbstractContextManager, ExitStack, nullcontext
 from typing import Any
 
 from failures import setting_up
+from namespaces import TOOL
 from servers import Sentinel, Server, eventually
 from versions import INSTALLED
 
@@ -44,6 +46,21 @@ def is_in_tilt(sentinel: Sentinel) -> bool:
     return log.rfind("+tilt") > log.rfind("# -tilt")
 
 
+class Condition:
+    """The hooks of the conditions in conditions.py."""
+
+    network: Callable[[], AbstractContextManager] | None = None  # creates the `net` that it needs
+
+    def prepare(self, node: Server) -> None:
+        """Before a node starts."""
+
+    def started(self, instance: "Instance", node: Server) -> None:
+        """After a node has started."""
+
+    def apply(self, instance: "Instance") -> None:
+        """Once the instance has settled."""
+
+
 class Instance:
     """Inside `with`, the replicas are linked and each Sentinel has discovered all other nodes.
 
@@ -52,26 +69,33 @@ class Instance:
     periods            arguments of SENTINEL DEBUG; empty for Sentinel's defaults
     net                creates the nodes with its server() and sentinel(); without it they listen on loopback
     waiting            the context of the waits, which decides whether a timeout counts as a failed set-up
+    conditions         of conditions.py, such as a long uptime or a distant operator
     server_arguments   further arguments of Server, for the master and the replicas
     """
 
     def __init__(self, sentinels: int = 3, replicas: int = 2, quorum: int = 2, down_after: int = 1000, failover_timeout: int = 20_000,
                  password: str | None = None, server_options: tuple = (), master_options: tuple = (), sentinel_options: tuple = (),
                  sentinel_versions: tuple = (INSTALLED,), periods: tuple = SHORT_PERIODS, net: Any = None,
-                 waiting: Callable[[], AbstractContextManager] = setting_up, **server_arguments: Any):
+                 waiting: Callable[[], AbstractContextManager] = setting_up, conditions: tuple[Condition, ...] = (), **server_arguments: Any):
         self.replica_count, self.quorum, self.password, self.periods, self.waiting = replicas, quorum, password, periods, waiting
         self.server_options, self.master_options, self.server_arguments = server_options, master_options, server_arguments
         self.sentinel_options = (f"sentinel down-after-milliseconds {NAME} {down_after}", f"sentinel failover-timeout {NAME} {failover_timeout}",
                                  *sentinel_options)
         self.sentinel_versions = list(itertools.islice(itertools.cycle(sentinel_versions), sentinels))
-        self.new_server, self.new_sentinel = (net.server, net.sentinel) if net else (Server, Sentinel)
+        self.net, self.conditions, self.tunnels = net, conditions, {}
 
     def __enter__(self) -> "Instance":
         with ExitStack() as self.stack, self.waiting():
+            for condition in self.conditions:
+                if condition.network and not self.net:
+                    self.net = self.stack.enter_context(condition.network())
+            self.new_server, self.new_sentinel = (self.net.server, self.net.sentinel) if self.net else (Server, Sentinel)
             self.start_servers()
             self.sentinels = [self.start_sentinel(version=version) for version in self.sentinel_versions]
             self.wait_settled()
             eventually("no Sentinel is in TILT mode", lambda: not any(map(is_in_tilt, self.sentinels)), 2 * TILT_SECONDS)
+            for condition in self.conditions:
+                condition.apply(self)
             self.stack = self.stack.pop_all()
         return self
 
@@ -80,7 +104,28 @@ class Instance:
 
     def add(self, node: Server) -> Server:
         """Starts the node, and stops it with the instance."""
-        return self.stack.enter_context(node)
+        for condition in self.conditions:
+            condition.prepare(node)
+        node = self.stack.enter_context(node)
+        for condition in self.conditions:
+            condition.started(self, node)
+        return node
+
+    @functools.cached_property
+    def servers(self) -> list[Server]:
+        return [self.master, *self.replicas]
+
+    def operator(self) -> AbstractContextManager:
+        """Processes that are started in this context run on the operator's machine."""
+        return self.net.entered(TOOL) if self.net else nullcontext()
+
+    def address_of(self, node: Server) -> str:
+        """Where the operator reaches it."""
+        return self.tunnels.get(node, node).address
+
+    def target(self) -> list[str]:
+        """The target flags of redisctl for all servers and Sentinels."""
+        return [word for server in self.servers for word in ("--host", self.address_of(server))] + self.flags()
 
     def start_servers(self) -> None:
         self.master = self.start_server(*self.master_options)
@@ -100,7 +145,7 @@ class Instance:
 
     def flags(self, *sentinels: Sentinel) -> list[str]:
         """The target flags of redisctl for these Sentinels, or for all."""
-        return [word for sentinel in sentinels or self.sentinels for word in ("--sentinel", sentinel.address)]
+        return [word for sentinel in sentinels or self.sentinels for word in ("--sentinel", self.address_of(sentinel))]
 
     def wait_settled(self, sentinels: list[Sentinel] | None = None) -> None:
         live = sentinels or self.sentinels

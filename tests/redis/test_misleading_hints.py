@@ -1,0 +1,94 @@
+"""Situations in which the obvious hint is the wrong one."""
+import tempfile
+from pathlib import Path
+
+from asking import PASSWORD, Asking
+from conditions import LongUptime, SamePort
+from instance import NAME, Instance, known, master
+from program import redisctl
+from servers import Sentinel, Server, Speaker, eventually
+
+
+class MisleadingHints(Asking):
+    def finding(self, code: str, *arguments: str) -> dict:
+        answer = redisctl(*arguments, "--json", env={"REDISCLI_AUTH": PASSWORD})
+        found = [finding for finding in answer.document["findings"] if finding["code"] == code]
+        self.assertTrue(found, answer.document["findings"])
+        return found[0]
+
+    def file(self, name: str, text: str) -> Path:
+        path = Path(self.enterContext(tempfile.TemporaryDirectory())) / name
+        path.write_text(text)
+        return path
+
+    def test_config_is_disabled(self):
+        server = self.enterContext(Server('rename-command CONFIG ""', "maxmemory 4mb"))
+        server.command("SETRANGE", "large", 5 << 20, "x")
+        self.assertRegex(self.finding("WRITES_REFUSED", "doctor", "--host", server.address)["hint"], r"^CONFIG is disabled, so set maxmemory \d+ in")
+
+    def test_replicaof_is_disabled(self):
+        instance = self.enterContext(Instance(sentinels=0, replicas=1, server_options=('rename-command REPLICAOF ""',)))
+        instance.replicas[0].command("CONFIG", "SET", "save", "3600 1")
+        self.assertNotIn("redisctl failover", self.finding("MASTER_NOT_PERSISTENT", "doctor", *instance.target())["hint"])
+
+    def test_bursts_exceed_the_replica_buffer(self):
+        instance = self.enterContext(Instance(sentinels=0, replicas=1, master_options=("client-output-buffer-limit replica 1mb 0 0",)))
+        for resyncs in ("2", "3"):
+            instance.master.command("SET", "burst", b"x" * (4 << 20))
+            instance.master.command("DEL", "burst")
+            eventually("a full resync", lambda resyncs=resyncs: instance.master.info("stats")["sync_full"] >= resyncs)
+            instance.replicas[0].wait_linked()
+        self.assertIn("config set client-output-buffer-limit", self.finding("FULL_COPIES", "doctor", *instance.target())["hint"])
+        self.assertIn(f"slave {256 << 20} ", self.finding("SETTINGS_DIFFER", "doctor", *instance.target())["hint"])
+
+    def test_a_sentinel_cannot_log_in(self):
+        server = self.enterContext(Server(password=PASSWORD))
+        sentinel = self.enterContext(Sentinel(f"sentinel auth-pass {NAME} former", f"sentinel down-after-milliseconds {NAME} 500",
+                                              monitors={NAME: server}, quorum=2))
+        eventually("it marks the master as down", lambda: "s_down" in master(sentinel)["flags"])
+        self.assertIn("auth-pass", self.finding("SENTINEL_NO_QUORUM", "status", "--sentinel", sentinel.address)["message"])
+
+    def test_a_sentinel_has_just_stopped(self):
+        instance = self.enterContext(Instance())
+        instance.sentinels.pop().stop()
+        eventually("it is down", lambda: any("s_down" in peer["flags"] for peer in known(instance.sentinels[0], "SENTINELS")))
+        self.assertRegex(self.finding("SENTINEL_GHOSTS", "doctor", *instance.flags())["hint"], "^start .*redisctl sentinel reset")
+
+    def test_a_firewall_blocks_the_link(self):
+        instance = self.enterContext(Instance(sentinels=0, replicas=1, conditions=(SamePort(),)))
+        instance.net.cut(*instance.servers)
+        instance.replicas[0].command("CLIENT", "KILL", "TYPE", "master")
+        with instance.operator():
+            self.assertIn("firewall", self.finding("REPLICA_LINK_DOWN", "status", *instance.target())["hint"])
+
+    def test_a_proxy_closes_the_connection(self):
+        self.assertIn("twemproxy", self.ask("status", "--host", self.enterContext(Speaker(b"")).address, code=4).said)
+
+    def test_a_password_file_with_a_trailing_space(self):
+        server = self.enterContext(Server(password=PASSWORD))
+        answer = self.ask("ping", "--host", server.address, "--password-file", self.file("password", PASSWORD + " \n"), "--json", code=5)
+        self.assertIn("whitespace", self.error(answer)["hint"])
+
+    def test_an_aof_with_converted_line_ends(self):
+        server = self.enterContext(Server())
+        answer = self.ask("restore", "aof", self.file("appendonly.aof", "*2\n$6\nSELECT\n$1\n0\n"), "--host", server.address, "--dry-run", code=6)
+        self.assertIn("CR LF", answer.err)
+        self.assertNotIn("--fix", answer.err)
+
+    def test_haproxy_findings_are_folded(self):
+        backends = "".join(f"backend redis_{name}\n    mode tcp\n    server one 127.0.0.1:6379 check\n    server two 127.0.0.1:6380 check\n" for name in "ab")
+        check = ("haproxy", "check", self.file("haproxy.cfg", backends), "--offline")
+        found = [finding["code"] for finding in redisctl(*check, "--json").document["findings"]]
+        self.assertGreater(len(found), len(set(found)))
+        text = redisctl(*check).said.split()
+        self.assertEqual({text.count(code) for code in found}, {1})
+
+    def test_old_servers_fail_over_repeatedly(self):
+        instance = self.enterContext(Instance(sentinels=1, replicas=1, quorum=1, down_after=5_000, conditions=(LongUptime(),)))
+        sentinel, (old, new) = instance.sentinels[0], instance.servers
+        for _ in range(5):
+            sentinel.command("SENTINEL", "FAILOVER", NAME)
+            eventually("it has failed over", lambda new=new: master(sentinel)["port"] == str(new.port))
+            instance.wait_settled()
+            old, new = new, old
+        self.assertEqual(self.finding("FAILOVERS_REPEAT", "status", *instance.flags())["severity"], "warning")
