@@ -8,6 +8,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <tuple>
 
 namespace redisctl::kube {
 
@@ -39,10 +40,24 @@ Result<bool> Client::refresh(int used) {
     return fail(renewed.error());
 }
 
+bool Client::adopt_credentials(const ClusterConfig& fresh) {
+    const auto credentials_of = [](const ClusterConfig& config) {
+        return std::tie(config.ca_pem, config.user.client_cert_pem, config.user.client_key_pem, config.user.token);
+    };
+    if (fresh.server != config_.server || credentials_of(fresh) == credentials_of(config_)) return false;
+    config_.user = fresh.user;
+    config_.ca_pem = fresh.ca_pem;
+    tls_.ca_pem = fresh.ca_pem;
+    credentials_ = Credentials(config_);
+    warm_.clear();
+    return authenticate().has_value();
+}
+
 net::TransferOptions Client::transfer_options(const std::string& path, Deadline deadline) const {
     net::TransferOptions options;
     options.url = config_.server + path;
     options.tls = &tls_;
+    options.traces_path = true;
     options.proxy = config_.proxy.url;
     options.proxy_source = config_.proxy.source;
     options.connect_deadline = deadline;
