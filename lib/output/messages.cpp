@@ -44,14 +44,27 @@ void Messages::detail(std::string_view text) {
 
 void Messages::progress(std::string_view text) {
     constexpr std::string_view start_of_line = "\r\x1b[K";
-    if (!settings_.err.tty || settings_.verbosity == Verbosity::quiet || (text.empty() && !progress_)) return;
-    progress_ = !text.empty();
+    if (settings_.verbosity == Verbosity::quiet || (text.empty() && progress_.empty())) return;
+    progress_ = text;
+    if (!settings_.err.tty) return log_progress();
     std::string line(start_of_line);
     line += printable(text);
     // A line that wraps could not be replaced. It is plain ASCII, so bytes are columns.
     if (const size_t columns = settings_.err.columns; columns > 1 && text.size() >= columns)
         line.resize(start_of_line.size() + columns - 1);
     (void)write_all(settings_.err_fd, line);
+}
+
+Deadline Messages::next_progress_line() const {
+    constexpr Millis interval{30'000};
+    if (settings_.err.tty || progress_.empty()) return Deadline::never();
+    return Deadline(progress_logged_ + interval);
+}
+
+void Messages::log_progress(TimePoint now) {
+    if (!next_progress_line().passed(now)) return;
+    progress_logged_ = now;
+    (void)write_all(settings_.err_fd, note_text(progress_));
 }
 
 // There is nowhere left to tell that stderr cannot be written.

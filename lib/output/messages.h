@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/result.h"
+#include "base/time.h"
 #include "output/custom_columns.h"
 #include "output/document.h"
 #include "output/format.h"
@@ -45,8 +46,11 @@ class Messages {
     void note(std::string_view text);    // not with -q
     void detail(std::string_view text);  // only with -v
     // A line on a terminal that the next one replaces, cut to its width; empty: it goes away, as it does before all
-    // that is said otherwise. Not with -q, and nothing where stderr is no terminal.
+    // that is said otherwise. Not with -q. Without a terminal, the current text is logged every 30 s.
     void progress(std::string_view text);
+    // For a timer: when that line is due, and the call that logs it if it is.
+    Deadline next_progress_line() const;
+    void log_progress(TimePoint now = SteadyClock::now());
 
     const Settings& settings() const { return settings_; }
 
@@ -56,7 +60,8 @@ class Messages {
     Settings settings_;
 
   private:
-    bool progress_ = false;
+    std::string progress_;
+    TimePoint progress_logged_ = SteadyClock::now();
 };
 
 }  // namespace redisctl::output

@@ -45,7 +45,8 @@ Result<void> Console::may_continue(const std::string& step) {
 
 void Console::step(const std::string& operation, int seq, const changes::StepReport& report, const std::string& what) {
     print_event(output_, operation, seq, report);
-    if (!what.empty() && !prints_documents()) output_.progress(what);
+    const bool shows_progress = !prints_documents() || !output_.settings().err.tty;
+    if (!what.empty() && shows_progress) output_.progress(what);
 }
 
 Result<void> Console::part_ended(const changes::OperationResult& part) {

@@ -6,6 +6,7 @@
 #include "redis/info_fields.h"
 #include "session/choice.h"
 #include "session/membership.h"
+#include "session/progress_timer.h"
 
 #include <fmt/core.h>
 
@@ -84,6 +85,7 @@ kube::ConfigFlags config_flags(const Globals& globals) {
 // Each member depends on those before it.
 struct Context::Wiring {
     net::Loop loop;
+    std::optional<ProgressTimer> progress_timer;
     std::optional<kube::Client> client, second_client;
     kube::Client* others = nullptr;  // of the other system of a migration
     std::optional<fleet::Keyring> keyring;
@@ -132,6 +134,7 @@ std::string Context::connection_name() const {
 
 Result<void> Context::wire() {
     auto wiring = std::make_unique<Wiring>();
+    wiring->progress_timer.emplace(wiring->loop, messages());
     TRY_ASSIGN(fleet::GivenLogin redis, given_login(globals_.redis, environment_, true));
     if (!globals_.to_password_file.empty()) {
         TRY_ASSIGN(std::string text, text_of_file(globals_.to_password_file));
