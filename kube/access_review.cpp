@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "kube/json_fields.h"
 #include "kube/list_reader.h"
+#include "kube/pending_reviews.h"
 #include "kube/request.h"
 #include "kube/resource.h"
 
@@ -11,6 +12,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <tuple>
 #include <utility>
 
 namespace redisctl::kube {
@@ -55,35 +57,42 @@ Review read_review(const Access& access, std::string_view kind, Request& request
     return {access, Permission::denied, printable(text_at(status, "reason"))};
 }
 
-Result<std::vector<Review>> review(Client& client, const ServiceAccount* account, const std::vector<Access>& accesses,
-                                   Deadline deadline) {
+}  // namespace
+
+PendingReviews::PendingReviews(Client& client, std::vector<Access> accesses, Deadline deadline,
+                               const ServiceAccount* account)
+    : client_(client), accesses_(std::move(accesses)), kind_(kind_for(account)) {
     const Resource& resource = account == nullptr ? resource::access_reviews : resource::access_reviews_of_others;
     const Access asking = access_to("create", resource, "", "");
-    std::vector<std::unique_ptr<Request>> requests;
-    for (const Access& access : accesses) {
+    for (const Access& access : accesses_) {
         Question question{asking, path_of(resource, "", ""), "POST", review_body(access, account)};
-        requests.push_back(std::make_unique<Request>(client, std::move(question), deadline));
+        requests_.push_back(std::make_unique<Request>(client, std::move(question), deadline));
     }
-    TRY(client.loop().run([&] { return std::ranges::all_of(requests, &Request::done); }, Deadline::never()));
-    std::vector<Review> reviews;
-    for (size_t i = 0; i < accesses.size(); i++)
-        reviews.push_back(read_review(accesses[i], kind_for(account), *requests[i]));
-    return reviews;
 }
 
-}  // namespace
+bool PendingReviews::is_about(const std::vector<Access>& accesses) const {
+    const auto fields = [](const Access& one) { return std::tie(one.verb, one.group, one.resource, one.ns, one.name); };
+    return std::ranges::equal(accesses_, accesses, {}, fields, fields);
+}
+
+Result<std::vector<Review>> PendingReviews::await() {
+    TRY(client_.loop().run([&] { return std::ranges::all_of(requests_, &Request::done); }, Deadline::never()));
+    std::vector<Review> reviews;
+    for (size_t i = 0; i < accesses_.size(); i++) reviews.push_back(read_review(accesses_[i], kind_, *requests_[i]));
+    return reviews;
+}
 
 std::string_view permission_name(Permission permission) {
     return permission == Permission::allowed ? "allowed" : permission == Permission::denied ? "denied" : "unknown";
 }
 
 Result<std::vector<Review>> review_access(Client& client, const std::vector<Access>& accesses, Deadline deadline) {
-    return review(client, nullptr, accesses, deadline);
+    return PendingReviews(client, accesses, deadline).await();
 }
 
 Result<std::vector<Review>> review_access_of(Client& client, const ServiceAccount& account,
                                              const std::vector<Access>& accesses, Deadline deadline) {
-    return review(client, &account, accesses, deadline);
+    return PendingReviews(client, accesses, deadline, &account).await();
 }
 
 }  // namespace redisctl::kube

@@ -17,6 +17,7 @@
 #include "rules/pod_scripts.h"
 
 #include <algorithm>
+#include <functional>
 #include <map>
 
 namespace redisctl {
@@ -27,8 +28,8 @@ using rules::Surroundings;
 
 constexpr Millis examination_timeout{15'000};
 
-// Reads the pods and the NetworkPolicies concurrently.
-Surroundings read_surroundings(Context& context, const InstanceState& state) {
+// Reads the pods and the NetworkPolicies concurrently. In Kubernetes, `meanwhile` runs in the same round trip.
+Surroundings read_surroundings(Context& context, const InstanceState& state, const std::function<void()>& meanwhile) {
     Surroundings around;
     if (context.client() == nullptr || state.ns.empty()) return around;
     const Deadline deadline = Deadline::after(examination_timeout);
@@ -40,6 +41,7 @@ Surroundings read_surroundings(Context& context, const InstanceState& state) {
     std::optional<kube::Reading<kube::FailoverWishes>> spec;
     if (const std::string name = observe::failover_name(state); !name.empty() && state.traits().has_operator())
         spec = kube::read_failover_wishes(client, state.ns, name, deadline);
+    meanwhile();
     for (auto& [name, reading] : readings) around.pods.emplace(name, kube::await(client, reading, deadline));
     around.policies = kube::await(client, *policies, deadline);
     if (spec)
@@ -87,8 +89,7 @@ void replace_data_findings(std::vector<Finding>& findings, std::vector<Finding> 
 }
 
 // The StatefulSet's pod template has the new image, which the hint needs.
-void explain_unfinished_upgrades(Context& context, const InstanceState& state, std::vector<Finding>& findings) {
-    std::vector<Finding> explained = observe::find_unfinished_upgrades(context, state);
+void explain_unfinished_upgrades(std::vector<Finding> explained, std::vector<Finding>& findings) {
     const auto is_unfinished = [](const Finding& finding) { return finding.code == "UPGRADE_UNFINISHED"; };
     if (std::ranges::any_of(explained, is_unfinished)) std::erase_if(findings, is_unfinished);
     add_new(findings, std::move(explained));
@@ -96,12 +97,14 @@ void explain_unfinished_upgrades(Context& context, const InstanceState& state, s
 
 void examine_instance(Context& context, const InstanceState& state, std::vector<Finding>& findings) {
     add_sentinel_findings(findings, state.sentinel_group.findings);
-    Surroundings around = read_surroundings(context, state);
+    std::vector<Finding> upgrades;
+    const auto read_upgrades = [&] { upgrades = observe::find_unfinished_upgrades(context, state); };
+    Surroundings around = read_surroundings(context, state, read_upgrades);
     around.open_nodes = open_nodes(context, state);
     const std::vector<rules::FaultyLink> faulty = rules::faulty_links(state);
     add_new(findings, rules::find_about_condition(state, around));
     replace_data_findings(findings, rules::find_about_candidates(state, faulty));
-    explain_unfinished_upgrades(context, state, findings);
+    explain_unfinished_upgrades(std::move(upgrades), findings);
     add_new(findings, observe::find_abandoned_budget(context.client(), state));
     rules::Findings about_scripts(state);
     rules::find_about_scripts(about_scripts, state);
@@ -155,7 +158,7 @@ Result<void> diagnose_trouble(Context& context, Observation& seen) {
         replace_data_findings(state.findings, std::move(about_data));
         rules::explain_link_findings(detailed, faulty, state.findings);
         if (std::ranges::count(state.findings, "UPGRADE_UNFINISHED", &Finding::code) > 0)
-            explain_unfinished_upgrades(context, state, state.findings);
+            explain_unfinished_upgrades(observe::find_unfinished_upgrades(context, state), state.findings);
         critical_first(state.findings);
         rules::judge(state);
     }

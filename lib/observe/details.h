@@ -12,7 +12,7 @@ inline constexpr Millis round_timeout{3'000};
 
 enum class SilentNodes { skipped, asked_again };
 
-// One round trip, and another for restricted ACL users.
+// One round trip, another for restricted ACL users, and those of acl_users.h.
 // Errors: interrupted.
 Result<void> read_details(Context& context, InstanceState& state, SilentNodes silent);
 

@@ -3,11 +3,13 @@
 #include "changes/lock/lease_lock.h"
 #include "fleet/grouping.h"
 #include "kube/drain_signs.h"
+#include "kube/pending_reviews.h"
 #include "kube/reads.h"
 #include "kube/resource.h"
 #include "rules/pod_scripts.h"
 
 #include <algorithm>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -77,8 +79,8 @@ auto taken(Reading& reading, const Result<void>& waited) -> decltype(reading.tak
 
 }  // namespace
 
-Result<void> read_kubernetes(kube::Client& client, const AccessNeeded& needed, InstanceState& state,
-                             Deadline deadline) {
+Result<void> read_kubernetes(kube::Client& client, const AccessNeeded& needed, InstanceState& state, Deadline deadline,
+                             const std::function<Result<void>()>& meanwhile) {
     model::KubernetesState found;
     if (const auto left = client.credential_seconds(); left && *left < model::shortest_credential_seconds) {
         // If the renewal fails, report the current credential, which is still valid for the requests below.
@@ -97,6 +99,17 @@ Result<void> read_kubernetes(kube::Client& client, const AccessNeeded& needed, I
             machines.emplace_back(node.k8s_node, kube::read_k8s_node(client, node.k8s_node, deadline));
     kube::Reading<kube::Lease> lease = kube::read_lease(client, ns, LeaseLock::lease_name(state.name), deadline);
     const auto budgets = kube::list_disruption_budgets(client, ns);
+    std::optional<kube::PendingReviews> reviews;
+    if (needed) reviews.emplace(client, needed(state), deadline);
+    if (meanwhile) {
+        const Millis timeout = deadline.left();
+        TRY(meanwhile());
+        deadline = Deadline::after(timeout);
+        // Its holder may have finished since.
+        const auto is_held = [](const kube::Lease& one) { return !one.holder.empty(); };
+        if (lease.done() && lease.take().map(is_held).value_or(false))
+            lease = kube::read_lease(client, ns, LeaseLock::lease_name(state.name), deadline);
+    }
     const Result<void> waited = client.loop().run(
         [&] {
             const auto done = [](const auto& reading) { return reading.done(); };
@@ -125,7 +138,9 @@ Result<void> read_kubernetes(kube::Client& client, const AccessNeeded& needed, I
     for (auto& [name, k8s_node] : found.k8s_nodes)
         if (k8s_node) drop_tolerated_taints(client, state, *k8s_node, deadline);
     if (needed) {
-        TRY_ASSIGN(found.reviews, kube::review_access(client, needed(state), deadline));
+        if (std::vector<kube::Access> accesses = needed(state); !reviews->is_about(accesses))
+            reviews.emplace(client, std::move(accesses), deadline);
+        TRY_ASSIGN(found.reviews, reviews->await());
         TRY_ASSIGN(found.script_reviews, kube::review_access(client, script_access(state), deadline));
     }
     state.kubernetes = std::move(found);

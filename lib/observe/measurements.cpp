@@ -41,15 +41,11 @@ class Survey {
         for (NodeState& node : state_.nodes)
             if (node.view) node.earlier = sample(*node.view, now());
         TRY(logins());
-        if (timings == Timings::measured) {
-            TRY_ASSIGN(const QuitCounts before, count_quits());
-            TRY(measure_latency(loop));
-            TRY(measure_health_checks(before));
-        } else {
-            TRY(loop.pause(Deadline::after(sample_spacing)));
-        }
         TRY(let_ended_runs_leave(loop));
+        if (timings == Timings::measured) TRY(measure_latency(loop));
+        TRY(loop.pause(Deadline(started_ + sample_spacing)));
         TRY(look_again());
+        measure_health_checks();
         model::rejoin(state_);
         return find_external_addresses();
     }
@@ -141,9 +137,17 @@ class Survey {
     Result<void> measure_latency(net::Loop& loop) {
         const TimePoint until = SteadyClock::now() + sample_spacing;
         std::vector<std::vector<Micros>> took(state_.nodes.size());
+        Micros fastest = Micros::max();
         for (int64_t i = 0; i < survey_pings; i++) {
-            TRY_ASSIGN(const auto outcomes, ask_present({redis::Request{"PING"}}));
+            // From far away, the PINGs do not fit into their time.
+            const bool is_distant = i > 0 && fastest > sample_spacing / survey_pings;
+            if (is_distant && std::chrono::ceil<Micros>(until - SteadyClock::now()) <= fastest) break;
+            std::vector<redis::Request> requests{{"PING"}};
+            if (i == 0) requests.push_back({"INFO", "commandstats"});
+            TRY_ASSIGN(const auto outcomes, ask_present(requests));
+            if (i == 0) count_quits(outcomes);
             for (const auto& [node, outcome] : outcomes) {
+                if (outcome.replies) fastest = std::min(fastest, outcome.took);
                 if (outcome.replies)
                     took[node].push_back(outcome.took);
                 else  // it answered a moment ago
@@ -152,6 +156,8 @@ class Survey {
             const Millis each = std::chrono::duration_cast<Millis>(until - SteadyClock::now()) / (survey_pings - i);
             if (each > Millis(0)) TRY(loop.pause(Deadline::after(each)));
         }
+        // The count of health checks needs the whole time.
+        TRY(loop.pause(Deadline(until)));
         for (size_t n = 0; n < took.size(); n++) {
             std::vector<Micros>& times = took[n];
             if (times.empty()) continue;
@@ -162,29 +168,23 @@ class Survey {
         return {};
     }
 
-    struct QuitCounts {
-        Micros at{};
-        std::map<size_t, int64_t> calls;  // by node
-    };
+    static int64_t quits_in(const redis::InfoFields& info) {
+        return redis::statistic_of(info, "cmdstat_quit", "calls");
+    }
 
-    Result<QuitCounts> count_quits() {
-        TRY_ASSIGN(const auto outcomes, ask_present({redis::Request{"INFO", "commandstats"}}));
-        QuitCounts counts{now(), {}};
+    void count_quits(const std::map<size_t, fleet::Outcome>& outcomes) {
+        quits_counted_at_ = now();
         for (const auto& [node, outcome] : outcomes)
-            if (outcome.replies)
-                counts.calls[node] =
-                    redis::statistic_of(redis::parse_info(outcome.replies->front().text), "cmdstat_quit", "calls");
-        return counts;
+            if (outcome.replies) quits_[node] = quits_in(redis::parse_info(outcome.replies->back().text));
     }
 
     // HAProxy's usual health check for Redis ends with QUIT, which Redis counts from 7.0 on. One QUIT may be our own.
-    Result<void> measure_health_checks(const QuitCounts& before) {
-        TRY_ASSIGN(const QuitCounts after, count_quits());
-        for (const auto& [node, calls] : after.calls)
-            if (const auto first = before.calls.find(node); first != before.calls.end() && calls - first->second >= 2)
-                state_.nodes[node].health_check_interval =
-                    std::chrono::ceil<Millis>(after.at - before.at) / (calls - first->second);
-        return {};
+    void measure_health_checks() {
+        for (const auto& [index, before] : quits_) {
+            NodeState& node = state_.nodes[index];
+            const int64_t checks = quits_in(node.info) - before;
+            if (checks >= 2) node.health_check_interval = std::chrono::ceil<Millis>(now() - quits_counted_at_) / checks;
+        }
     }
 
     // A loopback address leads to this machine, or into a tunnel. If no client shows another address of the node, this
@@ -256,6 +256,8 @@ class Survey {
     InstanceState& state_;
     Deadline deadline_;
     TimePoint started_ = SteadyClock::now();
+    std::map<size_t, int64_t> quits_;  // by node
+    Micros quits_counted_at_{};
 };
 
 }  // namespace

@@ -9,7 +9,7 @@
 
 namespace redisctl::observe {
 
-// Latency and the interval of a proxy's health checks. They take 22 commands, and matter only for a change.
+// Latency and the interval of a proxy's health checks. They take up to 21 commands, and matter only for a change.
 enum class Timings { skipped, measured };
 
 // Follows read_details(), takes 300 ms, and ends with a new view of each node. Errors: interrupted.

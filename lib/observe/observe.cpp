@@ -157,24 +157,13 @@ Result<std::optional<Error>> add_discovered_sentinels(Context& context, const Op
     return unread;
 }
 
-Result<void> add_kubernetes(Context& context, const fleet::Found& found, const AccessNeeded& access,
-                            InstanceState& state) {
-    if (context.client() == nullptr) return {};
-    read_pod_scripts(context, state);
-    TRY(read_kubernetes(*context.client(), access, state, Deadline::after(measurement_timeout)));
-    state.kubernetes->services_error = found.services_error;
-    Result<std::string>& holder = state.kubernetes->lock_holder;
-    if (holder && changes::has_ended_harmlessly(context.environment(), *holder)) holder->clear();
-    return {};
-}
-
 Result<void> read_servers(Context& context, Depth depth, InstanceState& state) {
     context.fleet().keep_connections();
     const bool is_preflight = depth == Depth::preflight;
-    const Deadline deadline = Deadline::after(measurement_timeout);
-    const TimePoint started = SteadyClock::now();
     TRY(read_details(context, state, depth == Depth::details ? SilentNodes::skipped : SilentNodes::asked_again));
+    const TimePoint started = SteadyClock::now();
     if (depth >= Depth::measurements) {
+        const Deadline deadline = Deadline::after(measurement_timeout);
         const Timings timings = is_preflight ? Timings::measured : Timings::skipped;
         TRY(measure(context.loop(), context.fleet(), state, timings, deadline));
         TRY(read_sentinels(context.fleet(), state, deadline));
@@ -184,6 +173,31 @@ Result<void> read_servers(Context& context, Depth depth, InstanceState& state) {
         is_preflight && !state.masters.current.empty() && state.view_of(state.masters.current) == nullptr;
     if (!is_emergency) return inspect(context, state, started);
     for (NodeState& node : state.nodes) node.is_inspected = false;
+    return {};
+}
+
+// The measurements try two logins for each replica. Their handshakes with the API server can run ahead.
+void prepare_login_connections(Context& context, const InstanceState& state) {
+    constexpr int64_t most_connections = 16;
+    if (context.route() == "direct" || state.view_of(state.masters.current) == nullptr) return;
+    const int64_t replicas = std::ranges::count_if(state.nodes, &NodeState::is_replica);
+    context.client()->warm(static_cast<size_t>(std::min(2 * replicas, most_connections)));
+}
+
+Result<void> read_servers_and_objects(Context& context, const Options& options, const fleet::Found& found,
+                                      InstanceState& state) {
+    if (options.depth < Depth::measurements || context.client() == nullptr)
+        return read_servers(context, options.depth, state);
+    prepare_login_connections(context, state);
+    const auto meanwhile = [&]() -> Result<void> {
+        TRY(read_servers(context, options.depth, state));
+        read_pod_scripts(context, state);
+        return {};
+    };
+    TRY(read_kubernetes(*context.client(), options.access, state, Deadline::after(measurement_timeout), meanwhile));
+    state.kubernetes->services_error = found.services_error;
+    Result<std::string>& holder = state.kubernetes->lock_holder;
+    if (holder && changes::has_ended_harmlessly(context.environment(), *holder)) holder->clear();
     return {};
 }
 
@@ -200,8 +214,7 @@ Result<void> deepen(Context& context, const Options& options, Observation& seen)
     for (InstanceState& state : seen.instances) {
         const bool compares_sentinels = owners && !state.sentinels.empty();
         if (compares_sentinels) add_stray_members(context, state, *owners);
-        TRY(read_servers(context, options.depth, state));
-        if (options.depth >= Depth::measurements) TRY(add_kubernetes(context, seen.found, options.access, state));
+        TRY(read_servers_and_objects(context, options, seen.found, state));
         if (compares_sentinels) judge_sentinel_group(state, *owners);
     }
     return {};

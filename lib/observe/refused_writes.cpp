@@ -66,6 +66,11 @@ void ask_for_refused_writes(Context& context, const std::vector<fleet::Instance>
         instances, views, {{"MULTI"}, {"SET", "redisctl:probe:paused", "1"}, {"DISCARD"}},
         [&](const redis::NodeView& view) { return view.refuses_writes.empty() && (view.may_be_paused || everyone); });
     if (asked.calls.empty()) return;
+    // The comparison below needs a second connection, which is not worth opening without a sign of a pause.
+    if (std::ranges::none_of(asked.views, &redis::NodeView::may_be_paused)) {
+        outcomes = context.fleet().exec(asked.calls, Deadline::after(held_after));
+        if (std::ranges::all_of(outcomes, [](const fleet::Outcome& one) { return one.replies.has_value(); })) return;
+    }
     // A slow master delays reads too, and a paused one does not.
     for (size_t i = 0; i < asked.views.size(); i++) asked.calls.push_back({asked.calls[i].node, {{"PING"}}});
     outcomes = context.fleet().exec(asked.calls, Deadline::after(held_after));

@@ -13,9 +13,10 @@ bool is_answered(const Request& request) {
 }
 
 bool may_change(const Request& request) {
-    static constexpr std::array<std::string_view, 30> harmless{"ACL DRYRUN",
+    static constexpr std::array<std::string_view, 31> harmless{"ACL DRYRUN",
                                                                "ACL LIST",
                                                                "ACL GETUSER",
+                                                               "ACL USERS",
                                                                "ACL WHOAMI",
                                                                "CLIENT LIST",
                                                                "COMMAND",
