@@ -5,12 +5,14 @@
 #include "failover/checks/pre_checks_parts.h"
 #include "fleet/grouping.h"
 #include "kube/rollout.h"
+#include "model/replication.h"
 #include "model/workers.h"
 #include "rules/broken_replicas.h"
 
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <optional>
 
 namespace redisctl::failover {
 
@@ -47,6 +49,42 @@ std::string describe_rollout(const kube::StatefulSet& set) {
                        set.ready_replicas);
 }
 
+// After the switch, a replica gets what it lacks from the target's backlog. Half of that is kept as a margin for the
+// writes until it reconnects.
+void check_replica_lag(const Pair& pair, const NodeState& replica, Checks& out) {
+    constexpr int64_t mebibyte = 1 << 20;
+    constexpr int64_t bytes_in_flight = 64 << 10;  // the offsets are not read at the same moment
+    const auto gap = gap_of(pair.state, replica.name);
+    if (!gap || gap->later <= bytes_in_flight || !replica.is_connected_replica() || !pair.target.view) return;
+    const std::optional<int64_t> size = pair.target.view->backlog_size;
+    if (!size) return;
+    const int64_t held = pair.target.view->backlog_histlen.value_or(*size);
+    const bool is_large_enough = gap->later <= *size / 2;
+    if (is_large_enough && gap->later <= held) return;
+
+    std::string hint = "wait until it has caught up: " + Hint("replica-lag");
+    const std::string wanted = fmt::format("{}mb", (4 * (gap->later / mebibyte)) + 4);
+    if (!is_large_enough)
+        hint += "\nor enlarge the backlog, and let it fill: " +
+                Hint("config set", "repl-backlog-size", wanted, "--node", pair.target_name);
+    Verdicts(out, "replica-resync", replica.name, "well within the target's backlog", hint)
+        .warn(fmt::format("it is {} behind, and the backlog of {} holds {}: it will probably need a full resync",
+                          bytes(gap->later), pair.target_name, bytes(held)));
+}
+
+void check_replica_resyncs(const Pair& pair, Checks& out) {
+    for (const NodeState& node : pair.state.nodes) {
+        if (node.name == pair.target_name || !node.is_replica()) continue;
+        if (node.view->loading != true && node.view->sync_in_progress != true) {
+            check_replica_lag(pair, node, out);
+            continue;
+        }
+        Verdicts(out, "replica-resync", node.name, "in sync", Hint("wait", "--for", "healthy", "--timeout", "1h"))
+            .warn(
+                fmt::format("it {}, and may need a full resync from the new master", rules::why_not_replicating(node)));
+    }
+}
+
 }  // namespace
 
 std::string why_cannot_follow(const NodeState& replica) {
@@ -63,6 +101,7 @@ bool is_covered_by_master(const InstanceState& state, const NodeState& replica) 
 }
 
 void check_other_nodes(const Pair& pair, Checks& out) {
+    if (pair.needs == Needs::master_and_target) check_replica_resyncs(pair, out);
     const Verdicts others(out, "other-nodes", {}, "all respond", Hint("status"));
     std::vector<std::string> silent;
     bool blocks = false;
