@@ -5,6 +5,7 @@
 #include "changes/plan/steps.h"
 #include "failover/node_address.h"
 #include "model/addresses.h"
+#include "model/dns_label.h"
 #include "model/hardening.h"
 #include "model/replication.h"
 #include "model/services.h"
@@ -21,9 +22,7 @@ net::HostPort configured_master(const NodeState& replica) {
     return {replica.view->master_host, static_cast<uint16_t>(replica.view->master_port.value_or(0))};
 }
 
-std::string first_dns_label(const std::string& host) {
-    return host.substr(0, host.find('.'));
-}
+using model::first_dns_label;
 
 // Sentinels and operators reconfigure a replica that follows another address than theirs.
 bool may_follow_a_service(const InstanceState& state) {

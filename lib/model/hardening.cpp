@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "fleet/process.h"
 #include "kube/managed_by.h"
+#include "model/dns_label.h"
 
 #include <fmt/core.h>
 
@@ -105,7 +106,7 @@ std::optional<net::HostPort> start_master(const InstanceState& state) {
     if (state.pods.empty() || !state.sentinels.empty()) return std::nullopt;
     std::optional<net::HostPort> address = start_master_of(*state.pods.front());
     if (!address) return std::nullopt;
-    const std::string name = address->host.substr(0, address->host.find('.'));
+    const std::string name = first_dns_label(address->host);
     const auto is_named = [&](const kube::Service& service) { return service.meta.name == name; };
     const auto follows_it = [&](const kube::Pod* pod) { return start_master_of(*pod) == address; };
     if (std::ranges::none_of(state.services, is_named)) return std::nullopt;
