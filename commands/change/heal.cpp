@@ -49,7 +49,8 @@ void bind_heal(Spec& spec) {
          ByteSize{&flags->request.options.limits.bytes}},
         {"--read-timeout", "DURATION", "Timeout for reading divergent writes (default: 60s)",
          &flags->request.options.limits.time},
-        {"--wait", "DURATION", "Timeout for the replicas to sync (default: 60s)", &flags->request.options.timeout},
+        {"--wait", "DURATION", "Timeout for the replicas to sync (default: 60s without progress)",
+         &flags->request.options.timeout},
         {"--no-probe", "", "Do not write a probe key at the end", &flags->no_probe}};
     spec.examples = {"redisctl heal", "redisctl heal --apply", "redisctl heal --apply --keep redis-1 --confirm redis",
                      "redisctl heal --host db1:6379 --host db2:6379 --json"};

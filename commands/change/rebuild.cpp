@@ -20,7 +20,8 @@ void bind_rebuild(Spec& spec) {
          &options->discard_files},
         {"--image", "IMAGE", "Image with sh that handles the files (default: that of the pod)", &options->image},
         {"--data-dir", "DIR", "Data directory in the container (default: detect it)", &options->data_directory},
-        {"--wait", "DURATION", "Timeout for the pod to restart and catch up (default: 10m)", &options->timeout},
+        {"--wait", "DURATION", "Timeout for the pod to restart and catch up (default: 10m without progress)",
+         &options->timeout},
         override_option(options->overrides)};
     spec.examples = {"redisctl rebuild redis-2 --dry-run", "redisctl rebuild redis-2 --yes",
                      "redisctl rebuild redis-0 --repair --confirm redis"};

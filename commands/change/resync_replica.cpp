@@ -29,7 +29,8 @@ void bind_resync_replica(Spec& spec) {
     auto flags = std::make_shared<ResyncReplicaFlags>();
     spec.options = {
         {"--full", "", "Force a full resync", &flags->options.full},
-        {"--wait", "DURATION", "Timeout for the replication link to come up (default: 10m)", &flags->options.timeout}};
+        {"--wait", "DURATION", "Timeout for the replication link to come up (default: 60s without progress)",
+         &flags->options.timeout}};
     spec.positionals = {{"NODE", "Replica to attach", &flags->node, true}};
     spec.examples = {"redisctl resync-replica redis-2", "redisctl resync-replica redis-2 --full --yes",
                      "redisctl resync-replica db2:6379 --host db1:6379 --dry-run"};

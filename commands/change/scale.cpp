@@ -31,7 +31,8 @@ Result<ExitCode> run_scale(Context& context, const ScaleFlags& flags) {
 void bind_scale(Spec& spec, Scaled what) {
     auto flags = std::make_shared<ScaleFlags>();
     flags->options.what = what;
-    spec.options = {{"--wait", "DURATION", "Timeout for all pods to be in sync (default: 5m)", &flags->options.timeout},
+    spec.options = {{"--wait", "DURATION", "Timeout for all pods to be in sync (default: 5m without progress)",
+                     &flags->options.timeout},
                     {"--override", "CHECK", "Ignore this failed check (repeatable)", &flags->options.overrides}};
     const bool servers = what == Scaled::replicas;
     spec.positionals = {{"N",

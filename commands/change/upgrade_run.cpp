@@ -15,7 +15,8 @@ namespace {
 // All but --image.
 std::vector<Option> upgrade_options(RollOptions& options) {
     return {{"-c,--container", "NAME", "Container name (default: the Redis container)", &options.container},
-            {"--wait", "DURATION", "Timeout for each pod to restart and catch up (default: 5m)", &options.timeout},
+            {"--wait", "DURATION", "Timeout for each pod to restart and catch up (default: 5m without progress)",
+             &options.timeout},
             {"--max-bytes", "SIZE", "Maximum replica lag (default: 1MiB)", ByteSize{&options.max_lag}},
             {"--override", "CHECK", "Ignore this failed check (repeatable)", &options.overrides}};
 }

@@ -129,6 +129,14 @@ void report_broken_replicas(const InstanceState& state, Plan& plan) {
                                       join_or(names, ""), plan.to, Hint("status"));
 }
 
+void report_many_clients(const InstanceState& state, Plan& plan) {
+    constexpr int64_t closed_per_ms = 50, noticeable_clients = 1'000;
+    const NodeState* master = state.node(plan.from);
+    const int64_t clients = master == nullptr ? 0 : master->counter("connected_clients").value_or(0);
+    if (clients < noticeable_clients) return;
+    plan.expected_outage += fmt::format("; closing {} connections adds about {} ms", clients, clients / closed_per_ms);
+}
+
 SwitchInput requested_input(const InstanceState& state, const SwitchRequest& request, const std::string& target) {
     SwitchInput input = switch_input_for(state, target);
     input.command = request.command;
@@ -160,6 +168,7 @@ Plan plan_for_live_master(const InstanceState& state, const SwitchRequest& reque
     input.notes.insert(input.notes.end(), choice.notes.begin(), choice.notes.end());
     Plan plan = plan_with_engine(choice.engine, input, request.options);
     report_broken_replicas(state, plan);
+    report_many_clients(state, plan);
     return plan;
 }
 

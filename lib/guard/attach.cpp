@@ -1,7 +1,7 @@
 #include "guard/attach.h"
 
 #include "base/time.h"
-#include "changes/executor/clients.h"
+#include "changes/executor/clients/clients.h"
 #include "changes/executor/data_safeguard.h"
 #include "changes/executor/live_instance_client.h"
 #include "failover/attach_task.h"

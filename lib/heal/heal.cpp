@@ -66,7 +66,7 @@ class Heal {
         const std::vector<Error> unknown = unknown_routes(state);
         change_.result().report.warnings = unknown;
         if (diagnosis.healthy()) return without_repair(state);
-        Proposal proposal{.supersedes = std::move(superseded_)};
+        Proposal proposal{.supersedes = std::move(superseded_), .sync_timeout = options_.timeout};
         if (diagnosis.loses()) proposal.consent.warning = "Recent writes can be lost. ";
         if (diagnosis.loses() && is_part_)
             proposal.refusal =

@@ -1,5 +1,6 @@
 #include "heal/heal_planner.h"
 
+#include "changes/executor/sync/sync_watch.h"
 #include "changes/plan/steps.h"
 #include "failover/checks/reversal_checks.h"
 #include "failover/master_address.h"
@@ -381,7 +382,7 @@ class HealPlanner {
         Step& step = add_step(plan_, "replicas-linked",
                               fmt::format("Wait until the replicas are in sync with {}.", plan_.to), "", Wait{});
         step.after = std::move(linked);
-        step.timeout_ms = options_.timeout.count();
+        step.timeout_ms = options_.timeout.value_or(idle_link_timeout).count();
     }
 
     void probe() {

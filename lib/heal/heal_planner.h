@@ -9,6 +9,7 @@
 #include "heal/diagnosis.h"
 #include "model/instance_state.h"
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,7 +20,7 @@ struct HealOptions {
     std::string directory;             // for lost writes: <directory>/<operation>-lost-<node>.resp, or an RDB
     std::vector<std::string> give_up;  // nodes whose divergent writes are discarded if they cannot be saved
     ReadLimits limits;
-    Millis timeout{60'000};  // timeout until the replicas are in sync
+    std::optional<Millis> timeout = {};  // until the replicas are in sync; nullopt: while they advance
     bool probe = true;       // write a key at the end
 };
 

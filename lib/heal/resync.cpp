@@ -1,6 +1,7 @@
 #include "heal/resync.h"
 
 #include "changes/executor/divergent_writes.h"
+#include "changes/executor/sync/sync_watch.h"
 #include "changes/plan/journal.h"
 #include "changes/plan/steps.h"
 #include "failover/access_needed.h"
@@ -270,7 +271,7 @@ Plan plan_resync(const InstanceState& state, const ResyncOptions& options) {
         add_step(plan, "linked", fmt::format("Wait until {} is in sync with {}.", options.node, state.masters.current),
                  options.node, Wait{});
     linked.after = {Follows{options.node, state.masters.current}};
-    linked.timeout_ms = options.timeout.count();
+    linked.timeout_ms = options.timeout.value_or(idle_link_timeout).count();
     const auto has_counted = [&](const char* field) { return redis::count_of(pair.node.info, field) > 0; };
     if (options.full && (has_counted("unexpected_error_replies") || has_counted("evicted_keys")))
         add_step(plan, "reset-statistics",
@@ -304,7 +305,7 @@ Result<Ended> resync_replica(Context& context, ResyncOptions options, ChangeObse
     if (is_attached(state, options)) return change.nothing_to_do();
     Plan plan = plan_resync(state, options);
     plan.checks = checks;
-    Proposal proposal{.what = "the resync"};
+    Proposal proposal{.what = "the resync", .sync_timeout = options.timeout};
     if (resync_risks_data(state, options)) proposal.consent.warning = "Recent writes can be lost. ";
     return change.run(std::move(plan), proposal);
 }

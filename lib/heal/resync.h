@@ -7,6 +7,7 @@
 #include "runner/change.h"
 #include "session/context.h"
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -15,7 +16,7 @@ namespace redisctl::heal {
 struct ResyncOptions {
     std::string node, operation;
     bool full = false;           // force a full resync, even if a partial one is possible
-    Millis timeout{600'000};     // timeout until the link is up
+    std::optional<Millis> timeout = {};  // until the link is up; nullopt: while the resync advances
     std::string directory = {};  // for the replica's divergent writes
 };
 

@@ -1,6 +1,6 @@
 #include "migrate/copying.h"
 
-#include "base/text.h"
+#include "changes/executor/sync/sync_watch.h"
 #include "redis/info_fields.h"
 #include "redis/node_view.h"
 
@@ -12,19 +12,11 @@ namespace redisctl::migrate {
 
 namespace {
 
-constexpr Millis look_every{50}, report_interval{5'000};
+constexpr Millis look_every{50}, report_interval{500};
 // A full resync is retried after a transient failure. Repeated failures indicate a permanent cause.
 constexpr int64_t most_copies = 3;
 // A server may not respond while it writes or loads the RDB.
 constexpr Millis silent_at_most{60'000};
-
-std::string how_far(const redis::InfoFields& replication) {
-    const auto read = redis::count_of(replication, "master_sync_read_bytes"),
-               total = redis::count_of(replication, "master_sync_total_bytes");
-    if (!read || *read == 0) return "the old master is creating the RDB";
-    const std::string done = human_bytes(static_cast<uint64_t>(*read));
-    return total && *total > 0 ? fmt::format("{} of {}", done, human_bytes(static_cast<uint64_t>(*total))) : done;
-}
 
 }  // namespace
 
@@ -39,7 +31,7 @@ Result<Copy> await_copy(Context& context, const fleet::Node& source, const fleet
         report_at = Deadline::after(report_interval);
     };
     do {
-        const std::vector<fleet::Call> calls{{&target, {{"INFO", "replication"}}}, {&source, {{"INFO", "stats"}}}};
+        const std::vector<fleet::Call> calls{{&target, {{"INFO"}}}, {&source, {{"INFO"}}}};
         const std::vector<fleet::Outcome> outcomes = context.ask(calls);
         const Result<std::vector<redis::Value>>&there = outcomes[0].replies, &here = outcomes[1].replies;
         if (!there || !here) {
@@ -70,8 +62,10 @@ Result<Copy> await_copy(Context& context, const fleet::Node& source, const fleet
         if (deadline.passed())
             return fail(ErrorCode::timeout, fmt::format("{} has not received all the data yet", target.name),
                         "the full resync continues", sides.line("status"));
-        if (replication)
-            report(fmt::format("full resync: {} (Ctrl-C stops waiting; the resync continues)", how_far(*replication)));
+        if (!replication) continue;
+        std::string progress = changes::read_sync_progress(*replication, stats).text;
+        if (progress.empty()) progress = "is connecting";
+        report(fmt::format("full resync: {} {} (Ctrl-C stops waiting; the resync continues)", target.name, progress));
     } while (context.loop().pause(Deadline::after(look_every)));
     if (silence) return fail(*silence);
     return Copy::left_alone;

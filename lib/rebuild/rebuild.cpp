@@ -34,6 +34,7 @@ namespace redisctl::rebuild {
 namespace {
 
 constexpr Millis rebuild_request_timeout{10'000};
+constexpr Millis rebuild_idle_timeout{600'000};  // the kubelet pauses up to 5 minutes between restarts
 constexpr int64_t rebuilt_max_lag_bytes = 1 << 20;
 constexpr Millis link_diagnosis_interval{2'000};
 constexpr int64_t command_not_found = 127;  // the exit code of sh
@@ -173,7 +174,8 @@ class Rebuild {
         kube::Client& client = *context_.client();
         const Hint logs = Hint::kubectl("logs", "-n", node_.ns, node_.pod, "-c", container.name);
         kube::EphemeralState status;
-        const changes::WaitOptions wait{"the files were not handled", options_.timeout, "NOT_SETTLED", logs};
+        const Millis timeout = options_.timeout.value_or(rebuild_idle_timeout);
+        const changes::WaitOptions wait{"the files were not handled", timeout, "NOT_SETTLED", logs};
         TRY(changes::wait_until(context_, wait, [&]() -> Result<std::string> {
             TRY_ASSIGN(status, kube::read_ephemeral_state(client, container, Deadline::after(rebuild_request_timeout)));
             if (status.start_error.empty()) return status.pending;
@@ -238,9 +240,11 @@ class Rebuild {
     Result<void> verify(changes::TaskRun& run) {
         guard_.observe(state(), {});
         std::optional<Error> disk_fault;
-        Result<void> verified = run.wait_until(node_.name + " has not recovered", options_.timeout, [&] {
+        auto watch = changes::SyncWatch::with_timeout(options_.timeout, rebuild_idle_timeout);
+        Result<void> verified = run.wait_until(node_.name + " has not recovered", watch, [&] {
             const Result<Observation> seen = observe::roles_of_one(context_);
             if (!seen) return seen.error().message;
+            changes::record_sync(seen->state(), node_.name, watch);
             disk_fault = find_disk_fault(seen->state());
             return disk_fault ? std::string() : still_missing(seen->state());
         });

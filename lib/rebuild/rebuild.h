@@ -7,6 +7,7 @@
 #include "runner/observer.h"
 #include "session/context.h"
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,7 +20,7 @@ struct RebuildOptions {
     std::string image = {};           // of the ephemeral containers; empty: the server's
     std::string data_directory = {};  // empty: detect it
     std::vector<std::string> overrides = {};
-    Millis timeout{600'000};  // for each wait; the kubelet pauses up to 5 minutes between restarts
+    std::optional<Millis> timeout = {};  // for each wait
 };
 
 // A refusal is in the result. Errors: usage; not_found, for an unknown node; those of the observation and the output.

@@ -171,8 +171,9 @@ Result<Ended> Change::run(Plan plan, const Proposal& proposal, const std::vector
         });
         client.hold(held.lock);
         const std::string connection = context_.connection_name();
-        const StepsEnded ended = run_plan_steps(
-            {client, observer_, state_, connection, *held.journal, resumed_, how_, proposal.abandoned}, plan, result_);
+        const StepsEnded ended = run_plan_steps({client, observer_, state_, connection, *held.journal, resumed_, how_,
+                                                 proposal.abandoned, proposal.sync_timeout},
+                                                plan, result_);
         is_over = ended.is_over;
         const bool has_stopped = !is_over && result_.report.outcome != Outcome::refused;
         if (has_stopped && is_sentinel_maintenance(plan))

@@ -55,6 +55,8 @@ struct Proposal {
     bool restarts_nodes = false;
     // The change can lock new connections out while the open ones still work, so the final check connects again.
     bool reconnects = false;
+    // From --wait. Without it, the steps wait for as long as a replica's sync advances.
+    std::optional<Millis> sync_timeout = {};
 
     // For tasks: the command line that continues them; empty: the line as it was typed.
     std::string continue_with = {};

@@ -22,6 +22,9 @@ class LockSet final : public Lock {
         for (const auto& lock : locks) TRY(lock->check());
         return {};
     }
+    void renew_early() override {
+        for (const auto& lock : locks) lock->renew_early();
+    }
     // The last lock belongs to the instance on which the operation is resumed.
     void note(const std::string& plan) override {
         if (!locks.empty()) locks.back()->note(plan);

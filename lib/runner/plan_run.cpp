@@ -2,10 +2,12 @@
 
 #include "base/interrupt.h"
 #include "base/reasons.h"
-#include "changes/executor/clients.h"
+#include "changes/executor/clients/clients.h"
+#include "changes/executor/clients/rerouting.h"
 #include "changes/executor/divergent_writes.h"
-#include "changes/executor/rerouting.h"
+#include "changes/executor/shared_reading.h"
 #include "changes/executor/supersession.h"
+#include "changes/executor/sync/sync_steps.h"
 #include "rules/emergency_findings.h"
 #include "runner/final_state.h"
 #include "runner/other_choice.h"
@@ -28,8 +30,8 @@ namespace {
 // Passes the executor's steps on to the change's observer.
 class StepReporter final : public Observer {
   public:
-    StepReporter(ChangeObserver& observer, std::string operation)
-        : observer_(observer), operation_(std::move(operation)) {}
+    StepReporter(ChangeObserver& observer, std::string operation, std::optional<Millis> sync_timeout)
+        : observer_(observer), operation_(std::move(operation)), sync_timeout_(sync_timeout) {}
 
     void on(const Step& step, const StepReport& report) override {
         const std::optional<Millis> longest = longest_wait(step);
@@ -51,11 +53,20 @@ class StepReporter final : public Observer {
         return observer_.may_continue(what).has_value();
     }
 
+    void progress(const std::string& text) override { observer_.progress(text); }
+
+    // An observer that watches the instance must get back to that.
+    std::optional<Millis> sync_timeout() const override {
+        if (observer_.keeps_watching()) return sync_timeout_.value_or(Millis(30'000));
+        return sync_timeout_;
+    }
+
     std::function<void()> after_commit, before_closing;
 
   private:
     ChangeObserver& observer_;
     const std::string operation_;
+    const std::optional<Millis> sync_timeout_;
     int seq_ = 0;
 };
 
@@ -189,6 +200,16 @@ Error master_not_replaced(const Plan& plan) {
             "MASTER_NOT_REPLACED"};
 }
 
+// A repair promises replicas that are in sync, so it has not succeeded yet. But nothing is left to resume.
+void report_running_sync(Report& report) {
+    const auto running = std::ranges::find(report.warnings, still_syncing_reason, &Error::reason);
+    if (running == report.warnings.end()) return;
+    if (report.outcome != Outcome::done && report.outcome != Outcome::noop) return;
+    report.outcome = Outcome::incomplete;
+    report.errors.push_back(*running);
+    report.warnings.erase(running);
+}
+
 std::vector<std::string> names_in(const InstanceState& state) {
     std::vector<std::string> names;
     for (const ProcessState* node : state.processes()) names.push_back(node->name);
@@ -208,7 +229,7 @@ StepsEnded run_plan_steps(const PlanRun& run, Plan& plan, OperationResult& resul
     const interrupt::Patience until_second_signal(2);
     const bool is_switch = !plan.engine.empty(), is_emergency = plan.mode == Mode::emergency;
     const std::string first_record_holder = is_emergency ? plan.to : plan.from;
-    StepReporter reporter(run.observer, result.operation);
+    StepReporter reporter(run.observer, result.operation, run.sync_timeout);
     if (is_switch && !run.resumed) {
         store_switch_record(client, first_record_holder, plan, connection);
         // A record written on a replica is not replicated, so write it again after the promotion.
@@ -218,7 +239,9 @@ StepsEnded run_plan_steps(const PlanRun& run, Plan& plan, OperationResult& resul
     reporter.before_closing = [&] { returned.observe(); };
     const std::set<std::string> begun = run.resumed ? run.resumed->intended : std::set<std::string>{};
     Report& report = result.report;
-    const Readings known = readings_of(run.resumed);
+    Readings known = readings_of(run.resumed);
+    if (const NodeState* old = run.state.node(plan.from); old != nullptr && old->clients)
+        known.clients = sample_clients(*old->clients);
     report = run.how == Continue::backward ? undo(client, run.journal, reporter, plan, begun, known)
                                            : execute_with_choice(client, run.journal, reporter, plan, begun, known);
     result.to = plan.to;
@@ -232,8 +255,9 @@ StepsEnded run_plan_steps(const PlanRun& run, Plan& plan, OperationResult& resul
     }
     // If every step is undone, nothing is left to do, whatever else has happened to the instance.
     const bool undone = report.outcome == Outcome::rolled_back;
-    const FinalState state = is_switch ? observe_final_state(client, plan, report) : FinalState();
-    measure(client, plan, state, result);
+    SharedReadingClient reader(client, plan, [&] { return report.outcome == Outcome::done; });
+    const FinalState state = is_switch ? observe_final_state(reader, plan, report) : FinalState();
+    measure(reader, plan, state, result);
     result.achieved = achieved_by(plan, report);
     if (is_switch && is_emergency && undone) report.warnings.push_back(master_not_replaced(plan));
     if (is_switch && !is_emergency && report.outcome == Outcome::done) {
@@ -267,6 +291,7 @@ StepsEnded run_plan_steps(const PlanRun& run, Plan& plan, OperationResult& resul
     const bool has_whole_journal = !run.resumed || !run.resumed->path.empty();
     if (has_whole_journal) report_skipped_saves(plan, run.journal.path(), result);
     if (run.resumed) report_skipped_flush(client, plan, result);
+    report_running_sync(report);
     return {true, false};
 }
 

@@ -18,6 +18,7 @@ struct PlanRun {
     const std::optional<Recorded>& resumed;
     Continue how;
     const std::optional<SwitchRecord>& abandoned;
+    std::optional<Millis> sync_timeout = {};
 };
 
 struct StepsEnded {

@@ -17,19 +17,11 @@ namespace {
 
 using redis::NodeView;
 
-// The number of full resyncs that the node has served.
-std::optional<int64_t> full_resyncs_of(InstanceClient& client, const std::string& node) {
-    const Answer answer = client.ask_one({node, {{"INFO", "stats"}}}, Millis(3'000));
+// The number of full resyncs that a node has served. The first reply is that to INFO stats.
+std::optional<int64_t> full_resyncs_in(const Answer& answer) {
     if (!answer) return {};
     const Result<redis::InfoFields> info = redis::read_info(answer->front(), "stats");
     return info ? redis::count_of(*info, "sync_full") : std::nullopt;
-}
-
-std::optional<bool> has_probe(InstanceClient& client, const Plan& plan) {
-    if (plan.probe_key.empty()) return std::nullopt;
-    const Answer answer = client.ask_one({plan.to, {{"EXISTS", plan.probe_key}}}, Millis(3'000));
-    if (!answer || answer->front().is_error()) return std::nullopt;
-    return answer->front().integer == 1;
 }
 
 }  // namespace
@@ -84,9 +76,13 @@ Proof prove(InstanceClient& client, const Plan& plan, const Readings& readings) 
     }
     if (proof.final_offset) proof.final_offset_frozen = true;
     if (proof.final_offset && proof.applied_offset) proof.applied_all = *proof.applied_offset >= *proof.final_offset;
-    proof.probe_kept = has_probe(client, plan);
 
-    const std::optional<int64_t> full = full_resyncs_of(client, plan.to);
+    Ask ask{plan.to, {{"INFO", "stats"}}};
+    if (!plan.probe_key.empty()) ask.requests.push_back({"EXISTS", plan.probe_key});
+    const Answer answer = client.ask_one(ask, Millis(3'000));
+    if (!plan.probe_key.empty() && answer && !answer->back().is_error()) proof.probe_kept = answer->back().integer == 1;
+
+    const std::optional<int64_t> full = full_resyncs_in(answer);
     for (const std::string& node : nodes) {
         if (node == plan.to) continue;
         Resync resync = Resync::none;
@@ -111,7 +107,7 @@ std::map<std::string, Resync> resyncs_since(InstanceClient& client, const Plan& 
     std::map<std::string, Resync> resyncs;
     if (awaited.empty()) return resyncs;
     const std::vector<Holds> holds = examine(client, plan, awaited, Deadline::after(Millis(3'000)));
-    const std::optional<int64_t> full = full_resyncs_of(client, plan.to);
+    const std::optional<int64_t> full = full_resyncs_in(client.ask_one({plan.to, {{"INFO", "stats"}}}, Millis(3'000)));
     // sync_full covers all replicas, so it is conclusive only if they all synchronized the same way. sync_partial_ok is
     // of no use, because it also counts redisctl's own PSYNC reads.
     Resync all = Resync::unknown;

@@ -89,4 +89,10 @@ Result<void> TaskRun::wait_until(const std::string& what, Millis timeout, const 
                                [this](const std::string& pending) { observer_.progress(pending); });
 }
 
+Result<void> TaskRun::wait_until(const std::string& what, const SyncWatch& watch,
+                                 const std::function<std::string()>& missing, const std::string& reason) {
+    return changes::wait_until(loop_, {what, Millis(0), reason, "", &watch}, missing,
+                               [this](const std::string& pending) { observer_.progress(pending); });
+}
+
 }  // namespace redisctl::changes

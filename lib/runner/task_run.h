@@ -3,6 +3,7 @@
 
 #include "base/time.h"
 #include "changes/executor/executor.h"
+#include "changes/executor/sync/sync_watch.h"
 #include "changes/lock/lock.h"
 #include "changes/plan/journal.h"
 #include "net/loop.h"
@@ -41,6 +42,9 @@ class TaskRun {
     // Errors: timeout, with `reason`; interrupted.
     Result<void> wait_until(const std::string& what, Millis timeout, const std::function<std::string()>& missing,
                             const std::string& reason = "NOT_SETTLED");
+    // The same for as long as a sync advances, which `missing` records in `watch`. Errors: also SYNC_RESTARTS.
+    Result<void> wait_until(const std::string& what, const SyncWatch& watch,
+                            const std::function<std::string()>& missing, const std::string& reason = "NOT_SETTLED");
 
     Lock& lock() { return lock_; }
     Journal* journal() { return journal_; }

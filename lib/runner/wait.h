@@ -4,6 +4,8 @@
 
 #include "base/result.h"
 #include "base/time.h"
+#include "changes/executor/sync/sync_watch.h"
+#include "model/instance_state.h"
 #include "net/loop.h"
 #include "session/context.h"
 
@@ -16,7 +18,11 @@ struct WaitOptions {
     std::string what;  // the message if it takes too long
     Millis timeout;
     std::string reason = "NOT_SETTLED", hint = {};
+    const SyncWatch* sync = nullptr;  // if set, it decides in place of `timeout`
 };
+
+// Records how far the node is, from an observation of the roles.
+void record_sync(const InstanceState& state, const std::string& node, SyncWatch& watch);
 
 // Returns what is still missing, or an empty text when the wait is over.
 using Poll = std::function<Result<std::string>()>;

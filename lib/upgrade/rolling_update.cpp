@@ -9,6 +9,7 @@
 #include "rules/broken_replicas.h"
 #include "rules/sentinel_links.h"
 #include "runner/data_replacement.h"
+#include "runner/wait.h"
 #include "upgrade/baseline.h"
 #include "upgrade/readiness.h"
 #include "upgrade/reattach.h"
@@ -201,8 +202,12 @@ class Roll {
         std::optional<Deadline> masterless;
         bool has_lost_master = false;
         std::optional<Error> pull_failure;
+        auto watch = changes::SyncWatch::with_timeout(job_.timeout, changes::idle_pod_timeout);
         const auto observe = [&] {
             if (const Result<void> looked = look_again(); !looked) return looked.error().message;
+            // `restart POD` goes ahead beside other replicas that are broken.
+            for (const std::string& node : state().names())
+                if (!job_.named || node == last_replaced_) changes::record_sync(state(), node, watch);
             pull_failure = image_pull_failure(job_);
             if (pull_failure) return std::string();
             if (may_have_master(state()))
@@ -215,7 +220,7 @@ class Roll {
             repair_replaced(run);
             return missing();
         };
-        TRY(run.wait_until(what, job_.patience, observe, "NOT_CAUGHT_UP"));
+        TRY(run.wait_until(what, watch, observe, "NOT_CAUGHT_UP"));
         if (pull_failure) return fail(*pull_failure);
         if (!has_lost_master) return {};
         return fail(repair_lost_master(context_, state(), run, observer_));
@@ -308,6 +313,7 @@ class Roll {
         run.mark_changed();
         std::vector<std::string> left = still_to_come();
         std::erase(left, node);
+        last_replaced_ = node;
         TRY(wait_until(run, fmt::format("{} is not an in-sync replica", node), [&] {
             if (interrupt::count() > 0 && !std::exchange(said_when_, true))
                 context_.messages().note(
@@ -337,7 +343,7 @@ class Roll {
     // If the reset does not come, the checks of the switch and the final checks decide.
     Result<void> wait_for_sentinel_reset(changes::TaskRun& run) {
         if (operated_set(job_.sets) == nullptr || pending_sentinel_reset(state()).empty()) return {};
-        const Millis timeout = std::min(job_.patience, 2 * operator_pass);
+        const Millis timeout = std::min(job_.timeout.value_or(Millis::max()), 2 * operator_pass);
         Result<void> reset = run.wait_until("the operator has not reset the Sentinels", timeout, [&] {
             if (const Result<void> looked = look_again(); !looked) return looked.error().message;
             return pending_sentinel_reset(state());
@@ -414,6 +420,7 @@ class Roll {
     guard::Guard guard_;
     std::string home_;
     std::string compared_;  // the node that is being replaced, if the master had all its data
+    std::string last_replaced_;
     bool said_when_ = false;
     bool is_holding_operator_ = false;
     std::optional<Error> unfinished_;  // a switch that left something to resume

@@ -24,7 +24,7 @@ struct RollJob {
     std::vector<std::string> nodes;  // in the order in which their pods are replaced
     std::vector<UpgradedSet> sets;
     std::vector<std::string> overrides;  // of the switch's checks
-    Millis patience{300'000};            // for one pod
+    std::optional<Millis> timeout = {};  // for one pod
     int64_t max_lag = 0;
     // Of the state before, compared with at the end. `is_new`: it is saved first.
     std::optional<UpgradeRecord> record;

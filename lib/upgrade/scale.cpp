@@ -6,9 +6,11 @@
 #include "failover/checks/pre_checks.h"
 #include "kube/changes.h"
 #include "kube/request.h"
+#include "model/dns_label.h"
 #include "observe/observe.h"
 #include "observe/roles.h"
 #include "runner/data_replacement.h"
+#include "runner/wait.h"
 #include "sentinels/change.h"
 #include "upgrade/retried_switch.h"
 #include "upgrade/scale_target.h"
@@ -95,10 +97,7 @@ class Scale {
         all.push_back({.id = "settle",
                        .why = "Wait until all pods exist and are in sync.",
                        .kind = changes::Task::Kind::reads,
-                       .run = [this](changes::TaskRun& run) {
-                           return wait_until(run, "the pods are not in sync", options_.timeout,
-                                             [this](const Observation& seen) { return settled(seen.state()); });
-                       }});
+                       .run = [this](changes::TaskRun& run) { return wait_for_pods(run); }});
         if (has_sentinels_)
             all.push_back({.id = "sentinels",
                            .why = "Wait until every Sentinel reports the correct replica and Sentinel counts; reset "
@@ -170,6 +169,16 @@ class Scale {
         return {};
     }
 
+    Result<void> wait_for_pods(changes::TaskRun& run) {
+        auto watch = changes::SyncWatch::with_timeout(options_.timeout, changes::idle_pod_timeout);
+        return run.wait_until("the pods are not in sync", watch, [&] {
+            const Result<Observation> seen = observe::roles_of_one(context_);
+            if (!seen) return seen.error().message;
+            for (const std::string& node : seen->state().names()) changes::record_sync(seen->state(), node, watch);
+            return settled(seen->state());
+        });
+    }
+
     Result<void> wait_until(changes::TaskRun& run, const std::string& what, Millis timeout,
                             const std::function<std::string(const Observation&)>& missing) {
         return run.wait_until(what, timeout, [&] {
@@ -180,13 +189,13 @@ class Scale {
 
     // Sentinels discover new processes but forget none, and a removed one counts as gone only after a delay.
     Result<void> wait_for_sentinels(changes::TaskRun& run) {
-        const Deadline end = Deadline::after(options_.timeout);
+        const Deadline end = Deadline::after(options_.timeout.value_or(changes::idle_pod_timeout));
         for (;;) {
             Result<void> right = wait_until(run, "the Sentinels still report incorrect replica or Sentinel counts",
                                             sentinels_hear, counts_wrong);
             if (right || right.error().code == ErrorCode::interrupted || end.passed()) return right;
             sentinels::SentinelChangeOptions reset;
-            reset.is_gone = [this](const std::string& host) { return leaves(host.substr(0, host.find('.'))); };
+            reset.is_gone = [this](const std::string& host) { return leaves(model::first_dns_label(host)); };
             reset.parent = &run;
             changes::PartObserver of_reset(observer_);
             TRY_ASSIGN(const changes::Ended ended, sentinels::reset_sentinels(context_, reset, of_reset));

@@ -9,6 +9,7 @@
 #include "session/context.h"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -20,7 +21,7 @@ struct ScaleOptions {
     Scaled what = Scaled::replicas;
     int64_t count = 0;                   // pods of the owner
     std::vector<std::string> overrides;  // names of checks: "operator", and those of the switch
-    Millis timeout{300'000};             // until all pods are there, in sync and known
+    std::optional<Millis> timeout = {};  // until all pods are there, in sync and known
 };
 
 // A refusal or a failure is in the result; repeating the command resumes. Errors: usage; those of the observation and

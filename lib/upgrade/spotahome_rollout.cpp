@@ -113,7 +113,7 @@ Result<void> set_operated_image(kube::Client& client, RollJob& job, changes::Tas
         return {};
     };
     Result<void> applied = kube::set_failover_image(client, failover, set.image, failover_request());
-    const Millis timeout = std::min(job.patience, 2 * operator_pass);
+    const Millis timeout = std::min(job.timeout.value_or(Millis::max()), 2 * operator_pass);
     if (applied) applied = run.wait_until("the operator has not applied the new image", timeout, missing, "OPERATOR");
     if (applied) return {};
 

@@ -1,6 +1,7 @@
 #include "upgrade/upgrade.h"
 
 #include "base/text.h"
+#include "changes/executor/sync/sync_watch.h"
 #include "doctor/examine.h"
 #include "failover/access_needed.h"
 #include "failover/await_sentinels.h"
@@ -52,14 +53,15 @@ class ImageChange {
                   observer),
           rollback_safeguard_(context, options_.backup_directory,
                               std::ranges::count(options_.overrides, backup_check) > 0) {
-        job_.patience = options_.timeout;
+        job_.timeout = options_.timeout;
         job_.max_lag = options_.max_lag;
     }
 
     Result<changes::Ended> run() {
         TRY(check_options());
         if (options_.only_outdated) {
-            TRY_ASSIGN(const InstanceState current, observe_outdated_pods(context_, options_.timeout));
+            const Millis timeout = options_.timeout.value_or(changes::idle_pod_timeout);
+            TRY_ASSIGN(const InstanceState current, observe_outdated_pods(context_, timeout));
             change_.examined(current);
             if (std::ranges::none_of(current.nodes, &NodeState::outdated)) return nothing_is_outdated();
         }

@@ -8,6 +8,7 @@
 #include "session/context.h"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,7 +24,7 @@ struct RollOptions {
     std::vector<std::string> nodes;      // to restart; empty: all
     bool only_outdated = false;          // to restart: the pods whose StatefulSet has a newer template
     std::vector<std::string> overrides;  // names of checks, of the switch too
-    Millis timeout{300'000};             // for one pod to come back and catch up
+    std::optional<Millis> timeout = {};  // for one pod to come back and catch up
     int64_t max_lag = 1 << 20;           // bytes; a replica that is further behind is not in sync
 };
 

@@ -7,6 +7,7 @@ import time
 import dying
 from changing import PASSWORD, Changing, is_master
 from program import redisctl
+from servers import eventually
 
 
 class Runner(Changing):
@@ -101,6 +102,16 @@ class Runner(Changing):
         nodes[0].command("CONFIG", "SET", "repl-diskless-sync-delay", 600)
         running = self.start("resync-replica", nodes[1].address, "--full", "--yes", nodes=nodes)
         running.until_event("linked", "started")
+        eventually("the master has accepted it", lambda: "wait_bgsave" in str(nodes[0].info()))
+        running.send(signal.SIGHUP)
+        self.assert_says(self.finished(running, 9, "incomplete"), "STILL_SYNCING", "", hint="redisctl wait")
+        self.assert_journals_closed()
+
+    def test_one_signal_ends_the_wait_for_a_link_that_stays_down(self):
+        nodes = self.written()
+        running = self.start("resync-replica", nodes[1].address, "--full", "--yes", nodes=nodes, env=dying.at_intent("attach")).until_stopped()
+        nodes[0].command("ACL", "SETUSER", "default", "-psync", "-sync")
+        running.go_on().until_event("linked", "started")
         running.send(signal.SIGHUP)
         self.assert_says(self.finished(running, 9, "incomplete"), "INTERRUPTED", "stopped during linked", hint="redisctl resume")
 

@@ -71,6 +71,7 @@ std::string uid_of(const Model& model, size_t node) {
 }
 
 void SimulatedClient::begin_request() {
+    if (is_joint_) return;
     loses_answer = false;
     model.begin_request();
     if (const auto fault = schedule_.find(requests++); fault != schedule_.end()) fault->second->begin(*this);
@@ -112,6 +113,25 @@ std::vector<changes::Answer> SimulatedClient::ask(std::span<const changes::Ask> 
     };
     if (std::ranges::any_of(answers, has_timed_out)) model.advance(deadline.left());
     return answers;
+}
+
+std::optional<changes::JointReading> SimulatedClient::read_jointly(const changes::JointRequest& request,
+                                                                   Deadline deadline) {
+    changes::JointReading reading;
+    bool is_complete = true;
+    const auto keep = [&](auto& place, const auto& result) {
+        is_complete = is_complete && result.has_value();
+        if (result) place = *result;
+    };
+    const std::vector<changes::Answer> answers = ask(request.asks, deadline);
+    for (size_t i = 0; i < answers.size(); i++) keep(reading.replies[request.asks[i].node], answers[i]);
+    is_joint_ = true;
+    for (const std::string& name : request.services) keep(reading.services[name], service(name));
+    for (const std::string& name : request.pods) keep(reading.pods[name], pod(name));
+    for (const std::string& name : request.endpoints) keep(reading.endpoints[name], endpoints(name));
+    is_joint_ = false;
+    if (!is_complete) return std::nullopt;
+    return reading;
 }
 
 // A sleep may always last longer than requested. Using that, a long wait needs few polls.

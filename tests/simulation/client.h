@@ -8,6 +8,7 @@
 #include <exception>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -39,6 +40,8 @@ class SimulatedClient final : public changes::StubInstanceClient {
     SimulatedClient(Model& instance, Schedule schedule) : model(instance), schedule_(std::move(schedule)) {}
 
     std::vector<changes::Answer> ask(std::span<const changes::Ask> asks, Deadline deadline) override;
+    std::optional<changes::JointReading> read_jointly(const changes::JointRequest& request, Deadline deadline) override;
+    Micros reading_lifetime() const override { return Millis(is_distant ? 2 : 0); }
     Result<void> pause(Millis duration) override;
     Result<fleet::HistoryPart> history(const std::string& node, const fleet::HistoryRange& range,
                                        Deadline deadline) override;
@@ -61,6 +64,7 @@ class SimulatedClient final : public changes::StubInstanceClient {
     Model& model;
     size_t requests = 0;
     bool is_traced = false;     // prints each command that changes a server
+    bool is_distant = false;    // the executor shares its readings
     bool loses_answer = false;  // of the current request
     TimePoint cut_until{}, api_down_until{};
 
@@ -70,6 +74,7 @@ class SimulatedClient final : public changes::StubInstanceClient {
     Result<void> end_api_change() const;
 
     const Schedule schedule_;
+    bool is_joint_ = false;  // the current request is a part of the previous one
     Millis waited_{0};  // since the last change
 };
 

@@ -34,7 +34,13 @@ struct Scenario {
     Platform platform;
     std::function<void(Model&)> prepare;
     std::function<Result<Proposed>(Session&)> propose;
+    bool is_distant = false;
 };
+
+Scenario distant(Scenario scenario) {
+    scenario.is_distant = true;
+    return scenario;
+}
 
 Scenario planned(std::string name, Platform platform, const char* engine, size_t preferred = 2) {
     failover::SwitchOptions options;
@@ -83,6 +89,8 @@ std::vector<Scenario> all_scenarios() {
             planned("sentinel-engine", hosts_with_sentinels, "sentinel"),
             planned("kubernetes", kubernetes, ""),
             planned("kubernetes-sentinels", kubernetes_with_sentinels, ""),
+            distant(planned("distant-kubernetes", kubernetes, "")),
+            distant(planned("distant-sentinels", hosts_with_sentinels, "")),
             emergency("emergency-hosts", hosts, false),
             emergency("emergency-sentinels", hosts_with_sentinels, false),
             emergency("emergency-delete-pod", kubernetes, true),
@@ -95,7 +103,7 @@ std::vector<Scenario> all_scenarios() {
 class Trials {
   public:
     Trials(const Scenario& scenario, const Environment& environment)
-        : environment_(environment), start_(scenario.platform) {
+        : environment_(environment), start_(scenario.platform), is_distant_(scenario.is_distant) {
         scenario.prepare(start_);
         SimulatedClient client(start_, {});
         Session session(client, environment_);
@@ -110,6 +118,7 @@ class Trials {
         set_virtual_time(started_);
         Model model = start_;
         SimulatedClient client(model, {});
+        client.is_distant = is_distant_;
         Session session(client, environment_);
         const std::string hints = session.run(proposed_);
         if (session.last_outcome() != changes::Outcome::done || !model.violations.empty())
@@ -122,6 +131,7 @@ class Trials {
         Model model = start_;
         SimulatedClient client(model, schedule);
         client.is_traced = is_traced;
+        client.is_distant = is_distant_;
         Session session(client, environment_);
         run_and_follow_hints(session, client, proposed_);
         return model.violations;
@@ -130,6 +140,7 @@ class Trials {
   private:
     const Environment& environment_;
     Model start_;
+    bool is_distant_;
     Proposed proposed_;
     TimePoint started_;
 };

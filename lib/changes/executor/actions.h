@@ -43,6 +43,14 @@ struct LateClientReadings {
     bool is_unresolved = false;  // writes were still refused at the time limit
 };
 
+// The IDs of a few clients of the old master. They stand in for a list that is too long to read in the write pause.
+struct ClientSample {
+    std::vector<int64_t> active;  // the most recently active first
+    std::vector<int64_t> blocked;
+
+    bool empty() const { return active.empty() && blocked.empty(); }
+};
+
 // Measurements taken during a run.
 struct Readings {
     std::optional<TimePoint> window_opened;  // the fence or FAILOVER was sent
@@ -55,6 +63,7 @@ struct Readings {
     std::set<std::string> unsaved_sentinels;  // they made a change, but could not write their file
     RouteReadings routes = {};
     LateClientReadings late = {};
+    ClientSample clients = {};  // from before the run; empty if the whole list is short
 };
 
 // False only if no connection existed. A connection that broke has a reason (CLOSED, TLS).

@@ -146,6 +146,7 @@ class ServiceMover {
     Result<bool> try_service(const std::string& node, const NodeViews& before) {
         const Result<LinkState> link = attach_replica(client_, plan_, node, move_.address);
         if (link == LinkState::in_sync) {
+            client_.discard_reading();
             const NodeViews after = look_at(client_, nodes_, Deadline::after(attach_request_timeout));
             if (!has_new_chain(before, after)) return true;
         }

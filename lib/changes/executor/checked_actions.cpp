@@ -37,6 +37,7 @@ bool CheckedActions::can_reuse_observation() const {
 void CheckedActions::observe(Millis timeout) {
     // The answers of one round are not simultaneous, so a contradiction must be seen twice.
     for (int round = 0; round < 2; round++) {
+        if (round > 0) client_.discard_reading();
         ObservedRoles roles = observe_roles(client_, plan_, timeout);
         observed_at_ = SteadyClock::now();
         const bool has_fewer_answers =

@@ -63,6 +63,31 @@ std::string role_of(const std::string& node, const NodeView& view) {
                        view.link_up.value_or(false) ? "up" : "down");
 }
 
+// Two asks of one node would need a second connection, which takes several round trips to open.
+std::vector<Answer> ask_each_node_once(InstanceClient& client, const std::vector<Ask>& asks, Deadline deadline) {
+    std::vector<Ask> merged;
+    std::vector<std::pair<size_t, size_t>> places;  // of each ask: its index in `merged`, and that of its first request
+    for (const Ask& ask : asks) {
+        const auto index = static_cast<size_t>(std::ranges::find(merged, ask.node, &Ask::node) - merged.begin());
+        if (index == merged.size()) merged.push_back({ask.node, {}});
+        std::vector<Words>& requests = merged[index].requests;
+        places.emplace_back(index, requests.size());
+        requests.insert(requests.end(), ask.requests.begin(), ask.requests.end());
+    }
+    std::vector<Answer> whole = client.ask(merged, deadline);
+    if (merged.size() == asks.size()) return whole;
+    std::vector<Answer> answers;
+    answers.reserve(asks.size());
+    for (size_t i = 0; i < asks.size(); i++) {
+        const auto own_part = [&](const std::vector<redis::Value>& replies) {
+            const auto part = std::span(replies).subspan(places[i].second, asks[i].requests.size());
+            return std::vector<redis::Value>(part.begin(), part.end());
+        };
+        answers.push_back(whole[places[i].first].map(own_part));
+    }
+    return answers;
+}
+
 // An error means that it is unknown whether the condition holds.
 class ConditionEvaluator {
   public:
@@ -73,7 +98,7 @@ class ConditionEvaluator {
         for (const std::string& node : inputs.nodes) asks.push_back({node, redis::node_view_requests()});
         for (const auto& [node, name] : inputs.settings) asks.push_back({node, {{"CONFIG", "GET", name}}});
         for (const auto& [node, name] : inputs.sentinels) asks.push_back(sentinel_question(node, name));
-        const std::vector<Answer> answers = client.ask(asks, deadline);
+        const std::vector<Answer> answers = ask_each_node_once(client, asks, deadline);
         size_t i = 0;
         for (const std::string& node : inputs.nodes)
             views_.emplace(node, answers[i++].and_then(redis::parse_node_view));

@@ -5,12 +5,14 @@
 #include "changes/executor/assumptions.h"
 #include "changes/executor/attachment.h"
 #include "changes/executor/checked_actions.h"
+#include "changes/executor/clients/late_clients.h"
+#include "changes/executor/clients/rerouting.h"
 #include "changes/executor/conditions.h"
 #include "changes/executor/data_safeguard.h"
 #include "changes/executor/lasting_effect.h"
-#include "changes/executor/late_clients.h"
 #include "changes/executor/promotion.h"
-#include "changes/executor/rerouting.h"
+#include "changes/executor/shared_reading.h"
+#include "changes/executor/sync/sync_steps.h"
 #include "changes/plan/steps.h"
 #include "redis/node_view.h"
 
@@ -22,6 +24,7 @@
 #include <array>
 #include <map>
 #include <ranges>
+#include <span>
 #include <utility>
 
 namespace redisctl::changes {
@@ -30,7 +33,10 @@ namespace {
 
 constexpr Millis max_precondition_wait{5'000}, min_precondition_wait{200};
 constexpr Millis condition_timeout{1'000};
-constexpr Millis loading_timeout{30'000};
+constexpr Millis loading_timeout{30'000};  // without progress, or while other steps cannot wait
+// A failover does its other steps first if a replica's sync takes longer than this.
+constexpr Millis postpone_sync_after{3'000};
+constexpr const char* postponed_reason = "POSTPONED";  // never reported
 constexpr Millis recheck_interval{500}, fast_recheck_interval{20};
 // After the switch: the time that a container needs to restart.
 constexpr Millis master_gone_after{4'000};
@@ -68,7 +74,7 @@ bool needs_later_steps_undone(const Step& step) {
 class PlanExecution {
   public:
     PlanExecution(InstanceClient& client, Journal& journal, Observer& observer, const Plan& plan)
-        : client_(client),
+        : client_(client, plan, [this] { return !report_.readings.window_opened || report_.committed; }),
           journal_(journal),
           observer_(observer),
           plan_(plan),
@@ -80,14 +86,18 @@ class PlanExecution {
         if (!begun.empty()) {
             begun_ = begun;
             is_resumed_ = true;
+            client_.stop_sharing();
             report_.changed = true;
             if (actions_.detect_supersession()) return superseded();
             if (Result<void> read = committed_before(); !read) return unknown(std::move(read).error());
             if (report_.committed) first = index_after_commit();
             for (size_t i = 0; i < first; i++) notify(plan_.steps[i], StepStatus::already, Micros(0), {});
         }
-        for (size_t i = first; i < plan_.steps.size(); i++) {
-            const Step& step = plan_.steps[i];
+        std::vector<const Step*> order;
+        order.reserve(plan_.steps.size());
+        for (const Step& step : plan_.steps) order.push_back(&step);
+        for (size_t i = first; i < order.size(); i++) {
+            const Step& step = *order[i];
             // A node that was not attached will never be in sync.
             if (actions_.has_data_at_risk() && std::holds_alternative<Wait>(step.action)) continue;
             if (unneeded_.contains(step.id)) continue;
@@ -96,8 +106,18 @@ class PlanExecution {
             if (!done && is_worth_repeating(step, done.error())) done = run(step);
             while (!done && wait_for_api_server(step, done.error())) done = run(step);
             if (actions_.is_superseded()) return superseded();
+            if (!done && done.error().reason == postponed_reason) {
+                postpone(std::span(order).subspan(i));
+                i--;
+                continue;
+            }
             if (report_.committed) track_late_clients(client_, plan_, step, report_.readings.late);
             if (done) continue;
+            client_.stop_sharing();
+            if (done.error().reason == still_syncing_reason) {
+                add_warning(std::move(done).error());
+                continue;
+            }
             if (!stop && interrupt::count() > 0 && stops_at_signal(step)) {
                 stop = Error{ErrorCode::interrupted, fmt::format("stopped during {}", step.id), {}, {}, {}};
                 if (report_.committed) {
@@ -145,6 +165,7 @@ class PlanExecution {
 
     Report backward(const std::set<std::string>& begun, Readings known) {
         report_.readings = std::move(known);
+        client_.stop_sharing();
         begun_ = begun;
         report_.changed = !begun.empty();
         if (report_.changed && actions_.detect_supersession()) return superseded();
@@ -358,6 +379,7 @@ class PlanExecution {
         }
         notify(step, StepStatus::started, Micros(0), {});
         Result<void> done = attempt(step);
+        if (!done && done.error().reason == postponed_reason) return done;
         if (done && step.commits) report_.committed = true;
         if (done) unanswered_.erase(step.id);
         notify(step, done ? StepStatus::done : StepStatus::failed, took(),
@@ -421,14 +443,70 @@ class PlanExecution {
         for (std::optional<TimePoint> silent_since;;) {
             const Holds after = await(client_, plan_, step.after, end.earlier(Deadline::after(recheck_interval)));
             if (after.truth == Truth::yes || end.passed() || !client_.pause(Millis(1))) return after;
-            if (actions_.detect_supersession()) return after;
-            const Answer answer = client_.ask_one({plan_.to, {{"PING"}}}, recheck_interval);
-            if (answer || !is_node_unreachable(answer.error()))
-                silent_since.reset();
-            else if (!silent_since)
-                silent_since = SteadyClock::now();
-            new_master_died_ = silent_since && SteadyClock::now() - *silent_since > master_gone_after;
-            if (new_master_died_) return after;
+            if (has_lost_master(silent_since)) return after;
+        }
+    }
+
+    bool has_lost_master(std::optional<TimePoint>& silent_since) {
+        if (plan_.to.empty() || !report_.committed) return false;
+        if (actions_.detect_supersession()) return true;
+        const Answer answer = client_.ask_one({plan_.to, {{"PING"}}}, recheck_interval);
+        if (answer || !is_node_unreachable(answer.error()))
+            silent_since.reset();
+        else if (!silent_since)
+            silent_since = SteadyClock::now();
+        new_master_died_ = silent_since && SteadyClock::now() - *silent_since > master_gone_after;
+        return new_master_died_;
+    }
+
+    // The observer's timeout covers all waits of the run together.
+    Deadline sync_deadline() {
+        const std::optional<Millis> timeout = observer_.sync_timeout();
+        if (timeout && !sync_deadline_) sync_deadline_ = Deadline::after(*timeout);
+        return sync_deadline_.value_or(Deadline::never());
+    }
+
+    // This is safe, because after the promotion those steps would also run if the postponed ones had failed.
+    void postpone(std::span<const Step*> remaining) {
+        has_postponed_ = true;
+        std::ranges::stable_partition(remaining, [this](const Step* step) { return !can_be_postponed(plan_, *step); });
+    }
+
+    // Errors: POSTPONED, SYNC_RESTARTS.
+    Result<void> watch_syncs(const Step& step, const std::vector<std::string>& nodes, TimePoint began,
+                             SyncWatch& watch) {
+        client_.stop_sharing();
+        sample_syncs(client_, nodes, plan_.to, watch);
+        if (std::optional<Error> failure = watch.failure()) return fail(std::move(*failure));
+        if (!watch.is_syncing()) return {};
+        observer_.progress(watch.describe());
+        const bool is_slow = SteadyClock::now() - began > postpone_sync_after;
+        if (!is_slow || has_postponed_ || !can_be_postponed(plan_, step)) return {};
+        return fail(Error{ErrorCode::conflict, watch.describe(), "", "", postponed_reason});
+    }
+
+    // The step's timeout counts from the last progress of a sync.
+    Result<void> await_links(const Step& step) {
+        const interrupt::Patience signals_to_stop(3);  // after a signal, the nodes are read once more
+        const std::vector<std::string> replicas = awaited_replicas(plan_, step);
+        const TimePoint began = SteadyClock::now();
+        SyncWatch watch(Millis(step.timeout_ms), sync_deadline());
+        for (std::optional<TimePoint> silent_since;;) {
+            const Holds linked = await(client_, plan_, step.after, Deadline::after(recheck_interval));
+            if (linked.truth == Truth::yes) return {};
+            const Error unmet = unmet_condition_error(step, linked, "after");
+            if (!client_.pause(Millis(1)) || has_lost_master(silent_since)) return fail(unmet);
+            TRY(watch_syncs(step, replicas, began, watch));
+
+            const bool has_expired = watch.has_expired();
+            if (!has_expired && interrupt::count() == 0) {
+                if (watch.is_syncing() && SteadyClock::now() - began > postpone_sync_after)
+                    (void)client_.pause(recheck_interval);
+                continue;
+            }
+            if (std::optional<Error> running = find_running_syncs(client_, plan_, replicas, watch))
+                return fail(std::move(*running));
+            if (has_expired || stops_at_signal(step) || watch.is_syncing()) return fail(unmet);
         }
     }
 
@@ -443,6 +521,10 @@ class PlanExecution {
     }
 
     Error new_master_failed() const {
+        if (!plan_.replica.empty())
+            return {ErrorCode::unreachable, fmt::format("the master {} failed during the resync", plan_.to),
+                    "the remaining steps need a master", Hint("failover", "--accept-data-loss", "--failed", plan_.to),
+                    ""};
         return {ErrorCode::unreachable, fmt::format("{} failed right after it became the master", plan_.to),
                 "the remaining steps need a master", Hint("failover", "--accept-data-loss", "--failed", plan_.to), ""};
     }
@@ -450,13 +532,24 @@ class PlanExecution {
     // A node refuses commands while it loads an RDB. After the switch the action is retried, unless the Sentinels or an
     // operator have established its postconditions by then.
     Result<void> perform_when_loaded(const Step& step) {
-        const Deadline loaded = Deadline::after(loading_timeout);
-        for (;;) {
-            Result<void> performed = actions_.perform(step.action);
-            const bool loading = !performed && performed.error().reason == reasons::loading;
-            if (!loading || !report_.committed || loaded.passed() || !client_.pause(Millis(100))) return performed;
+        Result<void> performed = actions_.perform(step.action);
+        const auto is_loading = [&] { return !performed && performed.error().reason == reasons::loading; };
+        if (!is_loading() || !report_.committed) return performed;
+
+        const TimePoint began = SteadyClock::now();
+        const Deadline fixed_end = Deadline::after(loading_timeout);
+        const bool may_take_long = can_be_postponed(plan_, step) || !precedes_redirection(plan_, step);
+        SyncWatch watch(loading_timeout, may_take_long ? sync_deadline() : fixed_end);
+        std::optional<TimePoint> silent_since;
+        while (is_loading() && !watch.has_expired() && client_.pause(Millis(100))) {
+            if (has_lost_master(silent_since)) break;
+            TRY(watch_syncs(step, recipients_of(step), began, watch));
             if (!step.after.empty() && evaluate(step.after).truth == Truth::yes) return {};
+            performed = actions_.perform(step.action);
+            if (SteadyClock::now() - began < postpone_sync_after || !is_loading()) continue;
+            if (interrupt::count() > 0 || !client_.pause(recheck_interval)) break;
         }
+        return performed;
     }
 
     Result<void> attempt(const Step& step) {
@@ -479,6 +572,9 @@ class PlanExecution {
         const bool had_offset = report_.readings.final_offset.has_value();
         if (const std::optional<ServiceMove> move = service_move_of(step))
             return move_to_service(client_, plan_, *move, Millis(slowest_proxy_ms));
+        // Before a point of no return, a wait that ends early must lead to the undo.
+        const bool is_final = report_.committed || (commit_step(plan_) == nullptr && plan_.new_nodes.empty());
+        if (is_final && !awaited_replicas(plan_, step).empty()) return await_links(step);
         Result<void> performed = perform_when_loaded(step);
         if (performed && step.commits && is_changing(step.action) && !plan_.engine.empty()) {
             report_.readings.promoted = true;
@@ -487,6 +583,7 @@ class PlanExecution {
         // `resume` cannot read the offset again: after the switch the old master may have done a full resync.
         if (!had_offset && report_.readings.final_offset && report_.readings.fenced_at_reading)
             journal_.note({{"record", "reading"}, {"finalOffset", *report_.readings.final_offset}});
+        if (!performed) client_.stop_sharing();
         if (!performed && performed.error().reason != reasons::uncertain) {
             refused_[step.id] = performed.error().reason;
             return performed;
@@ -666,7 +763,7 @@ class PlanExecution {
         return std::move(report_);
     }
 
-    InstanceClient& client_;
+    SharedReadingClient client_;
     Journal& journal_;
     Observer& observer_;
     const Plan& plan_;
@@ -677,7 +774,8 @@ class PlanExecution {
     std::set<std::string> unneeded_;              // see drop_refused_pin
     bool is_resumed_ = false;
     bool new_master_died_ = false, undo_unanswered_ = false, settings_reverted_ = false;
-    std::optional<Deadline> network_deadline_;
+    bool has_postponed_ = false;
+    std::optional<Deadline> network_deadline_, sync_deadline_;
     Report report_;
     CheckedActions actions_{client_, plan_, report_};
     TimePoint lap_started_ = SteadyClock::now();

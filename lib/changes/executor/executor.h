@@ -52,6 +52,10 @@ class Observer {
     virtual void on(const Step& step, const StepReport& report) = 0;
     // --step: before each step; false stops there, as Ctrl-C does.
     virtual bool may_continue(const Step& step) = 0;
+    // How far a full resync or a load is.
+    virtual void progress(const std::string& /*text*/) {}
+    // Limits the wait for those, even while they advance.
+    virtual std::optional<Millis> sync_timeout() const { return std::nullopt; }
 };
 
 // `begun`: the steps of a killed run to resume; empty for a new run. Completed steps are skipped, and so are all steps

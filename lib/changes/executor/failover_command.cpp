@@ -1,5 +1,5 @@
 #include "changes/executor/actions.h"
-#include "changes/executor/clients.h"
+#include "changes/executor/clients/clients.h"
 #include "changes/executor/promotion.h"
 #include "changes/plan/steps.h"
 #include "fleet/fleet.h"
@@ -34,7 +34,7 @@ class HandOverSupervisor {
     Result<void> run() {
         TRY(supervise());
         const TimePoint promoted = SteadyClock::now(), pause_ends = started_ + Millis(over_.pause_ms);
-        const bool redirected = redirect_clients(client_, over_);
+        const bool redirected = redirect_clients(client_, over_, readings_.clients);
         if (target_role_ == Role::master) probe_first_write(client_, over_.to, over_.probe_key, readings_);
         if (over_.pause_ms == 0 || !readings_.first_write) return {};
         // Clients can write again when they are closed, or else when the pause ends.
@@ -72,7 +72,7 @@ class HandOverSupervisor {
         readings_.window_opened = started_;
         std::vector<Words> commands;
         if (over_.pause_ms > 0) {
-            TRY_ASSIGN(commands, hold_clients(client_, over_));
+            TRY_ASSIGN(commands, hold_clients(client_, over_, readings_.clients));
         }
         TRY(start(std::move(commands)));
         Millis interval(1);

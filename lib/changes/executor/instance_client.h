@@ -17,6 +17,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -30,6 +31,18 @@ struct Ask {
 using Answer = Result<std::vector<redis::Value>>;
 
 enum class ObjectKind { service, pod };
+
+// Reads that are sent at the same time (shared_reading.h).
+struct JointRequest {
+    std::vector<Ask> asks;  // one for each node
+    std::set<std::string> services, pods, endpoints;
+};
+struct JointReading {
+    std::map<std::string, std::vector<redis::Value>> replies;
+    std::map<std::string, kube::Service> services;
+    std::map<std::string, kube::Pod> pods;
+    std::map<std::string, std::vector<kube::EndpointSlice>> endpoints;
+};
 
 class InstanceClient {
   public:
@@ -46,6 +59,13 @@ class InstanceClient {
         for (const std::string& node : nodes) asks.push_back({node, requests});
         return ask(asks, deadline);
     }
+
+    // In one round trip. nullopt if any part fails.
+    virtual std::optional<JointReading> read_jointly(const JointRequest&, Deadline) { return std::nullopt; }
+    // How long after its request such a reading may answer questions. Zero: every question is sent.
+    virtual Micros reading_lifetime() const { return Micros(0); }
+    // The next question gets a new answer.
+    virtual void discard_reading() {}
 
     // Nodes where an abandoned changing command may still run. Any answer from the node clears that.
     virtual std::vector<std::string> nodes_with_abandoned_changes() const { return {}; }

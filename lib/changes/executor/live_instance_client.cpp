@@ -17,6 +17,8 @@ namespace {
 constexpr Millis api_request_timeout{10'000};
 // TCP, TLS, a port-forward's handshake, CLIENT ID and the request itself.
 constexpr int round_trips_to_reconnect = 6;
+// Nearer than this, asking again costs too little to share a reading.
+constexpr Millis distant_round_trip{20};
 
 }  // namespace
 
@@ -56,6 +58,56 @@ std::vector<Answer> LiveInstanceClient::ask(std::span<const Ask> asks, Deadline 
     for (Answer& answer : answers)
         if (answer) answer = std::move(outcomes[next++].replies);
     return answers;
+}
+
+// One round trip to read, and one more: separate requests would leave the earlier answers at least as old.
+Micros LiveInstanceClient::reading_lifetime() const {
+    Micros nearest = Micros::max();
+    for (const NodeState& node : instance_.nodes)
+        if (const Micros round_trip = fleet_.round_trip(node); round_trip > Micros(0))
+            nearest = std::min(nearest, round_trip);
+    if (nearest == Micros::max() || nearest < distant_round_trip) return Micros(0);
+    return 2 * nearest;
+}
+
+std::optional<JointReading> LiveInstanceClient::read_jointly(const JointRequest& request, Deadline deadline) {
+    const bool reads_objects = !request.services.empty() || !request.pods.empty() || !request.endpoints.empty();
+    if (reads_objects && !client_) return std::nullopt;
+    if (lock_) lock_->renew_early();
+
+    const std::string& ns = instance_.ns;
+    const Deadline end(deadline.at() + 2 * reading_lifetime());  // a request may need a new connection
+    std::map<std::string, kube::Reading<kube::Service>> services;
+    std::map<std::string, kube::Reading<kube::Pod>> pods;
+    std::map<std::string, kube::Reading<kube::Page<kube::EndpointSlice>>> slices;
+    for (const std::string& name : request.services)
+        services.emplace(name, kube::read_service(*client_, ns, name, end));
+    for (const std::string& name : request.pods) pods.emplace(name, kube::read_pod(*client_, ns, name, end));
+    for (const std::string& name : request.endpoints)
+        slices.emplace(name, kube::read_endpoint_slices_of(*client_, ns, name, end));
+
+    JointReading reading;
+    std::vector<Answer> answers = ask(request.asks, deadline);
+    const auto collect = [&]() -> Result<void> {
+        for (size_t i = 0; i < answers.size(); i++) {
+            TRY_ASSIGN(reading.replies[request.asks[i].node], std::move(answers[i]));
+        }
+        for (auto& [name, pending] : services) {
+            TRY_ASSIGN(reading.services[name], kube::await(*client_, pending, end));
+            read_versions_[{ObjectKind::service, name}] = reading.services[name].meta.resource_version;
+        }
+        for (auto& [name, pending] : pods) {
+            TRY_ASSIGN(reading.pods[name], kube::await(*client_, pending, end));
+            read_versions_[{ObjectKind::pod, name}] = reading.pods[name].meta.resource_version;
+        }
+        for (auto& [name, pending] : slices) {
+            TRY_ASSIGN(auto page, kube::await(*client_, pending, end));
+            reading.endpoints[name] = std::move(page.items);
+        }
+        return {};
+    };
+    if (!collect()) return std::nullopt;
+    return reading;
 }
 
 std::vector<std::string> LiveInstanceClient::nodes_with_abandoned_changes() const {
@@ -105,6 +157,8 @@ Result<kube::Pod> LiveInstanceClient::pod(const std::string& name) {
 }
 
 Result<std::string> LiveInstanceClient::resource_version(ObjectKind kind, const std::string& name) {
+    // If it is outdated, the patch fails its test and asks again.
+    if (auto known = read_versions_.extract({kind, name})) return std::move(known.mapped());
     const auto version = [](const auto& found) { return found.meta.resource_version; };
     return kind == ObjectKind::pod ? pod(name).map(version) : service(name).map(version);
 }

@@ -9,6 +9,8 @@
 #include "net/loop.h"
 
 #include <functional>
+#include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -28,6 +30,8 @@ class LiveInstanceClient final : public InstanceClient {
     void save_by(SaveAll save) { save_ = std::move(save); }
 
     std::vector<Answer> ask(std::span<const Ask> asks, Deadline deadline) override;
+    std::optional<JointReading> read_jointly(const JointRequest& request, Deadline deadline) override;
+    Micros reading_lifetime() const override;
     std::vector<std::string> nodes_with_abandoned_changes() const override;
     Answer ask_through(const net::HostPort& address, const Ask& ask, Deadline deadline) override;
     Result<fleet::HistoryPart> history(const std::string& node, const fleet::HistoryRange& range,
@@ -66,6 +70,7 @@ class LiveInstanceClient final : public InstanceClient {
     kube::Client* client_;
     Lock* lock_ = nullptr;
     SaveAll save_;
+    std::map<std::pair<ObjectKind, std::string>, std::string> read_versions_;  // from read_jointly(), for one patch
     std::set<std::pair<ObjectKind, std::string>> abandoned_patches_;  // unanswered, and may still arrive
 };
 

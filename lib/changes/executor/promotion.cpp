@@ -2,7 +2,7 @@
 
 #include "base/interrupt.h"
 #include "changes/executor/actions.h"
-#include "changes/executor/clients.h"
+#include "changes/executor/clients/clients.h"
 #include "changes/executor/conditions.h"
 #include "changes/executor/supersession.h"
 #include "changes/plan/steps.h"

@@ -221,6 +221,10 @@ Result<void> LeaseLock::check() {
     return failure_ && !has_time_left() ? fail(*failure_) : Result<void>{};
 }
 
+void LeaseLock::renew_early() {
+    if (!request_ && !failure_) renew_at_ = renew_at_.earlier(Deadline(sent_ + lock_confirmed_for / 3));
+}
+
 void LeaseLock::note(const std::string& plan) {
     if (plan == note_of(lease_)) return;
     set_note(lease_, plan);

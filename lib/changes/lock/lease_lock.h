@@ -43,6 +43,7 @@ class LeaseLock final : public Lock, private net::Task {
 
     // A renewal that fails is no error while a third of the lifetime is left.
     Result<void> check() override;
+    void renew_early() override;
     // The annotation redisctl.io/operation. If the request fails, the next renewal writes it.
     void note(const std::string& plan) override;
 

@@ -31,6 +31,8 @@ class Lock {
     virtual ~Lock() = default;
     // Call before each destructive step. Errors: conflict (LOCK_LOST); or why it could not be renewed.
     virtual Result<void> check() = 0;
+    // Renews it in the background, so that the next check() need not wait for a distant server.
+    virtual void renew_early() {}
     // Stores what another machine needs to resume the operation: JSON without secrets. Empty removes it.
     virtual void note(const std::string& plan) = 0;
 };

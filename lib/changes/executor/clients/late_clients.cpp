@@ -1,8 +1,8 @@
-#include "changes/executor/late_clients.h"
+#include "changes/executor/clients/late_clients.h"
 
 #include "base/interrupt.h"
-#include "changes/executor/clients.h"
-#include "changes/executor/rerouting.h"
+#include "changes/executor/clients/clients.h"
+#include "changes/executor/clients/rerouting.h"
 #include "changes/plan/steps.h"
 #include "redis/client_list.h"
 

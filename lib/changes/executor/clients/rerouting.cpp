@@ -1,4 +1,4 @@
-#include "changes/executor/rerouting.h"
+#include "changes/executor/clients/rerouting.h"
 
 #include "base/text.h"
 #include "changes/executor/conditions.h"
@@ -32,9 +32,10 @@ void note_rerouting(InstanceClient& client, const std::string& target, RouteRead
 
 void poll_refusals(InstanceClient& client, RouteReadings& routes) {
     if (!routes.refusals || routes.has_refused) return;
-    const TimePoint asked = SteadyClock::now();
+    // The answer may come from an earlier reading.
+    const TimePoint asked = SteadyClock::now() - client.reading_lifetime();
     const std::optional<int64_t> count = count_refusals(client, routes.target, refusal_poll_timeout);
-    if (count == routes.refusals) routes.last_without_refusal = asked;
+    if (count == routes.refusals) routes.last_without_refusal = std::max(routes.last_without_refusal, asked);
     routes.has_refused = count && count != routes.refusals;
 }
 

@@ -2,6 +2,7 @@
 // connection, but mostly not after READONLY or UNBLOCKED. So clients are held by a pause and then closed.
 #pragma once
 
+#include "changes/executor/actions.h"
 #include "changes/executor/instance_client.h"
 #include "changes/plan/plan.h"
 #include "redis/client_list.h"
@@ -24,12 +25,15 @@ Result<void> close_listed(InstanceClient& client, const std::string& node,
 // another run of redisctl has sent on them cannot arrive afterwards.
 void close_connections_named(InstanceClient& client, const std::vector<std::string>& nodes, const std::string& name);
 
+// Empty if there are few enough clients to list them all in the write pause.
+ClientSample sample_clients(const std::vector<redis::ConnectedClient>& clients);
+
 // Pauses writes on the old master, and closes the clients that wait in a blocking command. Returns the commands that
 // must be sent together with FAILOVER. Errors: those of the connection.
-Result<std::vector<Words>> hold_clients(InstanceClient& client, const HandOver& over);
+Result<std::vector<Words>> hold_clients(InstanceClient& client, const HandOver& over, const ClientSample& sample);
 
 // After the promotion: notifies the Sentinels, waits for a proxy, and closes the old master's clients. False if the
 // clients stay held, because the Sentinels or the old master did not answer.
-bool redirect_clients(InstanceClient& client, const HandOver& over);
+bool redirect_clients(InstanceClient& client, const HandOver& over, const ClientSample& sample);
 
 }  // namespace redisctl::changes
