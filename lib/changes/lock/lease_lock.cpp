@@ -243,6 +243,10 @@ void LeaseLock::note_later(const std::string& text) {
         lease_.meta.annotations[terms_.note_annotation] = text;
 }
 
+void LeaseLock::renew_early() {
+    if (!request_ && !failure_) renew_at_ = renew_at_.earlier(Deadline(sent_ + lock_confirmed_for / 3));
+}
+
 void LeaseLock::note(const std::string& plan) {
     if (plan == noted()) return;
     note_later(plan);

@@ -52,6 +52,7 @@ class LeaseLock final : public Lock, private net::Task {
 
     // A renewal that fails is no error while a third of the lifetime is left.
     Result<void> check() override;
+    void renew_early() override;
     // As check(), but by the renewals so far, without a request.
     Result<void> validity() const;
     // If the request fails, the next renewal writes it.
