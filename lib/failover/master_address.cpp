@@ -21,10 +21,6 @@ net::HostPort configured_master(const NodeState& replica) {
     return {replica.view->master_host, static_cast<uint16_t>(replica.view->master_port.value_or(0))};
 }
 
-std::string first_dns_label(const std::string& host) {
-    return host.substr(0, host.find('.'));
-}
-
 // Sentinels and operators reconfigure a replica that follows another address than theirs.
 bool may_follow_a_service(const InstanceState& state) {
     return state.sentinels.empty() && !state.traits().has_operator() && state.other_system.empty();
@@ -40,7 +36,7 @@ const kube::Service* followed_master_service(const InstanceState& state, const N
 std::optional<FollowedService> service_to_follow(const InstanceState& state) {
     if (!may_follow_a_service(state)) return std::nullopt;
     if (const std::optional<net::HostPort> start = model::start_master(state))
-        return FollowedService{first_dns_label(start->host), *start};
+        return FollowedService{model::first_dns_label(start->host), *start};
     for (const NodeState& node : state.nodes)
         if (const kube::Service* service = followed_master_service(state, node))
             return FollowedService{service->meta.name, configured_master(node)};
@@ -52,7 +48,7 @@ bool follows_own_address(const InstanceState& state, const NodeState& replica, c
     if (&replica == &master || !replica.is_replica() || replica.master_node != master.name) return false;
     if (master.pod.empty()) return true;
     const std::string& host = replica.view->master_host;
-    if (first_dns_label(host) == master.pod)
+    if (model::first_dns_label(host) == master.pod)
         return replica.view->link_up == true || master.dns_name.empty() || model::has_dns_name(master, state);
     // Without the list of Services, any other address may be that of one.
     if (!state.services_known && may_follow_a_service(state)) return host == master.address.host;
@@ -62,7 +58,7 @@ bool follows_own_address(const InstanceState& state, const NodeState& replica, c
 // A name is preferred, because an IP ends with its pod; then a link that works.
 std::optional<net::HostPort> address_used_by_replicas(const InstanceState& state, const NodeState& master) {
     const auto rank = [&](const NodeState& replica) {
-        const bool is_pod_name = !master.pod.empty() && first_dns_label(replica.view->master_host) == master.pod;
+        const bool is_pod_name = !master.pod.empty() && model::first_dns_label(replica.view->master_host) == master.pod;
         return std::pair(is_pod_name, replica.view->link_up == true);
     };
     const NodeState* best = nullptr;
@@ -86,7 +82,7 @@ std::optional<net::HostPort> name_like_followed_pod(const InstanceState& state, 
     for (const NodeState& node : state.nodes) {
         if (!node.is_replica()) continue;
         const net::HostPort followed = configured_master(node);
-        const std::string domain = followed.host.substr(first_dns_label(followed.host).size());
+        const std::string domain = followed.host.substr(model::first_dns_label(followed.host).size());
         // This also holds if the followed pod is gone.
         const bool is_same_domain = !subdomain.empty() && (domain + ".").starts_with(subdomain + ".");
         if (is_same_domain) return net::HostPort{master.pod + domain, followed.port};

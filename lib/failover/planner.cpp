@@ -3,6 +3,7 @@
 #include "changes/plan/engines.h"
 #include "changes/plan/steps.h"
 #include "failover/switch_steps.h"
+#include "model/addresses.h"
 #include "redis/node_view.h"
 
 #include <fmt/core.h>
@@ -100,7 +101,7 @@ class Planner : SwitchSteps {
     // Such a target would connect to itself, which blocks a TLS server. Its start hook could also promote it too early.
     bool target_follows_moved_service() const {
         const std::string& host = input_.target.followed_host;
-        return std::ranges::count(input_.services, host.substr(0, host.find('.')), &MovedService::name) > 0;
+        return std::ranges::count(input_.services, model::first_dns_label(host), &MovedService::name) > 0;
     }
 
     // A hello in the current epoch changes nothing, and fails before any change if a Sentinel has become unreachable.

@@ -185,8 +185,7 @@ void name_services(Release& release, const std::string& headless) {
 
 // The instance lacks a Service that has no selector yet. Reading it needs more than the Role redisctl-view.
 Result<kube::Service> find_or_read_service(kube::Client& client, const InstanceState& state, const std::string& name) {
-    for (const kube::Service& service : state.services)
-        if (service.meta.name == name) return service;
+    if (const kube::Service* service = model::service_named(state, name)) return *service;
     return kube::read_now(client, Deadline::after(release_read_timeout), kube::read_service, state.ns, name);
 }
 
@@ -262,7 +261,7 @@ Result<Release> read_release(kube::Client& client, const InstanceState& state) {
     release.hook.settings = model::start_hook_of(first).value_or(model::StartHook()).settings;
     kube::Labels& settings = release.hook.settings;
     settings.try_emplace("on_crash", "recover");
-    settings.try_emplace("timeout", "30");
+    settings.try_emplace("timeout", std::to_string(model::default_start_hook_timeout));
     settings["service"] = release.master_services.front();
     TRY_ASSIGN(const uint16_t service_port, read_service_port(client, state, release));
     settings["service_port"] = std::to_string(service_port);

@@ -1,6 +1,7 @@
 #include "harden/service_tasks.h"
 
 #include "base/hint.h"
+#include "base/reasons.h"
 #include "kube/changes.h"
 #include "kube/request.h"
 #include "model/data_ranking.h"
@@ -13,6 +14,7 @@
 
 #include <algorithm>
 #include <string>
+#include <string_view>
 #include <utility>
 
 namespace redisctl::harden {
@@ -53,17 +55,38 @@ bool owns_selector(const Json& metadata) {
     });
 }
 
-// The pod that a Service without a selector should lead to.
+Error no_pod_to_select(const InstanceState& state, std::string_view why, const Hint& hint) {
+    return {ErrorCode::refused, fmt::format("cannot choose the master of {}", state.full_name()),
+            fmt::format("a master Service has no selector, and {}", why), hint, "NO_MASTER"};
+}
+
+// The pod that a Service without a selector should lead to. The other pods then replace their data with its own.
 Result<std::string> pod_to_select(const InstanceState& state, const std::string& initial) {
-    if (const NodeState* master = state.only_master()) return master->pod;
+    if (state.masters.claimed.size() > 1)
+        return fail(no_pod_to_select(state, "several nodes are masters", Hint("heal")));
+    const NodeState* master = state.only_master();
+    const auto is_its_replica = [&](const NodeState& node) {
+        return master != nullptr && node.is_connected_replica() && node.view->replid == master->view->replid;
+    };
+    // A master with a connected replica is established, so a broken third pod need not prolong the outage.
+    const bool is_established = std::ranges::any_of(state.nodes, is_its_replica);
+    for (const NodeState& node : state.nodes) {
+        const bool is_data_known = node.view && node.view->data && node.view->loading != true;
+        if (is_data_known || is_established) continue;
+        return fail(no_pod_to_select(state, fmt::format("the data of {} is unknown", node.name), Hint("pods")));
+    }
+    if (const NodeState* better = model::better_than_master(state))
+        return fail(no_pod_to_select(state, better->name + " has newer data than the master", Hint("heal")));
+    if (master != nullptr) return master->pod;
+
     const model::RankedNodes nodes = model::data_holders(state);
     const auto is_empty = [](const NodeState* node) { return redis::is_known_empty(*node->view); };
-    if (!state.has_master() && std::ranges::all_of(nodes, is_empty)) return initial;
+    if (!nodes.empty() && std::ranges::all_of(nodes, is_empty)) return initial;
     const model::DataRanking ranking = model::rank_data(state, nodes);
-    if (!state.has_master() && !ranking.best.empty()) return state.node(ranking.best.front())->pod;
-    return fail(Error{ErrorCode::refused, fmt::format("cannot choose the master of {}", state.full_name()),
-                      "a master Service has no selector, and several nodes are masters or have different data",
-                      Hint("heal"), "NO_MASTER"});
+    // Anything less than proof needs `heal`, which saves the other nodes' data first.
+    if (ranking.confidence != model::Confidence::proven)
+        return fail(no_pod_to_select(state, "the nodes have different data", Hint("heal")));
+    return state.node(ranking.best.front())->pod;
 }
 
 Result<kube::Labels> first_selector(const InstanceState& state, const Release& release) {
@@ -123,7 +146,7 @@ Result<void> change_service(kube::Client& client, const ServiceChange& change, c
     if (change.publishes) operations.push_back({"add", "/spec/publishNotReadyAddresses", "true"});
     const Result<kube::Meta> patched = kube::guarded_patch(client, kube::resource::services, change.ns, change.name,
                                                            operations, Deadline::after(service_request_timeout));
-    if (patched || patched.error().reason == "UNCERTAIN") run.mark_changed();
+    if (patched || patched.error().reason == reasons::uncertain) run.mark_changed();
     TRY(patched);
     if (change.selector.empty()) return {};
     return own_selector(client, change, patched->resource_version);

@@ -14,6 +14,10 @@ bool is_loopback(std::string_view host) {
     return host.substr(0, 4) == "127." || host == "::1" || host == "localhost";
 }
 
+std::string first_dns_label(std::string_view host) {
+    return std::string(host.substr(0, host.find('.')));
+}
+
 bool is_host_name(std::string_view host) {
     return host.find(':') == host.npos && host.find_first_not_of("0123456789.") != host.npos;
 }

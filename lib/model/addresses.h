@@ -19,6 +19,7 @@ namespace redisctl::model {
 // 127.x, ::1, localhost
 bool is_loopback(std::string_view host);
 bool is_host_name(std::string_view host);  // not an IP address
+std::string first_dns_label(std::string_view host);
 
 // One spelling for each host: lower case, no final dot, no cluster domain, IPv4 out of IPv6, one loopback.
 std::string plain_host(std::string_view host);

@@ -1,8 +1,11 @@
 #include "model/hardening.h"
 
 #include "base/text.h"
+#include "fleet/grouping.h"
 #include "fleet/process.h"
 #include "kube/managed_by.h"
+#include "model/addresses.h"
+#include "model/services.h"
 
 #include <fmt/core.h>
 
@@ -45,6 +48,13 @@ std::optional<net::HostPort> start_master_of(const kube::Pod& pod) {
     return last;
 }
 
+// No client reaches the peer that the hook has promoted as its source, so that peer replicates only pings.
+bool is_unused_since_promotion(const redis::NodeView& master) {
+    constexpr int64_t most_ping_bytes = 512;
+    const int64_t promoted_at = master.second_offset.value_or(-1);
+    return promoted_at > 0 && master.master_offset.value_or(0) - promoted_at < most_ping_bytes;
+}
+
 }  // namespace
 
 std::string StartHook::setting(std::string_view name) const {
@@ -80,10 +90,41 @@ std::optional<StartHook> start_hook_of(const kube::Pod& pod) {
     return container == nullptr ? std::nullopt : parse_start_hook(container->post_start);
 }
 
+std::optional<StartHook> first_start_hook(const InstanceState& state) {
+    if (!state.sentinels.empty()) return std::nullopt;
+    for (const kube::Pod* pod : state.pods)
+        if (std::optional<StartHook> hook = start_hook_of(*pod)) return hook;
+    return std::nullopt;
+}
+
+const NodeState* node_awaiting_promotion(const InstanceState& state) {
+    const std::optional<StartHook> hook = first_start_hook(state);
+    const kube::Service* service = hook ? service_named(state, hook->setting("service")) : nullptr;
+    if (service == nullptr || service->selector.empty()) return nullptr;
+    for (const NodeState& node : state.nodes)
+        if (node.is_replica() && fleet::selects(service->selector, node.labels)) return &node;
+    return nullptr;
+}
+
+bool is_start_hook_working(const InstanceState& state) {
+    const std::optional<StartHook> hook = first_start_hook(state);
+    const NodeState* node = node_awaiting_promotion(state);
+    if (!hook || node == nullptr || hook->setting("on_crash") == "wait") return false;
+    const redis::NodeView& view = *node->view;
+    // The hook waits up to its timeout for silent peers, and then up to its timeout for a copy to begin.
+    const int64_t timeout = parse_int(hook->setting("timeout")).value_or(default_start_hook_timeout);
+    const bool is_within_timeout = view.uptime_seconds.value_or(0) / 2 < timeout;
+    if (!state.has_master()) return is_within_timeout || view.loading == true;
+
+    // Only the hook follows a peer by this short name.
+    const NodeState* source = state.only_master();
+    if (source == nullptr || view.master_host != source->pod + "." + hook->setting("headless")) return false;
+    if (view.loading == true || view.sync_in_progress == true) return true;
+    return is_within_timeout && (view.link_up != true || is_unused_since_promotion(*source->view));
+}
+
 bool can_be_hardened(const InstanceState& state) {
-    const SystemTraits& traits = state.traits();
-    const bool has_known_values = !traits.replicas_value.empty();
-    return has_known_values && traits.home != Home::none && state.sentinels.empty() && !state.pods.empty();
+    return state.traits().can_be_hardened && state.sentinels.empty() && !state.pods.empty();
 }
 
 bool is_applied_as_manifest(const kube::Meta& meta) {
@@ -105,10 +146,8 @@ std::optional<net::HostPort> start_master(const InstanceState& state) {
     if (state.pods.empty() || !state.sentinels.empty()) return std::nullopt;
     std::optional<net::HostPort> address = start_master_of(*state.pods.front());
     if (!address) return std::nullopt;
-    const std::string name = address->host.substr(0, address->host.find('.'));
-    const auto is_named = [&](const kube::Service& service) { return service.meta.name == name; };
     const auto follows_it = [&](const kube::Pod* pod) { return start_master_of(*pod) == address; };
-    if (std::ranges::none_of(state.services, is_named)) return std::nullopt;
+    if (service_named(state, first_dns_label(address->host)) == nullptr) return std::nullopt;
     return std::ranges::all_of(state.pods, follows_it) ? std::move(address) : std::nullopt;
 }
 

@@ -18,6 +18,7 @@ namespace redisctl::model {
 
 // Of lib/harden/start_hook.sh.
 inline constexpr int64_t start_hook_version = 1;
+inline constexpr int64_t default_start_hook_timeout = 30;  // seconds
 
 // On the master Services after `harden --apply`.
 inline constexpr const char* prepared_annotation = "redisctl.io/hardening";
@@ -35,6 +36,13 @@ struct StartHook {
 
 std::optional<StartHook> parse_start_hook(const std::vector<std::string>& command);
 std::optional<StartHook> start_hook_of(const kube::Pod& pod);
+// Of the first pod that has one; nullopt beside Sentinels.
+std::optional<StartHook> first_start_hook(const InstanceState& state);
+
+// The replica that the hook's Service selects; nullptr if there is none.
+const NodeState* node_awaiting_promotion(const InstanceState& state);
+// Whether that node's hook is comparing or copying data, and will then promote it. A repair would interrupt that.
+bool is_start_hook_working(const InstanceState& state);
 
 // Whether `harden` knows the values of its chart.
 bool can_be_hardened(const InstanceState& state);

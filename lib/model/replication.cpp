@@ -132,6 +132,11 @@ bool is_in_full_resync(const InstanceState& state, std::string_view replica) {
     return view->sync_in_progress == true || (line != nullptr && line->state != "online");
 }
 
+bool has_waiting_replica(const redis::NodeView& master) {
+    const auto is_waiting = [](const redis::AttachedReplica& line) { return line.state != "online"; };
+    return std::ranges::any_of(master.replicas, is_waiting);
+}
+
 bool spans_machines(const InstanceState& state) {
     const auto is_remote = [](const std::string& host) { return !host.empty() && !is_loopback(host); };
     for (const NodeState& node : state.nodes) {

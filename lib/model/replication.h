@@ -25,6 +25,9 @@ std::optional<Gap> gap_of(const InstanceState& state, std::string_view replica);
 // According to the replica or to its master.
 bool is_in_full_resync(const InstanceState& state, std::string_view replica);
 
+// Whether the master is preparing or sending a full resync for any replica.
+bool has_waiting_replica(const redis::NodeView& master);
+
 // Whether the nodes run on several machines, so that a loopback address means another server on each.
 bool spans_machines(const InstanceState& state);
 

@@ -283,6 +283,12 @@ std::optional<uint16_t> sentinel_port(const kube::Service& service, const Instan
     return port_to(fleet::NodeKind::sentinel, service, state);
 }
 
+const kube::Service* service_named(const InstanceState& state, std::string_view name) {
+    const auto is_named = [&](const kube::Service& service) { return service.meta.name == name; };
+    const auto found = std::ranges::find_if(state.services, is_named);
+    return found == state.services.end() ? nullptr : &*found;
+}
+
 std::string_view pinned_pod(const kube::Service& service) {
     const auto pin = service.selector.find(kube::pod_name_label);
     return pin == service.selector.end() ? std::string_view() : pin->second;

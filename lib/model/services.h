@@ -19,6 +19,9 @@ std::optional<uint16_t> redis_port(const kube::Service& service, const InstanceS
 // The same for Sentinel, be it the Service's only port or not.
 std::optional<uint16_t> sentinel_port(const kube::Service& service, const InstanceState& state);
 
+// nullptr if the instance has no such Service.
+const kube::Service* service_named(const InstanceState& state, std::string_view name);
+
 // The pod that the Service selects by name; empty if it selects otherwise.
 std::string_view pinned_pod(const kube::Service& service);
 // Whether it is one of a set of Services with one for each pod, rather than a Service that is moved with the master.

@@ -27,6 +27,7 @@ struct SystemTraits {
     bool config_stays = true;            // by the chart alone; ask InstanceState::config_stays()
     bool follows_names = false;          // replicas are told to follow a DNS name
     bool master_outside = false;         // all nodes follow an external master by design
+    bool can_be_hardened = false;        // `harden` knows the values of its chart
     std::string_view password_values{};  // how Helm makes the chart ask for a password
     std::string_view password_value{};   // where Helm's values may name the password itself
     std::string_view replicas_value{};   // where Helm's values have the number of pods, and what it counts

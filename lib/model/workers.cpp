@@ -22,7 +22,7 @@ bool has_lost_route_to(const InstanceState& state, const NodeState& replica, con
     if (pod == nullptr || !replica.is_replica() || replica.view->link_up == true) return false;
     if (replica.master_node != master.name || (pod->ready && !master.terminating)) return false;
     const std::string& host = replica.view->master_host;
-    const std::string first_label = host.substr(0, host.find('.'));
+    const std::string first_label = first_dns_label(host);
     const std::string& name = first_label == master.pod ? pod->subdomain : first_label;
     const auto service = std::ranges::find_if(
         state.services, [&](const kube::Service& one) { return one.meta.name == name || one.cluster_ip == host; });

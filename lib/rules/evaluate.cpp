@@ -51,6 +51,7 @@ InstanceState evaluate(InstanceState state, const std::vector<model::ProxyAnswer
     if (!state.masters.unselected.empty() || follows_another_system(state, graph))
         std::erase_if(state.findings, follows_from_external_master);
     add_worker_findings(state);
+    advise_about_start_hook(state);
     judge(state);
     return state;
 }

@@ -1,9 +1,10 @@
 #include "rules/hardening_findings.h"
 
 #include "base/text.h"
-#include "fleet/grouping.h"
 #include "fleet/process.h"
+#include "model/data_ranking.h"
 #include "model/hardening.h"
+#include "model/services.h"
 #include "rules/pod_scripts.h"
 
 #include <fmt/format.h>
@@ -59,24 +60,9 @@ void find_about_hooked_pods(Findings& out, const InstanceState& state, const std
     add(Severity::info, outdated, "the start hook is from an older redisctl");
 }
 
-// nullptr if the instance has no such Service.
-const kube::Service* followed_service_of(const InstanceState& state, const model::StartHook& hook) {
+void find_about_master_service(Findings& out, const InstanceState& state, const model::StartHook& hook) {
     const std::string name = hook.setting("service");
-    const auto is_followed = [&](const kube::Service& service) { return service.meta.name == name; };
-    const auto found = std::ranges::find_if(state.services, is_followed);
-    return found == state.services.end() ? nullptr : &*found;
-}
-
-std::optional<model::StartHook> first_start_hook(const InstanceState& state) {
-    if (!state.sentinels.empty()) return std::nullopt;
-    for (const kube::Pod* pod : state.pods)
-        if (std::optional<model::StartHook> hook = model::start_hook_of(*pod)) return hook;
-    return std::nullopt;
-}
-
-void find_about_record(Findings& out, const InstanceState& state, const model::StartHook& hook) {
-    const std::string name = hook.setting("service");
-    const kube::Service* service = followed_service_of(state, hook);
+    const kube::Service* service = model::service_named(state, name);
     if (service == nullptr || service->selector.empty()) return;
     if (!service->publish_not_ready)
         add_incomplete_hardening(
@@ -92,40 +78,55 @@ void find_about_record(Findings& out, const InstanceState& state, const model::S
         "follow the steps of: " + out.command("harden", "--kustomize"));
 }
 
+// Empty if there is a master, or if the best data is unknown.
+std::string node_to_keep(const InstanceState& state) {
+    const auto is_comparable = [](const NodeState& node) { return node.view && node.view->loading != true; };
+    if (state.has_master() || !std::ranges::all_of(state.nodes, is_comparable)) return {};
+    const model::DataRanking ranking = model::rank_data(state, model::data_holders(state));
+    return ranking.best.empty() ? std::string() : ranking.best.front();
+}
+
+void replace_role_hints(InstanceState& state, const std::string& hint, const std::string& command) {
+    for (Finding& finding : state.findings) {
+        if (finding.hint_command != "heal") continue;
+        finding.hint = hint;
+        finding.hint_command = command;
+    }
+}
+
 }  // namespace
 
 void find_missing_master_service(Findings& out, const InstanceState& state) {
-    const std::optional<model::StartHook> hook = first_start_hook(state);
+    const std::optional<model::StartHook> hook = model::first_start_hook(state);
     if (!hook || !state.services_known) return;
-    const kube::Service* service = followed_service_of(state, *hook);
+    const std::string name = hook->setting("service");
+    const kube::Service* service = model::service_named(state, name);
     if (service != nullptr && !service->selector.empty()) return;
     const bool was_deleted = service == nullptr && hook->setting("deployed_by") == "helm";
     out.add(Severity::critical, "MASTER_SERVICE_MISSING", "",
-            fmt::format("Service {} is missing or has no selector, so clients and restarted pods find no master",
-                        hook->setting("service")),
+            fmt::format("Service {} is missing or has no selector, so clients and restarted pods find no master", name),
             was_deleted ? recreate_services_hint(state) : out.command("harden", "--apply").text());
 }
 
-std::string advice_while_hook_works(const Findings& out, const InstanceState& state) {
-    // Its default timeout, and as long again for a copy.
-    constexpr int64_t usual_seconds = 60;
-    const std::optional<model::StartHook> hook = first_start_hook(state);
-    if (!hook || hook->setting("on_crash") == "wait") return {};
-    const kube::Service* service = followed_service_of(state, *hook);
-    if (service == nullptr) return {};
-    for (const NodeState& node : state.nodes) {
-        const bool has_just_started = node.is_replica() && node.view->uptime_seconds < usual_seconds;
-        if (!has_just_started || !fleet::selects(service->selector, node.labels)) continue;
-        return fmt::format("the start hook of {} is about to promote it; wait: {}\nif it does not: {}", node.name,
-                           out.command("wait", "--for", "healthy"), out.command("heal"));
+void advise_about_start_hook(InstanceState& state) {
+    const NodeState* selected = model::node_awaiting_promotion(state);
+    if (selected == nullptr) return;
+    const Findings out(state);
+    if (model::is_start_hook_working(state)) {
+        const char* activity = state.has_master() ? "is copying newer data" : "is about to promote it";
+        const std::string hint =
+            fmt::format("the start hook of {} {}; wait: {}\nif it does not finish: {}", selected->name, activity,
+                        out.command("wait", "--for", "healthy"), out.command("heal"));
+        return replace_role_hints(state, hint, {});
     }
-    return {};
+    if (const std::string best = node_to_keep(state); !best.empty())
+        replace_role_hints(state, out.command("heal", "--keep", best, "--apply"), "heal");
 }
 
 void find_about_hardening(Findings& out, const InstanceState& state) {
-    if (const std::optional<model::StartHook> hook = first_start_hook(state)) {
+    if (const std::optional<model::StartHook> hook = model::first_start_hook(state)) {
         find_about_hooked_pods(out, state, hook->setting("service"));
-        return find_about_record(out, state, *hook);
+        return find_about_master_service(out, state, *hook);
     }
     for (const kube::Service& service : state.services)
         if (service.meta.annotations.contains(model::prepared_annotation))

@@ -8,7 +8,6 @@
 #include "model/system.h"
 #include "rules/emergency_findings.h"
 #include "rules/findings.h"
-#include "rules/hardening_findings.h"
 
 #include <fmt/core.h>
 
@@ -49,8 +48,7 @@ void about_no_master(Findings& out, const InstanceState& state, const std::vecto
     };
     if (const std::string dead = find_silent_master(state); !dead.empty())
         return add_silent_master_finding(out, state, dead);
-    if (std::string advice = advice_while_hook_works(out, state); !advice.empty())
-        return out.add(Severity::critical, "NO_MASTER", "", "no node is a master yet", std::move(advice));
+    if (model::is_start_hook_working(state)) return add("no node is a master yet", out.command("heal"));
     if (const NodeState* best = model::best_restarted_master(state))
         return add(fmt::format("no reachable node is a master; {} has the best data", best->name), out.command("heal"));
     if (!silent.empty())

@@ -6,6 +6,7 @@
 #include "failover/checks/pre_checks.h"
 #include "kube/changes.h"
 #include "kube/request.h"
+#include "model/addresses.h"
 #include "observe/observe.h"
 #include "observe/roles.h"
 #include "runner/data_replacement.h"
@@ -186,7 +187,7 @@ class Scale {
                                             sentinels_hear, counts_wrong);
             if (right || right.error().code == ErrorCode::interrupted || end.passed()) return right;
             sentinels::SentinelChangeOptions reset;
-            reset.is_gone = [this](const std::string& host) { return leaves(host.substr(0, host.find('.'))); };
+            reset.is_gone = [this](const std::string& host) { return leaves(model::first_dns_label(host)); };
             reset.parent = &run;
             changes::PartObserver of_reset(observer_);
             TRY_ASSIGN(const changes::Ended ended, sentinels::reset_sentinels(context_, reset, of_reset));

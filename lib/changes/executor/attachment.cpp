@@ -3,6 +3,7 @@
 #include "changes/executor/conditions.h"
 #include "changes/executor/supersession.h"
 #include "changes/plan/steps.h"
+#include "model/replication.h"
 #include "redis/reply_error.h"
 
 #include <fmt/format.h>
@@ -52,9 +53,7 @@ LinkState read_link_state(InstanceClient& client, const Plan& plan, const std::s
     if (is_listed != Truth::yes) return LinkState::down;
     if (own->link_up == true) return own->replid == master->replid ? LinkState::in_sync : LinkState::other_source;
     // The master can delay the transfer by repl-diskless-sync-delay.
-    const bool has_waiting_replica = std::ranges::any_of(
-        master->replicas, [](const redis::AttachedReplica& line) { return line.state != "online"; });
-    return is_transferring || has_waiting_replica ? LinkState::syncing : LinkState::down;
+    return is_transferring || model::has_waiting_replica(*master) ? LinkState::syncing : LinkState::down;
 }
 
 class ServiceMover {
