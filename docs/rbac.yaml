@@ -140,6 +140,14 @@ rules:
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
   verbs: [get, create, patch, delete]
+# To hold it back in the chart's own budget instead, because a pod with two budgets cannot be evicted.
+- apiGroups: [policy]
+  resources: [poddisruptionbudgets/status]
+  verbs: [patch]
+# To move one replica to a new node when all pods are on cordoned nodes.
+- apiGroups: [""]
+  resources: [pods]
+  verbs: [delete]
 # Only for --master-service.
 - apiGroups: [""]
   resources: [services]

@@ -1,5 +1,6 @@
 #include "kube/drain_signs.h"
 
+#include "base/text.h"
 #include "kube/json_fields.h"
 #include "kube/list_reader.h"
 #include "kube/reads.h"
@@ -62,6 +63,22 @@ Result<std::string> read_drain_sign(Client& client, const K8sNode& node, const s
     if (untolerated.empty() || node.unschedulable) return untolerated;
     TRY_ASSIGN(const auto tolerations, read_tolerations(client, ns, pod, deadline));
     return drain_sign(node, tolerations);
+}
+
+Result<bool> has_schedulable_node(Client& client, const std::string& ns, const std::string& pod, Deadline deadline) {
+    TRY_ASSIGN(const auto tolerations, read_tolerations(client, ns, pod, deadline));
+    const auto accepts_pod = [&](const K8sNode& node) {
+        return node.ready == "True" && drain_sign(node, tolerations).empty();
+    };
+    // Node objects are large, and the first page usually decides.
+    const std::string first_page = "?limit=20&fieldSelector=spec.unschedulable%3Dfalse";
+    for (std::string query = first_page;;) {
+        TRY_ASSIGN(const std::string body, ask(client, list_question(resource::k8s_nodes, {}, query), deadline));
+        TRY_ASSIGN(const Page<K8sNode> page, parse_k8s_nodes(body));
+        if (std::ranges::any_of(page.items, accepts_pod)) return true;
+        if (page.next.empty()) return false;
+        query = first_page + "&continue=" + url_escaped(page.next);
+    }
 }
 
 }  // namespace redisctl::kube

@@ -33,4 +33,7 @@ std::string drain_sign(const K8sNode& node, const std::vector<Toleration>& toler
 Result<std::string> read_drain_sign(Client& client, const K8sNode& node, const std::string& ns, const std::string& pod,
                                     Deadline deadline);
 
+// Whether a Ready node that is not being drained could take the pod, judged by taints alone. Errors: those of the API.
+Result<bool> has_schedulable_node(Client& client, const std::string& ns, const std::string& pod, Deadline deadline);
+
 }  // namespace redisctl::kube

@@ -64,7 +64,7 @@ Meta meta_of(const json& object) {
     meta.annotations.erase("kubectl.kubernetes.io/last-applied-configuration");
     for (const json& owner : list_at(metadata, "ownerReferences"))
         meta.owners.push_back({text_at(owner, "kind"), text_at(owner, "name"), flag_at(owner, "controller"),
-                               text_at(owner, "apiVersion")});
+                               text_at(owner, "apiVersion"), text_at(owner, "uid")});
     meta.terminating = member(metadata, "deletionTimestamp").is_string();
     for (const json& entry : list_at(metadata, "managedFields")) {
         // A manager has one entry for each operation and subresource.

@@ -25,6 +25,7 @@ struct OwnerReference {
     std::string kind, name;
     bool controller = false;
     std::string api_version = {};
+    std::string uid = {};
 };
 
 struct Meta {
@@ -80,6 +81,7 @@ struct Container {
     std::vector<VolumeMount> mounts;
     std::vector<Probe> probes;
     std::vector<std::string> post_start = {};  // the command of its postStart hook
+    std::vector<std::string> pre_stop = {};    // the command of its preStop hook
 };
 
 struct Volume {
@@ -201,6 +203,10 @@ struct DisruptionBudget {
     Meta meta;
     LabelSelector selector;
     int64_t disruptions_allowed = 0, current_healthy = 0, desired_healthy = 0;
+    Labels disrupted_pods = {};  // since when each counts as evicted, although it still runs
+
+    // The disruptions that it would allow if this pod were not among `disrupted_pods`.
+    int64_t allowed_without(std::string_view pod) const;
 };
 
 struct Taint {
@@ -236,6 +242,7 @@ Result<Page<Service>> parse_services(std::string_view json);
 Result<Page<EndpointSlice>> parse_endpoint_slices(std::string_view json);
 Result<Page<StatefulSet>> parse_stateful_sets(std::string_view json);
 Result<Page<DisruptionBudget>> parse_disruption_budgets(std::string_view json);
+Result<Page<K8sNode>> parse_k8s_nodes(std::string_view json);
 // One object; same errors.
 Result<Pod> parse_pod(std::string_view json);
 Result<Service> parse_service(std::string_view json);

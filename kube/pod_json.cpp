@@ -58,6 +58,7 @@ Container container(const json& in) {
         if (const json& probe = member(in, (kind + "Probe").c_str()); probe.is_object())
             out.probes.push_back(container_probe(kind, probe));
     out.post_start = texts_at(member(member(member(in, "lifecycle"), "postStart"), "exec"), "command");
+    out.pre_stop = texts_at(member(member(member(in, "lifecycle"), "preStop"), "exec"), "command");
     return out;
 }
 

@@ -18,7 +18,7 @@ DisruptionBudget disruption_budget(const json& in) {
     const json& status = member(in, "status");
     return {meta_of(in), label_selector(member(member(in, "spec"), "selector")),
             integer_at(status, "disruptionsAllowed"), integer_at(status, "currentHealthy"),
-            integer_at(status, "desiredHealthy")};
+            integer_at(status, "desiredHealthy"), texts_by_name_at(status, "disruptedPods")};
 }
 
 bool meets(const Labels& labels, const LabelSelector::Requirement& requirement) {
@@ -48,6 +48,21 @@ StatefulSet stateful_set(const json& object) {
     out.has_volume_claims = !list_at(spec, "volumeClaimTemplates").empty();
     out.selector = label_selector(member(spec, "selector"));
     out.creates_in_order = text_at(spec, "podManagementPolicy") != "Parallel";
+    return out;
+}
+
+K8sNode k8s_node_of(const json& object) {
+    const json& spec = member(object, "spec");
+    K8sNode out;
+    out.meta = meta_of(object);
+    out.unschedulable = flag_at(spec, "unschedulable");
+    for (const json& condition : list_at(member(object, "status"), "conditions")) {
+        if (text_at(condition, "type") != "Ready") continue;
+        out.ready = text_at(condition, "status");
+        out.ready_changed = text_at(condition, "lastTransitionTime");
+    }
+    for (const json& taint : list_at(spec, "taints"))
+        out.taints.push_back({text_at(taint, "key"), text_at(taint, "value"), text_at(taint, "effect")});
     return out;
 }
 
@@ -94,18 +109,16 @@ Result<Page<DisruptionBudget>> parse_disruption_budgets(std::string_view text) {
 
 Result<K8sNode> parse_k8s_node(std::string_view text) {
     TRY_ASSIGN(json object, read_object(text, "Node"));
-    const json& spec = member(object, "spec");
-    K8sNode out;
-    out.meta = meta_of(object);
-    out.unschedulable = flag_at(spec, "unschedulable");
-    for (const json& condition : list_at(member(object, "status"), "conditions")) {
-        if (text_at(condition, "type") != "Ready") continue;
-        out.ready = text_at(condition, "status");
-        out.ready_changed = text_at(condition, "lastTransitionTime");
-    }
-    for (const json& taint : list_at(spec, "taints"))
-        out.taints.push_back({text_at(taint, "key"), text_at(taint, "value"), text_at(taint, "effect")});
-    return out;
+    return k8s_node_of(object);
+}
+
+Result<Page<K8sNode>> parse_k8s_nodes(std::string_view text) {
+    return read_page(text, "NodeList", k8s_node_of);
+}
+
+int64_t DisruptionBudget::allowed_without(std::string_view pod) const {
+    const bool is_counted = disrupted_pods.contains(pod) && current_healthy >= desired_healthy;
+    return disruptions_allowed + (is_counted ? 1 : 0);
 }
 
 }  // namespace redisctl::kube

@@ -10,6 +10,7 @@
 #include "observe/operators.h"
 #include "observe/unfinished_upgrades.h"
 #include "rules/condition/findings.h"
+#include "rules/drain_findings.h"
 #include "rules/findings.h"
 #include "rules/hardening_findings.h"
 #include "rules/links/link_findings.h"
@@ -94,6 +95,12 @@ void explain_unfinished_upgrades(Context& context, const InstanceState& state, s
     add_new(findings, std::move(explained));
 }
 
+void add_drain_limits(Context& context, const InstanceState& state, std::vector<Finding>& findings) {
+    std::vector<Finding> limits = rules::find_drain_limits(state, observe::guard_budget_name(state.name));
+    if (limits.empty() || !observe::is_guard_running(*context.client(), state).value_or(false)) return;
+    add_new(findings, std::move(limits));
+}
+
 void examine_instance(Context& context, const InstanceState& state, std::vector<Finding>& findings) {
     add_sentinel_findings(findings, state.sentinel_group.findings);
     Surroundings around = read_surroundings(context, state);
@@ -107,6 +114,7 @@ void examine_instance(Context& context, const InstanceState& state, std::vector<
     rules::find_about_scripts(about_scripts, state);
     rules::find_about_hardening(about_scripts, state);
     add_new(findings, about_scripts.take());
+    add_drain_limits(context, state, findings);
     rules::explain_link_findings(state, faulty, findings);
     add_new(findings, rules::find_link_faults(state, faulty, findings));
     add_new(findings, doctor::find_failover_obstacles(state, findings));

@@ -2,6 +2,7 @@
 
 #include "base/platform.h"
 #include "base/text.h"
+#include "drain/drain_checks.h"
 
 #include <fmt/core.h>
 #include <sys/wait.h>
@@ -42,8 +43,11 @@ std::string memory_file_text(const Fd& file) {
 }
 
 std::vector<std::string> evacuation_words(const Context& context, const fleet::InstanceResources& instance,
-                                          const EvacuateOptions& options) {
-    std::vector<std::string> words{"redisctl", "evacuate", options.k8s_node, "--yes", "--json"};
+                                          const std::vector<std::string>& command,
+                                          const std::vector<std::string>& overrides) {
+    std::vector<std::string> words{"redisctl"};
+    words.insert(words.end(), command.begin(), command.end());
+    words.insert(words.end(), {"--yes", "--json"});
     const std::vector<std::string>& typed = context.globals().typed;
     for (size_t i = 0; i < typed.size(); i++) {
         if (typed[i] == "--instance")
@@ -53,7 +57,7 @@ std::vector<std::string> evacuation_words(const Context& context, const fleet::I
     }
     words.insert(words.end(), {"--namespace", instance.ns, "--instance", instance.name});
     if (context.globals().change.dry_run) words.emplace_back("--dry-run");
-    for (const std::string& name : options.overrides) words.insert(words.end(), {"--override", name});
+    for (const std::string& name : overrides) words.insert(words.end(), {"--override", name});
     return words;
 }
 
@@ -87,15 +91,10 @@ EvacuationReport read_evacuation_report(int status, const std::string& output, c
     return report;
 }
 
-}  // namespace
-
-Result<std::unique_ptr<EvacuationProcess>> EvacuationProcess::start(const Context& context,
-                                                                    const fleet::InstanceResources& instance,
-                                                                    const EvacuateOptions& options) {
+Result<std::unique_ptr<EvacuationProcess>> spawn_evacuation(const Context& context, std::vector<std::string> words) {
     TRY_ASSIGN(const Fd input, memory_file(context.stdin_password().reveal()));
     TRY_ASSIGN(Fd output, memory_file());
     TRY_ASSIGN(Fd errors, memory_file());
-    std::vector<std::string> words = evacuation_words(context, instance, options);
     std::vector<char*> argv;
     argv.reserve(words.size() + 1);
     for (std::string& word : words) argv.push_back(word.data());
@@ -117,6 +116,28 @@ Result<std::unique_ptr<EvacuationProcess>> EvacuationProcess::start(const Contex
     ::posix_spawn_file_actions_destroy(&actions);
     if (failure != 0) return fail(evacuation_start_error(failure));
     return std::make_unique<EvacuationProcess>(process, std::move(output), std::move(errors));
+}
+
+}  // namespace
+
+Result<std::unique_ptr<EvacuationProcess>> EvacuationProcess::start(const Context& context,
+                                                                    const fleet::InstanceResources& instance,
+                                                                    const EvacuateOptions& options) {
+    return spawn_evacuation(context,
+                            evacuation_words(context, instance, {"evacuate", options.k8s_node}, options.overrides));
+}
+
+Result<std::unique_ptr<EvacuationProcess>> EvacuationProcess::start_hand_over(const Context& context,
+                                                                              const fleet::InstanceResources& instance,
+                                                                              const std::string& master,
+                                                                              const std::vector<std::string>& avoid,
+                                                                              std::vector<std::string> overrides) {
+    std::vector<std::string> command{"switchover", "--from", master};
+    for (const std::string& node : avoid) command.insert(command.end(), {"--avoid", node});
+    for (const std::string_view name : drain_check_names()) std::erase(overrides, name);
+    // These checks ask for a better moment or place, and this master cannot wait for one. None of them protects data.
+    overrides.insert(overrides.end(), {"drift", "k8s-node", "rollout", "latency", "background-save"});
+    return spawn_evacuation(context, evacuation_words(context, instance, command, overrides));
 }
 
 EvacuationProcess::EvacuationProcess(pid_t process, Fd output, Fd errors)

@@ -33,6 +33,12 @@ class EvacuationProcess {
     static Result<std::unique_ptr<EvacuationProcess>> start(const Context& context,
                                                             const fleet::InstanceResources& instance,
                                                             const EvacuateOptions& options);
+    // Runs `switchover` instead, for a master that is lost anyway. Its replica may be on the same Kubernetes node.
+    static Result<std::unique_ptr<EvacuationProcess>> start_hand_over(const Context& context,
+                                                                      const fleet::InstanceResources& instance,
+                                                                      const std::string& master,
+                                                                      const std::vector<std::string>& avoid,
+                                                                      std::vector<std::string> overrides);
 
     EvacuationProcess(pid_t process, Fd output, Fd errors);
 

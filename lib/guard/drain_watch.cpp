@@ -5,7 +5,9 @@
 #include "changes/lock/lease_lock.h"
 #include "drain/drain_checks.h"
 #include "failover/node_selection.h"
+#include "kube/changes.h"
 #include "kube/drain_signs.h"
+#include "kube/lease.h"
 #include "kube/reads.h"
 #include "runner/change_event.h"
 
@@ -18,9 +20,13 @@ namespace redisctl::guard {
 
 namespace {
 
+using DrainAction = drain::DrainResponse::Action;
+
 constexpr Millis drain_check_interval{500}, evacuation_retry_interval{3'000}, drain_api_timeout{2'000};
-// How soon a deleted budget is restored, and a new permission is noticed.
+// How soon a deleted budget is restored, and a new budget or permission is noticed.
 constexpr Millis drain_refresh_interval{10'000};
+// How long a moved replica may take to start and sync before the drain counts as blocked.
+constexpr Millis moved_replica_timeout{180'000};
 
 }  // namespace
 
@@ -29,72 +35,167 @@ DrainWatch::DrainWatch(Context& context, const InstanceState& state, std::vector
       overrides_(std::move(overrides)),
       notify_(std::move(notify)),
       hold_(*context.client(), state.ns, state.name) {
+    // The master would move between cordoned nodes for ever.
+    std::erase(overrides_, "k8s-node");
     // The other pods are evicted anyway, so keeping the master there would protect nothing.
     overrides_.emplace_back(drain::check_names::remaining_replicas);
     overrides_.emplace_back(drain::check_names::remaining_sentinels);
 }
 
 void DrainWatch::on_poll(const InstanceState& state, const std::string& master) {
-    collect_evacuation();
-    const auto node = std::ranges::find(state.nodes, master, &fleet::Node::name);
-    if (node != state.nodes.end() && !node->k8s_node.empty()) master_ = *node;
-    if (!master_ || !check_at_.passed()) return;
+    state_ = state;
+    if (!master.empty()) master_ = master;
+    // This state may be older than the switch that has just ended.
+    if (collect_evacuation() || !check_at_.passed()) return;
     check_at_ = Deadline::after(drain_check_interval);
-
-    api_error_.reset();
-    const Result<std::string> sign = read_drain_sign();
-    if (!sign && sign.error().code == ErrorCode::forbidden) {
-        note_once("drains are not watched", sign.error());
-        check_at_ = Deadline::after(drain_refresh_interval);
-        if (!hold_.pods().empty()) (void)hold_.release();
-        return;
-    }
-    hold_master(state.name);
-    if (!sign) {
-        if (sign.error().code != ErrorCode::not_found) api_error_ = sign.error();
-        return;
-    }
-    if (sign->empty()) evacuation_error_.reset();
-    if (!sign->empty() && !evacuation_ && retry_at_.passed()) start_evacuation(state, *sign);
+    const Result<void> checked = check();
+    api_error_ = checked ? std::nullopt : std::optional(checked.error());
 }
 
-Result<std::string> DrainWatch::read_drain_sign() {
+Result<void> DrainWatch::check() {
+    const NodeState* master = state_.node(master_);
+    if (master == nullptr) return {};
+    TRY_ASSIGN(const drain::DrainSigns signs, read_signs(*master));
+    const Result<void> held = hold_master(*master, signs);
+    TRY(respond(*master, signs));
+    return held;
+}
+
+Result<std::string> DrainWatch::read_sign(const std::string& k8s_node, const std::string& pod) {
+    if (k8s_node.empty() || !read_nodes_at_.passed()) return {};
     kube::Client& client = *context_.client();
     const Deadline deadline = Deadline::after(drain_api_timeout);
-    TRY_ASSIGN(const kube::K8sNode node, kube::read_now(client, deadline, kube::read_k8s_node, master_->k8s_node));
-    return kube::read_drain_sign(client, node, master_->ns, master_->pod, deadline);
+    Result<std::string> sign =
+        kube::read_now(client, deadline, kube::read_k8s_node, k8s_node).and_then([&](const kube::K8sNode& node) {
+            return kube::read_drain_sign(client, node, state_.ns, pod, deadline);
+        });
+    if (sign) return sign;
+    if (sign.error().code == ErrorCode::not_found) return {};
+    if (sign.error().code != ErrorCode::forbidden) return sign;
+    note_once("cordons are not watched", sign.error());
+    read_nodes_at_ = Deadline::after(drain_refresh_interval);
+    return {};
 }
 
-void DrainWatch::hold_master(const std::string& instance) {
-    std::set<std::string> pods{master_->pod};
-    const bool is_current = pods == hold_.pods() || !may_hold_;
-    if (is_current && !refresh_hold_at_.passed()) return;
-    refresh_hold_at_ = Deadline::after(drain_refresh_interval);
+Result<drain::DrainSigns> DrainWatch::read_signs(const NodeState& master) {
+    drain::DrainSigns signs;
+    const auto add = [&](const NodeState& node) -> Result<void> {
+        TRY_ASSIGN(std::string sign, read_sign(node.k8s_node, node.pod));
+        if (!sign.empty()) signs[node.pod] = std::move(sign);
+        return {};
+    };
+    TRY(add(master));
+    if (signs.empty() && !holds_.shares_budget && !drain::must_hand_over(state_, master)) return signs;
+    for (const NodeState& node : state_.nodes)
+        if (node.name != master.name) TRY(add(node));
+    return signs;
+}
 
-    // The old master stays protected until the switch has also moved the Services and the replicas.
-    if (pods != hold_.pods() && !hold_.pods().empty()) {
-        const auto lock =
-            changes::LeaseLock::peek(*context_.client(), master_->ns, instance, Deadline::after(drain_api_timeout));
-        const bool is_switching = evacuation_ || (lock && !lock->holder.empty() && !lock->note.empty());
-        if (is_switching) pods.insert(hold_.pods().begin(), hold_.pods().end());
+Result<bool> DrainWatch::is_change_running() {
+    if (evacuation_) return true;
+    const Deadline deadline = Deadline::after(drain_api_timeout);
+    const std::string name = changes::LeaseLock::lease_name(state_.name);
+    const auto lease = kube::read_now(*context_.client(), deadline, kube::read_lease, state_.ns, name);
+    if (!lease && lease.error().code == ErrorCode::not_found) return false;
+    TRY(lease);
+    return !lease->holder.empty() && !changes::LeaseLock::may_have_expired(*lease);
+}
+
+Result<void> DrainWatch::refresh_budgets() {
+    if (!own_pod_) {
+        TRY_ASSIGN(own_pod_, read_own_pod(*context_.client(), context_.environment(), state_.ns));
     }
-    const Result<void> held = master_->labels.contains(kube::pod_name_label)
-                                  ? hold_.hold(pods)
-                                  : fail(ErrorCode::forbidden, master_->pod + " does not belong to a StatefulSet");
-    may_hold_ = held || held.error().code != ErrorCode::forbidden;
-    if (!may_hold_)
-        note_once("a drain can evict the master before it is moved", held.error());
-    else if (!held)
-        api_error_ = held.error();
+    auto budgets = hold_.read_other_budgets();
+    if (budgets)
+        budgets_ = std::move(*budgets);
+    else if (budgets.error().code == ErrorCode::forbidden)
+        note_once("a drain fails if the master has another PodDisruptionBudget", budgets.error());
+    else
+        return fail(budgets.error());
+    return {};
 }
 
-void DrainWatch::start_evacuation(const InstanceState& state, const std::string& sign) {
-    evacuated_node_ = master_->k8s_node;
+Result<void> DrainWatch::hold_master(const NodeState& master, const drain::DrainSigns& signs) {
+    // The old master stays protected until the switch has also moved the Services and the replicas.
+    held_masters_.insert(master.pod);
+    if (held_masters_.size() > 1 && !is_change_running().value_or(true)) held_masters_ = {master.pod};
+    // A guard that sees no cordon would never let go.
+    if (!read_nodes_at_.passed()) held_masters_.clear();
+
+    const bool is_due = refresh_hold_at_.passed();
+    if (is_due) TRY(refresh_budgets());
+    drain::Holds holds = drain::plan_holds(state_, held_masters_, budgets_, signs);
+    if (!is_due && holds == holds_) return {};
+    const bool can_select = holds.own.empty() || master.labels.contains(kube::pod_name_label);
+    Result<void> applied = can_select ? hold_.apply(holds, own_pod_)
+                                      : fail(ErrorCode::forbidden, master.pod + " does not belong to a StatefulSet");
+    if (!applied && applied.error().code != ErrorCode::forbidden) return applied;
+    if (!applied && holds != drain::Holds())
+        note_once("a drain can evict the master before it is moved", applied.error());
+    holds_ = std::move(holds);
+    has_own_budget_ = applied && !holds_.own.empty();
+    refresh_hold_at_ = Deadline::after(drain_refresh_interval);
+    return {};
+}
+
+Result<void> DrainWatch::respond(const NodeState& master, const drain::DrainSigns& signs) {
+    if (evacuation_) return {};
+    const drain::DrainResponse response = drain::respond_to_drain(state_, master, signs);
+    if (response.action == DrainAction::none) {
+        evacuation_error_.reset();
+        replica_due_at_ = Deadline::after(Millis(0));
+        return {};
+    }
+    // A stop hook waits only for seconds.
+    const bool is_urgent = master.terminating && !master.worker.is_not_ready;
+    if (!retry_at_.passed() && !is_urgent) return {};
+    const bool lacks_replica = response.action == DrainAction::move_replica || response.action == DrainAction::blocked;
+    if (lacks_replica && !replica_due_at_.passed()) return {};
+    if (response.action != DrainAction::blocked) {
+        TRY_ASSIGN(const bool is_busy, is_change_running());
+        if (is_busy) return {};
+    }
+    if (response.action == DrainAction::move_replica) {
+        retry_at_ = Deadline::after(evacuation_retry_interval);
+        TRY_ASSIGN(const bool is_moved, move_replica(*state_.node(response.replica), master));
+        if (is_moved) return {};
+    }
+    // If the drain is blocked, the refusal of `evacuate` becomes the alarm.
+    start_evacuation(master, response);
+    return {};
+}
+
+// False if the replica has to stay. It is deleted, because the master's reservation would refuse its eviction.
+Result<bool> DrainWatch::move_replica(const NodeState& replica, const NodeState& master) {
+    kube::Client& client = *context_.client();
+    TRY_ASSIGN(budgets_, hold_.read_other_budgets());
+    if (!drain::may_disrupt(replica, master, budgets_)) return false;
+    const Result<bool> has_place =
+        kube::has_schedulable_node(client, replica.ns, replica.pod, Deadline::after(drain_api_timeout));
+    if (!has_place && has_place.error().code != ErrorCode::forbidden) return fail(has_place.error());
+    // If nodes cannot be listed, the pod may stay Pending. That is acceptable only while another replica remains.
+    if (!has_place.value_or(state_.nodes.size() > 2)) return false;
+
+    TRY(kube::delete_pod(client, replica.ns, replica.pod, replica.uid, Deadline::after(drain_api_timeout),
+                         kube::Grace::own));
+    replica_due_at_ = Deadline::after(moved_replica_timeout);
+    has_changed_ = true;
+    const std::string sentence = fmt::format(
+        "all pods are on drained nodes; deleted the replica {}, so that it can take over on another node", replica.pod);
+    notify_({"move-replica", replica.name, changes::StepStatus::done, {}, {}}, sentence);
+    const changes::ChangeEvent event(context_, replica, "RedisctlReplicaMoved", sentence);
+    return true;
+}
+
+void DrainWatch::start_evacuation(const NodeState& master, const drain::DrainResponse& response) {
+    evacuated_ = static_cast<const fleet::Node&>(master);
     if (!evacuation_error_)
-        notify_(
-            {"evacuate", master_->name, changes::StepStatus::started, {}, {}},
-            printable(fmt::format("{} is {}; moving the master away from {}", evacuated_node_, sign, master_->name)));
-    auto process = drain::EvacuationProcess::start(context_, state, {evacuated_node_, overrides_});
+        notify_({"evacuate", master.name, changes::StepStatus::started, {}, {}},
+                printable(fmt::format("{}; moving the master away from {}", response.cause, master.name)));
+    auto process =
+        response.action == DrainAction::hand_over
+            ? drain::EvacuationProcess::start_hand_over(context_, state_, master.name, response.avoid, overrides_)
+            : drain::EvacuationProcess::start(context_, state_, {master.k8s_node, overrides_});
     if (process)
         evacuation_ = std::move(*process);
     else
@@ -102,28 +203,31 @@ void DrainWatch::start_evacuation(const InstanceState& state, const std::string&
     retry_at_ = Deadline::after(evacuation_retry_interval);
 }
 
-void DrainWatch::collect_evacuation() {
+bool DrainWatch::collect_evacuation() {
     const std::optional<drain::EvacuationReport> report = evacuation_ ? evacuation_->poll() : std::nullopt;
-    if (!report) return;
+    if (!report) return false;
     evacuation_.reset();
     retry_at_ = Deadline::after(evacuation_retry_interval);
-    has_moved_master_ = has_moved_master_ || report->changed;
+    has_changed_ = has_changed_ || report->changed;
     if (!report->unsafe) {
         evacuation_error_.reset();
-        return notify_({"evacuate", report->to, changes::StepStatus::done, {}, {}},
-                       fmt::format("the master has left {}, so the drain can continue", evacuated_node_));
+        if (!report->to.empty()) master_ = report->to;
+        notify_({"evacuate", report->to, changes::StepStatus::done, {}, {}},
+                fmt::format("the master has left {} on {}", evacuated_.name, evacuated_.k8s_node));
+        return true;
     }
     // Causes hold offsets and times, and would raise a new alarm at each attempt.
-    if (evacuation_error_ && evacuation_error_->message == report->unsafe->message) return;
+    if (evacuation_error_ && evacuation_error_->message == report->unsafe->message) return report->changed;
     evacuation_error_ = report->unsafe;
-    const changes::ChangeEvent event(context_, *master_, "RedisctlEvacuationFailed",
-                                     fmt::format("the guard cannot move the master off {}: {} ({})", evacuated_node_,
-                                                 evacuation_error_->message, evacuation_error_->cause));
+    const changes::ChangeEvent event(context_, evacuated_, "RedisctlEvacuationFailed",
+                                     fmt::format("the guard cannot move the master off {}: {} ({})",
+                                                 evacuated_.k8s_node, report->unsafe->message, report->unsafe->cause));
+    return report->changed;
 }
 
 std::vector<Judgement::Alarm> DrainWatch::alarms() const {
     std::vector<Judgement::Alarm> alarms;
-    if (evacuation_error_) alarms.push_back({failover::k8s_node_selector(evacuated_node_), *evacuation_error_});
+    if (evacuation_error_) alarms.push_back({failover::k8s_node_selector(evacuated_.k8s_node), *evacuation_error_});
     if (api_error_ && api_error_->code != ErrorCode::interrupted) alarms.push_back({hold_.name(), *api_error_});
     return alarms;
 }
@@ -135,18 +239,34 @@ void DrainWatch::note_once(const std::string& what, const Error& why) {
         if (!line.empty()) context_.messages().note(line);
 }
 
+void DrainWatch::wait_for_evacuation() {
+    while (evacuation_ && context_.loop().pause(Deadline::after(Millis(50)))) collect_evacuation();
+}
+
+// The same drain may be evicting the master, and the next guard may start too late for its stop hook.
+void DrainWatch::finish_before_eviction() {
+    const auto master = std::ranges::find(state_.nodes, master_, &NodeState::name);
+    if (master == state_.nodes.end()) return;
+    const Deadline deadline = Deadline::after(drain_api_timeout);
+    const auto pod = kube::read_now(*context_.client(), deadline, kube::read_pod, master->ns, master->pod);
+    if (pod && pod->meta.terminating) master->terminating = true;
+    retry_at_ = Deadline::after(Millis(0));
+    (void)check();
+    wait_for_evacuation();
+    // Moves the holds to the new master.
+    (void)check();
+    wait_for_evacuation();
+}
+
 void DrainWatch::stop() {
     const interrupt::Patience until_second_signal(2);
-    const bool had_moved_master = std::exchange(has_moved_master_, false);
-    while (evacuation_ && context_.loop().pause(Deadline::after(Millis(50)))) collect_evacuation();
-    const bool has_just_left = std::exchange(has_moved_master_, has_moved_master_ || had_moved_master);
-    if (hold_.pods().empty()) return;
-
-    const bool is_draining = !has_just_left && !read_drain_sign().value_or("").empty();
-    if (!is_draining && hold_.release()) return;
+    wait_for_evacuation();
+    const bool is_evicted = own_pod_ && !read_sign(own_pod_->k8s_node, own_pod_->name).value_or("").empty();
+    if (is_evicted) return finish_before_eviction();
+    if (hold_.apply({}, own_pod_) || !has_own_budget_) return;
     context_.messages().note(fmt::format("{} still blocks the eviction of {}; start the guard again, or run: {}",
-                                         hold_.name(), master_->pod,
-                                         Hint::kubectl("delete pdb", "-n", master_->ns, hold_.name())));
+                                         hold_.name(), master_,
+                                         Hint::kubectl("delete pdb", "-n", state_.ns, hold_.name())));
 }
 
 }  // namespace redisctl::guard

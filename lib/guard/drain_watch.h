@@ -1,13 +1,16 @@
-// The guard's part in a drain: it holds back the master's eviction, and runs `evacuate` when the master's Kubernetes
-// node is cordoned or tainted. Without the permissions it says so once, and blocks nothing.
+// The guard's part in a drain: it holds back the master's eviction, and moves the master as drain/drain_response
+// decides. Without the permissions it says so once, and blocks nothing.
 #pragma once
 
 #include "base/time.h"
 #include "changes/executor/executor.h"
+#include "drain/drain_response.h"
 #include "drain/evacuation_process.h"
 #include "fleet/node.h"
 #include "guard/eviction_hold.h"
 #include "guard/guard.h"
+#include "guard/own_pod.h"
+#include "model/instance_state.h"
 #include "session/context.h"
 
 #include <functional>
@@ -29,29 +32,47 @@ class DrainWatch {
     // Call it after each poll. `master`: empty while it is unknown.
     void on_poll(const InstanceState& state, const std::string& master);
     std::vector<Judgement::Alarm> alarms() const;
-    bool has_moved_master() const { return has_moved_master_; }
+    // Or a replica, in order to move the master.
+    bool has_moved_master() const { return has_changed_; }
 
-    // Waits for a running evacuation. Keeps the budget during a drain, which may be what evicts this guard.
+    // Waits for a running evacuation. Removes the holds, unless a drain evicts this guard and its successor needs them.
     void stop();
 
   private:
-    Result<std::string> read_drain_sign();
-    void hold_master(const std::string& instance);
-    void start_evacuation(const InstanceState& state, const std::string& sign);
-    void collect_evacuation();
+    Result<void> check();
+    Result<std::string> read_sign(const std::string& k8s_node, const std::string& pod);
+    Result<drain::DrainSigns> read_signs(const NodeState& master);
+    Result<bool> is_change_running();
+    Result<void> refresh_budgets();
+    Result<void> hold_master(const NodeState& master, const drain::DrainSigns& signs);
+    Result<void> respond(const NodeState& master, const drain::DrainSigns& signs);
+    Result<bool> move_replica(const NodeState& replica, const NodeState& master);
+    void start_evacuation(const NodeState& master, const drain::DrainResponse& response);
+    bool collect_evacuation();  // true if one has ended, and the roles may have changed
+    void wait_for_evacuation();
+    void finish_before_eviction();
     void note_once(const std::string& what, const Error& why);
 
     Context& context_;
     std::vector<std::string> overrides_;
     const Notify notify_;
     EvictionHold hold_;
-    std::optional<fleet::Node> master_;  // the last one that was known
+    InstanceState state_;  // of the last poll
+    std::string master_;   // the last one that was known
+    std::optional<OwnPod> own_pod_;
+    std::vector<kube::DisruptionBudget> budgets_;  // of other owners
+    std::set<std::string> held_masters_;
+    drain::Holds holds_;
     std::unique_ptr<drain::EvacuationProcess> evacuation_;
-    std::string evacuated_node_;
+    fleet::Node evacuated_;
     std::optional<Error> evacuation_error_, api_error_;
     std::set<std::string> noted_;
-    Deadline check_at_ = Deadline::after(Millis(0)), retry_at_ = check_at_, refresh_hold_at_ = check_at_;
-    bool may_hold_ = true, has_moved_master_ = false;
+    Deadline check_at_ = Deadline::after(Millis(0));
+    Deadline retry_at_ = check_at_;
+    Deadline refresh_hold_at_ = check_at_;
+    Deadline read_nodes_at_ = check_at_;  // in the future while reading them is forbidden
+    Deadline replica_due_at_ = check_at_;
+    bool has_own_budget_ = false, has_changed_ = false;
 };
 
 }  // namespace redisctl::guard

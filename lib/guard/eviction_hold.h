@@ -1,31 +1,43 @@
-// The PodDisruptionBudget that makes the eviction of the master fail until the guard has moved the master away.
-// `kubectl drain` and node autoscalers retry such an eviction.
+// Makes the eviction of the master fail until the guard has moved the master away. `kubectl drain` retries it.
+//
+// A pod without a PodDisruptionBudget gets the guard's own, which Kubernetes deletes with the guard's workload.
+// In another owner's budget, the guard reserves the allowed disruption by listing the pod in status.disruptedPods.
+// Deployment tools ignore the status, and Kubernetes drops an entry after two minutes (kubernetes
+// pkg/controller/disruption/disruption.go, buildDisruptedPodMap).
 #pragma once
 
 #include "base/result.h"
+#include "drain/drain_response.h"
+#include "guard/own_pod.h"
 #include "kube/client.h"
+#include "kube/objects.h"
 
+#include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 namespace redisctl::guard {
 
+// Errors: those of the API.
 class EvictionHold {
   public:
     EvictionHold(kube::Client& client, std::string ns, const std::string& instance);
 
     const std::string& name() const { return name_; }
-    const std::set<std::string>& pods() const { return pods_; }
 
-    // Creates the budget, or makes it select these StatefulSet pods. Errors: those of the API.
-    Result<void> hold(const std::set<std::string>& pods);
-    // Also deletes a budget that an earlier guard has left. Errors: those of the API.
-    Result<void> release();
+    // The namespace's budgets, except the guard's own.
+    Result<std::vector<kube::DisruptionBudget>> read_other_budgets();
+    // Sets or renews these holds, and removes the others, including a budget that an earlier guard has left.
+    Result<void> apply(const drain::Holds& holds, const std::optional<OwnPod>& own_pod);
 
   private:
+    Result<void> write_own_budget(const std::set<std::string>& pods, const std::optional<OwnPod>& own_pod);
+    Result<void> write_reservations(const drain::Holds& holds);
+
     kube::Client& client_;
     const std::string ns_, name_;
-    std::set<std::string> pods_;
+    decltype(drain::Holds::reserved) reserved_;
 };
 
 }  // namespace redisctl::guard

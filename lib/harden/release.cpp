@@ -125,15 +125,15 @@ std::vector<std::string> flags_among_arguments(const Json& container) {
 
 struct StatefulSetJson {
     kube::StatefulSet parsed;
-    Json containers;
+    Json pod_spec;
 };
 
 Result<StatefulSetJson> read_stateful_set_json(kube::Client& client, const std::string& ns, const std::string& name) {
     const kube::Question question = kube::get_question(kube::resource::stateful_sets, ns, name);
     TRY_ASSIGN(const std::string body, kube::ask(client, question, Deadline::after(release_read_timeout)));
     TRY_ASSIGN(kube::StatefulSet parsed, kube::parse_stateful_set(body));
-    const Json::json_pointer containers("/spec/template/spec/containers");
-    return StatefulSetJson{std::move(parsed), Json::parse(body).value(containers, Json::array())};
+    const Json::json_pointer pod_spec("/spec/template/spec");
+    return StatefulSetJson{std::move(parsed), Json::parse(body).value(pod_spec, Json::object())};
 }
 
 // One pod of each StatefulSet, that of the initial master first.
@@ -155,7 +155,8 @@ Result<void> add_workload(kube::Client& client, const InstanceState& state, cons
                       .selector = set.parsed.selector.match,
                       .flags = {},
                       .container = Json::object()};
-    for (const Json& container : set.containers)
+    workload.grace_seconds = set.pod_spec.value("terminationGracePeriodSeconds", workload.grace_seconds);
+    for (const Json& container : set.pod_spec.value("containers", Json::array()))
         if (text_at(container, "name") == server_of(pod).name) workload.container = container;
     const bool is_initial = model::has_master_component(pod.meta.labels);
     if (release.chart == Chart::bitnami)
@@ -258,7 +259,7 @@ Result<Release> read_release(kube::Client& client, const InstanceState& state) {
     name_services(release, first.subdomain);
 
     // The user's choices in an installed hook stay.
-    release.hook.settings = model::start_hook_of(first).value_or(model::StartHook()).settings;
+    release.hook.settings = model::start_hook_of(first).value_or(model::PodHook()).settings;
     kube::Labels& settings = release.hook.settings;
     settings.try_emplace("on_crash", "recover");
     settings.try_emplace("timeout", std::to_string(model::default_start_hook_timeout));

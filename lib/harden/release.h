@@ -30,6 +30,7 @@ struct Workload {
     kube::Labels selector;
     std::vector<std::string> flags;  // the server's arguments that came from the values
     Json container;                  // the server's
+    int64_t grace_seconds = 30;      // terminationGracePeriodSeconds
 };
 
 struct Release {
@@ -41,7 +42,7 @@ struct Release {
     std::vector<std::string> hook_services;    // those that the chart gives the same annotations
     std::string data_directory;
     bool has_tls = false;
-    model::StartHook hook;  // without a user's command
+    model::PodHook hook;  // without a user's command
 };
 
 // Why the design does not fit this instance, what would happen, and what to use instead. nullopt if it fits, as far as

@@ -3,12 +3,14 @@
 #include "base/hint.h"
 #include "base/text.h"
 #include "generated/start_hook.h"
+#include "generated/stop_hook.h"
 #include "harden/self_fence.h"
 #include "output/json_text.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -44,6 +46,41 @@ Flags server_flags(const Release& release, const Workload& workload, bool self_f
     return flags;
 }
 
+// A preStop hook that is not a command cannot be chained. It stays, and the guard then uses a budget.
+void add_stop_hook(Json& lifecycle, const Release& release, const Workload& workload) {
+    const Flags present = lifecycle.value(Json::json_pointer("/preStop/exec/command"), Flags());
+    if (lifecycle.contains("preStop") && present.empty()) return;
+    const std::optional<model::PodHook> installed = model::parse_hook(present, model::stop_hook_name);
+    model::PodHook hook{.version = model::stop_hook_version};
+    hook.user_command = installed ? installed->user_command : present;
+    for (const char* name : {"service", "service_port", "port", "dir", "password_variable", "cli_options"})
+        if (release.hook.settings.contains(name)) hook.settings[name] = release.hook.setting(name);
+    // If no switch happens, the server needs the other half to save its data.
+    hook.settings["timeout"] = std::to_string(workload.grace_seconds / 2);
+    lifecycle["preStop"] = {{"exec", {{"command", hook.command(redisctl_stop_hook, model::stop_hook_name)}}}};
+}
+
+// Replaces the list items `- ANCHOR` with the script as a block, and then with aliases of it.
+std::string with_script_block(const std::string& yaml, const std::string& anchor, std::string_view script) {
+    std::string text;
+    bool has_anchor = false;
+    for (const std::string_view line : split(trim(yaml), '\n')) {
+        if (trim(line) != "- " + anchor) {
+            text += fmt::format("{}\n", line);
+            continue;
+        }
+        const std::string indent(line.find('-'), ' ');
+        if (std::exchange(has_anchor, true)) {
+            text += fmt::format("{}- *{}\n", indent, anchor);
+            continue;
+        }
+        text += fmt::format("{}- &{} |\n", indent, anchor);
+        for (const std::string_view code : split(trim(script), '\n'))
+            text += code.empty() ? "\n" : fmt::format("{}  {}\n", indent, code);
+    }
+    return text;
+}
+
 Result<Json> lifecycle_of(const Release& release, const Workload& workload) {
     Json lifecycle = workload.container.value("lifecycle", Json::object());
     const Flags present = lifecycle.value(Json::json_pointer("/postStart/exec/command"), Flags());
@@ -53,11 +90,12 @@ Result<Json> lifecycle_of(const Release& release, const Workload& workload) {
                           "start hook cannot run it",
                           "change that hook to an exec command, or keep this running: " + Hint("guard"),
                           "NOT_SUITABLE"});
-    const std::optional<model::StartHook> installed = model::parse_start_hook(present);
-    model::StartHook hook = release.hook;
+    const std::optional<model::PodHook> installed = model::parse_hook(present, model::start_hook_name);
+    model::PodHook hook = release.hook;
     hook.settings["deployed_by"] = name_of(release.deployed_by);
     hook.user_command = installed ? installed->user_command : present;
-    lifecycle["postStart"] = {{"exec", {{"command", hook.command(start_hook_script())}}}};
+    lifecycle["postStart"] = {{"exec", {{"command", hook.command(start_hook_script(), model::start_hook_name)}}}};
+    add_stop_hook(lifecycle, release, workload);
     return lifecycle;
 }
 
@@ -135,28 +173,13 @@ Json kustomization(const Release& release) {
 }
 
 std::string values_text(const Json& values) {
-    const std::string placeholder = "redisctlStartHookScript";
+    const std::map<std::string_view, std::string> anchors{{start_hook_script(), "redisctlStartHook"},
+                                                          {redisctl_stop_hook, "redisctlStopHook"}};
     Json shortened = values;
     change_strings(shortened,
-                   [&](const std::string& text) { return text == start_hook_script() ? placeholder : text; });
-    const std::string yaml = output::yaml_text(shortened);
-    std::string text;
-    bool has_anchor = false;
-    for (const std::string_view line : split(yaml, '\n')) {
-        if (line.empty()) continue;
-        if (trim(line) != "- " + placeholder) {
-            text += fmt::format("{}\n", line);
-            continue;
-        }
-        const std::string indent(line.find('-'), ' ');
-        if (std::exchange(has_anchor, true)) {
-            text += indent + "- *start-hook\n";
-            continue;
-        }
-        text += indent + "- &start-hook |\n";
-        for (const std::string_view code : split(trim(start_hook_script()), '\n'))
-            text += code.empty() ? "\n" : fmt::format("{}  {}\n", indent, code);
-    }
+                   [&](const std::string& text) { return anchors.contains(text) ? anchors.at(text) : text; });
+    std::string text = output::yaml_text(shortened);
+    for (const auto& [script, anchor] : anchors) text = with_script_block(text, anchor, script);
     return text;
 }
 

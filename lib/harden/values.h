@@ -20,7 +20,7 @@ Result<Json> helm_values(const Release& release, bool self_fence);
 // For DeployedBy::manifests: removes the selectors from the rendered master Services.
 Json kustomization(const Release& release);
 
-// As YAML, in which the start hook is readable and appears once.
+// As YAML, in which each hook is readable and appears once.
 std::string values_text(const Json& values);
 
 }  // namespace redisctl::harden

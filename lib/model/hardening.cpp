@@ -16,16 +16,15 @@ namespace redisctl::model {
 
 namespace {
 
-// The script's $0.
-constexpr std::string_view start_hook_name = "redisctl-start-hook";
-constexpr size_t start_hook_name_index = 3;
+constexpr size_t hook_name_index = 3;
 
-bool is_start_hook(const std::vector<std::string>& command) {
-    return command.size() > start_hook_name_index && command[start_hook_name_index] == start_hook_name;
+bool is_hook(const std::vector<std::string>& command, std::string_view hook_name) {
+    return command.size() > hook_name_index && command[hook_name_index] == hook_name;
 }
 
 const kube::Container* container_with_start_hook(const kube::Pod& pod) {
-    const auto found = std::ranges::find_if(pod.containers, is_start_hook, &kube::Container::post_start);
+    const auto has_hook = [](const kube::Container& one) { return is_hook(one.post_start, start_hook_name); };
+    const auto found = std::ranges::find_if(pod.containers, has_hook);
     return found == pod.containers.end() ? nullptr : &*found;
 }
 
@@ -37,7 +36,7 @@ std::optional<net::HostPort> start_address(std::string_view host, std::string_vi
 
 // Bitnami's charts keep the server's arguments in a ConfigMap, so there only the hook shows the address.
 std::optional<net::HostPort> start_master_of(const kube::Pod& pod) {
-    if (const std::optional<StartHook> hook = start_hook_of(pod))
+    if (const std::optional<PodHook> hook = start_hook_of(pod))
         return start_address(hook->setting("service"), hook->setting("service_port"));
     std::optional<net::HostPort> last;
     for (const kube::Container& container : pod.containers) {
@@ -57,13 +56,13 @@ bool is_unused_since_promotion(const redis::NodeView& master) {
 
 }  // namespace
 
-std::string StartHook::setting(std::string_view name) const {
+std::string PodHook::setting(std::string_view name) const {
     const auto found = settings.find(name);
     return found == settings.end() ? std::string() : found->second;
 }
 
-std::vector<std::string> StartHook::command(std::string_view script) const {
-    std::vector<std::string> words{"sh", "-c", std::string(script), std::string(start_hook_name)};
+std::vector<std::string> PodHook::command(std::string_view script, std::string_view hook_name) const {
+    std::vector<std::string> words{"sh", "-c", std::string(script), std::string(hook_name)};
     words.push_back(fmt::format("version={}", version));
     for (const auto& [name, value] : settings) words.push_back(fmt::format("{}={}", name, value));
     if (user_command.empty()) return words;
@@ -72,10 +71,10 @@ std::vector<std::string> StartHook::command(std::string_view script) const {
     return words;
 }
 
-std::optional<StartHook> parse_start_hook(const std::vector<std::string>& command) {
-    if (!is_start_hook(command)) return std::nullopt;
-    StartHook hook;
-    auto word = command.begin() + start_hook_name_index + 1;
+std::optional<PodHook> parse_hook(const std::vector<std::string>& command, std::string_view hook_name) {
+    if (!is_hook(command, hook_name)) return std::nullopt;
+    PodHook hook;
+    auto word = command.begin() + hook_name_index + 1;
     for (; word != command.end() && *word != "--"; ++word)
         if (const size_t equals = word->find('='); equals != std::string::npos)
             hook.settings[word->substr(0, equals)] = word->substr(equals + 1);
@@ -85,20 +84,20 @@ std::optional<StartHook> parse_start_hook(const std::vector<std::string>& comman
     return hook;
 }
 
-std::optional<StartHook> start_hook_of(const kube::Pod& pod) {
+std::optional<PodHook> start_hook_of(const kube::Pod& pod) {
     const kube::Container* container = container_with_start_hook(pod);
-    return container == nullptr ? std::nullopt : parse_start_hook(container->post_start);
+    return container == nullptr ? std::nullopt : parse_hook(container->post_start, start_hook_name);
 }
 
-std::optional<StartHook> first_start_hook(const InstanceState& state) {
+std::optional<PodHook> first_start_hook(const InstanceState& state) {
     if (!state.sentinels.empty()) return std::nullopt;
     for (const kube::Pod* pod : state.pods)
-        if (std::optional<StartHook> hook = start_hook_of(*pod)) return hook;
+        if (std::optional<PodHook> hook = start_hook_of(*pod)) return hook;
     return std::nullopt;
 }
 
 const NodeState* node_awaiting_promotion(const InstanceState& state) {
-    const std::optional<StartHook> hook = first_start_hook(state);
+    const std::optional<PodHook> hook = first_start_hook(state);
     const kube::Service* service = hook ? service_named(state, hook->setting("service")) : nullptr;
     if (service == nullptr || service->selector.empty()) return nullptr;
     for (const NodeState& node : state.nodes)
@@ -107,7 +106,7 @@ const NodeState* node_awaiting_promotion(const InstanceState& state) {
 }
 
 bool is_start_hook_working(const InstanceState& state) {
-    const std::optional<StartHook> hook = first_start_hook(state);
+    const std::optional<PodHook> hook = first_start_hook(state);
     const NodeState* node = node_awaiting_promotion(state);
     if (!hook || node == nullptr || hook->setting("on_crash") == "wait") return false;
     const redis::NodeView& view = *node->view;
@@ -121,6 +120,12 @@ bool is_start_hook_working(const InstanceState& state) {
     if (source == nullptr || view.master_host != source->pod + "." + hook->setting("headless")) return false;
     if (view.loading == true || view.sync_in_progress == true) return true;
     return is_within_timeout && (view.link_up != true || is_unused_since_promotion(*source->view));
+}
+
+bool has_stop_hook(const InstanceState& state, const fleet::Node& node) {
+    const kube::Pod* pod = kube::pod_named(state.pods, node.pod);
+    const auto has_hook = [](const kube::Container& one) { return is_hook(one.pre_stop, stop_hook_name); };
+    return pod != nullptr && std::ranges::any_of(pod->containers, has_hook);
 }
 
 bool can_be_hardened(const InstanceState& state) {

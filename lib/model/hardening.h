@@ -19,30 +19,38 @@ namespace redisctl::model {
 // Of lib/harden/start_hook.sh.
 inline constexpr int64_t start_hook_version = 1;
 inline constexpr int64_t default_start_hook_timeout = 30;  // seconds
+// Of lib/harden/stop_hook.sh.
+inline constexpr int64_t stop_hook_version = 1;
 
 // On the master Services after `harden --apply`.
 inline constexpr const char* prepared_annotation = "redisctl.io/hardening";
 
-// The postStart command `sh -c SCRIPT redisctl-start-hook version=N NAME=VALUE… [-- USER COMMAND…]`. Later versions
+// The script's $0.
+inline constexpr std::string_view start_hook_name = "redisctl-start-hook", stop_hook_name = "redisctl-stop-hook";
+
+// The postStart or preStop command `sh -c SCRIPT HOOK-NAME version=N NAME=VALUE… [-- USER COMMAND…]`. Later versions
 // keep this form.
-struct StartHook {
+struct PodHook {
     int64_t version = start_hook_version;
     kube::Labels settings = {};
-    std::vector<std::string> user_command = {};  // the postStart hook that the pod had before
+    std::vector<std::string> user_command = {};  // the hook that the pod had before
 
     std::string setting(std::string_view name) const;  // empty if it is not set
-    std::vector<std::string> command(std::string_view script) const;
+    std::vector<std::string> command(std::string_view script, std::string_view hook_name) const;
 };
 
-std::optional<StartHook> parse_start_hook(const std::vector<std::string>& command);
-std::optional<StartHook> start_hook_of(const kube::Pod& pod);
+std::optional<PodHook> parse_hook(const std::vector<std::string>& command, std::string_view hook_name);
+std::optional<PodHook> start_hook_of(const kube::Pod& pod);
 // Of the first pod that has one; nullopt beside Sentinels.
-std::optional<StartHook> first_start_hook(const InstanceState& state);
+std::optional<PodHook> first_start_hook(const InstanceState& state);
 
 // The replica that the hook's Service selects; nullptr if there is none.
 const NodeState* node_awaiting_promotion(const InstanceState& state);
 // Whether that node's hook is comparing or copying data, and will then promote it. A repair would interrupt that.
 bool is_start_hook_working(const InstanceState& state);
+
+// Whether the node's pod delays its termination until a guard has moved the master.
+bool has_stop_hook(const InstanceState& state, const fleet::Node& node);
 
 // Whether `harden` knows the values of its chart.
 bool can_be_hardened(const InstanceState& state);

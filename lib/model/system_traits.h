@@ -23,16 +23,17 @@ struct SystemTraits {
     std::string_view name;  // as in output documents and --system
     RolesBy roles_by = RolesBy::nobody;
     Home home = Home::none;
-    bool is_unknown_chart = false;       // so its pods are examined for what a chart's row would say
-    bool config_stays = true;            // by the chart alone; ask InstanceState::config_stays()
-    bool follows_names = false;          // replicas are told to follow a DNS name
-    bool master_outside = false;         // all nodes follow an external master by design
-    bool can_be_hardened = false;        // `harden` knows the values of its chart
-    std::string_view password_values{};  // how Helm makes the chart ask for a password
-    std::string_view password_value{};   // where Helm's values may name the password itself
-    std::string_view replicas_value{};   // where Helm's values have the number of pods, and what it counts
-    std::string_view sentinel_values{};  // where Helm's values have the Sentinels' settings
-    std::string_view labels_by{};        // where the controller of the role labels logs
+    bool is_unknown_chart = false;        // so its pods are examined for what a chart's row would say
+    bool config_stays = true;             // by the chart alone; ask InstanceState::config_stays()
+    bool follows_names = false;           // replicas are told to follow a DNS name
+    bool master_outside = false;          // all nodes follow an external master by design
+    bool can_be_hardened = false;         // `harden` knows the values of its chart
+    std::string_view password_values{};   // how Helm makes the chart ask for a password
+    std::string_view password_value{};    // where Helm's values may name the password itself
+    std::string_view replicas_value{};    // where Helm's values have the number of pods, and what it counts
+    std::string_view sentinel_values{};   // where Helm's values have the Sentinels' settings
+    std::string_view labels_by{};         // where the controller of the role labels logs
+    std::string_view no_budget_values{};  // the Helm values that remove the chart's PodDisruptionBudgets
 
     bool is_cluster() const { return roles_by == RolesBy::a_cluster; }
     bool has_operator() const { return roles_by == RolesBy::an_operator; }

@@ -42,7 +42,7 @@ std::optional<bool> starts_with_flag(const InstanceState& state, const kube::Pod
 void find_about_hooked_pods(Findings& out, const InstanceState& state, const std::string& service) {
     std::vector<std::string> without_hook, without_flags, outdated;
     for (const kube::Pod* pod : state.pods) {
-        const std::optional<model::StartHook> hook = model::start_hook_of(*pod);
+        const std::optional<model::PodHook> hook = model::start_hook_of(*pod);
         if (!hook)
             without_hook.push_back(pod->meta.name);
         else if (starts_with_flag(state, *pod, service) == false)
@@ -60,7 +60,7 @@ void find_about_hooked_pods(Findings& out, const InstanceState& state, const std
     add(Severity::info, outdated, "the start hook is from an older redisctl");
 }
 
-void find_about_master_service(Findings& out, const InstanceState& state, const model::StartHook& hook) {
+void find_about_master_service(Findings& out, const InstanceState& state, const model::PodHook& hook) {
     const std::string name = hook.setting("service");
     const kube::Service* service = model::service_named(state, name);
     if (service == nullptr || service->selector.empty()) return;
@@ -97,7 +97,7 @@ void replace_role_hints(InstanceState& state, const std::string& hint, const std
 }  // namespace
 
 void find_missing_master_service(Findings& out, const InstanceState& state) {
-    const std::optional<model::StartHook> hook = model::first_start_hook(state);
+    const std::optional<model::PodHook> hook = model::first_start_hook(state);
     if (!hook || !state.services_known) return;
     const std::string name = hook->setting("service");
     const kube::Service* service = model::service_named(state, name);
@@ -124,7 +124,7 @@ void advise_about_start_hook(InstanceState& state) {
 }
 
 void find_about_hardening(Findings& out, const InstanceState& state) {
-    if (const std::optional<model::StartHook> hook = model::first_start_hook(state)) {
+    if (const std::optional<model::PodHook> hook = model::first_start_hook(state)) {
         find_about_hooked_pods(out, state, hook->setting("service"));
         return find_about_master_service(out, state, *hook);
     }

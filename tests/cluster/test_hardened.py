@@ -1,5 +1,4 @@
 """A failover of a hardened fixture is permanent. test_hardened_charts.py does the same with Helm and the real charts."""
-import re
 import shlex
 
 from world import placed, workers
@@ -45,9 +44,7 @@ class Faults(Hardened):
         self.crash_with_older_files()
         eventually("the hook waits", lambda: "has newer data; run" in self.redis.hook_logs(), 120)
         eventually("Kubernetes reports the restart", lambda: self.is_running_again(self.promoted))
-        plan = self.redisctl(*self.first_hint(), XDG_STATE_HOME=self.state)
-        repair = shlex.split(self.only(re.findall(r"hint: +redisctl (heal .*)", plan.out), f"hint in {plan}"))
-        answer = self.redisctl(*repair, "--apply", "--yes", "--confirm", self.redis.instance, XDG_STATE_HOME=self.state, timeout=180)
+        answer = self.redisctl(*self.first_hint(), "--yes", "--confirm", self.redis.instance, XDG_STATE_HOME=self.state, timeout=180)
         self.assertEqual(answer.code, 0, answer)
         [master] = self.redis.leads_to(self.redis.kind.service)
         with self.unharmed_by("the first hint", master):

@@ -241,6 +241,8 @@ class Cluster(Fake):
             return self.carry(request, found["name"], port_of(url.query))
         if found and found["rest"] == "/log":
             answer = Answer(200, "")
+        if found and (request.command, found["kind"], found["rest"]) == ("PATCH", "poddisruptionbudgets", "/status"):
+            answer = self.patch_disrupted_pods(found["name"], json.loads(request.content)["status"]["disruptedPods"])
         if found and not found["rest"]:
             answer = self.answer(request, found["kind"], unquote(found["name"] or ""), parse_qs(url.query))
         if answer is None:
@@ -292,6 +294,18 @@ class Cluster(Fake):
             return status(422, "Invalid", "the server rejected our request due to an error in our request")
         self.reconcile_later()
         return Answer(200, new)
+
+    def patch_disrupted_pods(self, name: str, entries: dict) -> Answer:
+        """A merge patch, and then the disruption controller's count."""
+        def count(budget: dict) -> None:
+            counts = budget["status"]
+            counts["disruptedPods"] = {pod: since for pod, since in (counts.get("disruptedPods", {}) | entries).items() if since}
+            counts["currentHealthy"] = counts["expectedPods"] - len(counts["disruptedPods"])
+            counts["disruptionsAllowed"] = max(0, counts["currentHealthy"] - counts["desiredHealthy"])
+
+        if self.get("poddisruptionbudgets", name):
+            self.change("poddisruptionbudgets", name, count)
+        return self.one("poddisruptionbudgets", name)
 
     def put(self, kind: str, name: str, thing: dict) -> Answer:
         before = self.get(kind, name)

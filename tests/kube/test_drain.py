@@ -27,8 +27,12 @@ class Draining(Switching):
     def evacuate(self, *arguments, code=0, outcome="done"):
         return self.finished(self.begin("evacuate", *arguments, *CALM), code, outcome)
 
-    def guard(self):
-        running = self.begin("guard", "--interval", "200ms", *CALM)
+    def doctor(self):
+        findings = self.start("doctor", "--kubeconfig", self.config, "--via", "port-forward").finish().document["findings"]
+        return {finding["code"]: finding for finding in findings}
+
+    def guard(self, *flags):
+        running = self.begin("guard", "--interval", "200ms", *CALM, *flags)
         running.until_event("watch", "started")
         return running
 
@@ -139,17 +143,100 @@ class Guard(Draining):
             set_node(self.cluster, f"machine-{number}", unschedulable=True)
         guard.until_event("alarm", "failed", "k8s-node/machine-0")
         self.assertIn("RedisctlEvacuationFailed", [event["reason"] for event in self.cluster.all("events")])
+        budget = self.cluster.get("poddisruptionbudgets", BUDGET)
         guard.send(signal.SIGTERM)
         self.finished(guard, 0, "noop")
-        self.assertEqual(held_pods(self.cluster), [FIRST])
-        findings = self.start("doctor", "--kubeconfig", self.config, "--via", "port-forward").finish().document["findings"]
-        self.assertIn("GUARD_GONE", [finding["code"] for finding in findings])
+        self.assertIsNone(held_pods(self.cluster))
+        self.cluster.store("poddisruptionbudgets", budget)  # as a killed guard leaves it
+        self.assertIn("GUARD_GONE", self.doctor())
+
+    def test_a_pending_replica_does_not_block_the_drain(self):
+        def make_pending(pod):
+            del pod["spec"]["nodeName"]
+            pod["status"] = {"phase": "Pending", "podIP": "", "conditions": [{"type": "PodScheduled", "status": "False", "message": "no room"}]}
+
+        self.server(THIRD).stop()
+        self.cluster.change("pods", THIRD, make_pending)
+        guard = self.guard()
+        set_node(self.cluster, "machine-0", unschedulable=True)
+        guard.until_event("evacuate", "done", SECOND)
+        eventually("the old master may be evicted", lambda: held_pods(self.cluster) == [SECOND])
+
+    def test_a_terminating_master_hands_over_on_its_own_cordoned_node(self):
+        for pod in SECOND, THIRD:
+            self.cluster.change("pods", pod, lambda one: one["spec"].update(nodeName="machine-0"))
+        guard = self.guard()
+        self.write()
+        self.cluster.change("pods", FIRST, lambda pod: pod["metadata"].update(deletionTimestamp="2026-01-01T00:00:00Z"))
+        set_node(self.cluster, "machine-0", unschedulable=True)
+        self.check_state(guard.until_event("evacuate", "done")["node"])
+
+    def test_a_live_master_leaves_a_not_ready_node(self):
+        guard = self.guard()
+        self.write()
+        set_node(self.cluster, "machine-1", unschedulable=True)
+        self.cluster.machine_not_ready(FIRST, tunnels=True)
+        withdrawn = [{"type": "Ready", "status": "False", "lastTransitionTime": "2026-01-01T00:00:00Z"}, {"type": "ContainersReady", "status": "True"}]
+        self.cluster.change("pods", FIRST, lambda pod: pod["status"].update(conditions=withdrawn))
+        guard.until_event("evacuate", "done", THIRD)
+        self.check_state(THIRD)
 
     def test_without_the_permission_it_blocks_nothing(self):
         self.cluster.on("GET", "/nodes/", refused(403, "Forbidden"), for_ever=True)
         guard = self.guard()
         guard.send(signal.SIGTERM)
         self.assertEqual((self.finished(guard, 0, "noop").steps("failed"), held_pods(self.cluster)), ([], None))
+
+
+class ChartBudget(Draining):
+    def setUp(self):
+        super().setUp()
+        self.cluster = self.enterContext(Workloads(self.servers))
+        self.config = self.cluster.kubeconfig()
+        self.cluster.store("poddisruptionbudgets", {
+            "metadata": {"name": "chart"}, "spec": {"maxUnavailable": 1, "selector": {"matchLabels": {"app.kubernetes.io/instance": NAME}}},
+            "status": {"disruptionsAllowed": 1, "currentHealthy": 3, "desiredHealthy": 2, "expectedPods": 3}})
+
+    def until_reserved(self, *pods):
+        def reserved():
+            return tuple(self.cluster.get("poddisruptionbudgets", "chart")["status"].get("disruptedPods", ()))
+
+        eventually(f"the chart's budget lists {pods}", lambda: reserved() == pods)
+        self.assertIsNone(held_pods(self.cluster))
+
+    def test_the_master_is_held_without_a_second_budget(self):
+        guard = self.guard()
+        self.until_reserved(FIRST)
+        self.assertIn("redisctl harden", self.doctor()["DRAIN_NEEDS_CORDON"]["hint"])
+        set_node(self.cluster, "machine-1", unschedulable=True)
+        self.until_reserved()
+        set_node(self.cluster, "machine-1", unschedulable=False)
+        self.until_reserved(FIRST)
+        guard.send(signal.SIGTERM)
+        self.finished(guard, 0, "noop")
+        self.until_reserved()
+
+    def test_with_an_older_role_doctor_names_the_value(self):
+        self.cluster.on("PATCH", "/status", refused(403, "Forbidden"), for_ever=True)
+        guard = self.guard()
+        self.assertIn("podDisruptionBudget.enabled=false", self.doctor()["DRAIN_EVICTS_MASTER"]["hint"])
+        self.until_reserved()
+        set_node(self.cluster, "machine-0", unschedulable=True)
+        guard.until_event("evacuate", "done")
+
+    def test_a_cordoned_pool_moves_one_replica_and_then_the_master(self):
+        def on_new_node(ordinal, server):
+            pod = Workloads.pod_of(self.cluster, ordinal, server)
+            pod["spec"]["nodeName"] = "new"
+            return pod
+
+        self.cluster.pod_of = on_new_node
+        self.cluster.store("nodes", {"metadata": {"name": "new"}, "spec": {}, "status": {"conditions": [{"type": "Ready", "status": "True"}]}})
+        for number in range(3):
+            set_node(self.cluster, f"machine-{number}", unschedulable=True)
+        master = self.guard("--override", "k8s-node").until_event("evacuate", "done", seconds=60)["node"]
+        self.assertEqual(self.cluster.deleted, [master])
+        self.until_reserved()
 
 
 class BesideSentinels(Changing):

@@ -1,5 +1,6 @@
 """`harden` on real servers behind the fake API server. tests/cluster/test_hardened.py deploys what it prints."""
 import json
+import shlex
 from pathlib import Path
 
 import yaml
@@ -10,7 +11,8 @@ from instance import Instance
 from program import redisctl
 from switching import FIRST, SECOND, THIRD, Switching
 
-SCRIPT = (Path(__file__).resolve().parents[2] / "lib" / "harden" / "start_hook.sh").read_text()
+HOOKS = Path(__file__).resolve().parents[2] / "lib" / "harden"
+SCRIPT = (HOOKS / "start_hook.sh").read_text()
 MASTER_SERVICE = f"{NAME}-master"
 FENCE = ["--min-replicas-to-write", "1", "--min-replicas-max-lag", "5"]
 
@@ -53,6 +55,7 @@ class Values(Harden):
         self.assertEqual(command[:3], ["sh", "-c", SCRIPT])
         settings = {f"service={MASTER_SERVICE}", f"headless={NAME}-headless", f"statefulsets={NAME}:3", "password_variable=REDIS_PASSWORD"}
         self.assertLessEqual(settings, set(command))
+        self.assertEqual(values["lifecycle"]["preStop"]["exec"]["command"][2], (HOOKS / "stop_hook.sh").read_text())
         self.assertNotIn(PASSWORD, answer.out + answer.err)
         for step in ("harden --apply", f"upgrade {NAME} CHART", "harden --self-fence"):
             self.assertIn(step, answer.err)
@@ -145,6 +148,48 @@ class Adoption(Harden):
         self.assertEqual(self.cluster.get("services", MASTER_SERVICE)["spec"]["selector"][POD_NAME], SECOND)
         steps = json.loads(self.run_command("restart", "--dry-run", "--json", "--override", "findings").out)["steps"]
         self.assertEqual([step["id"] for step in steps if step["id"] in ("switch", "return-home")], ["switch"])
+
+
+class WithoutMaster(Harden):
+    def leave_newest_data_on(self, newest):
+        self.server(FIRST).command("SET", "old", 1)
+        self.server(newest).wait_linked()
+        for pod in {SECOND, THIRD} - {newest}:
+            self.server(pod).command("CONFIG", "SET", "masterauth", "wrong")
+            self.server(pod).command("CLIENT", "KILL", "TYPE", "master")
+        with self.server(FIRST).client() as client:
+            client.command("SET", "new", 1)
+            self.assertEqual(client.command("WAIT", 1, 4000), 1)
+        master = self.server(FIRST)
+        master.stop()
+        master.options.append(f"replicaof 127.0.0.1 {master.port}")
+        master.start()
+
+    def remove_selector(self):
+        self.cluster.change("services", MASTER_SERVICE, lambda service: service["spec"].update(selector={}))
+
+    def test_a_missing_selector_gets_the_best_data(self):
+        self.remove_selector()
+        self.assertIn(f"{POD_NAME}={FIRST}", self.run_command("harden", "--apply", "--dry-run").out)
+        self.leave_newest_data_on(THIRD)
+        self.assertIn(f"{POD_NAME}={THIRD}", self.run_command("harden", "--apply", "--dry-run").out)
+
+    def test_a_silent_node_is_not_taken_for_an_empty_one(self):
+        self.remove_selector()
+        self.leave_newest_data_on(THIRD)
+        for pod in THIRD, SECOND:
+            self.server(pod).stop()
+            self.assertEqual(self.refusal("--apply", "--yes")["code"], "NO_MASTER")
+        self.server(FIRST).stop()
+        self.cluster.change_container(lambda container: container["volumeMounts"].append({"name": "data", "mountPath": "/data"}))
+        self.assertEqual(self.refusal("--apply", "--yes")["code"], "NO_MASTER")
+        self.assertEqual(self.cluster.get("services", MASTER_SERVICE)["spec"]["selector"], {})
+
+    def test_the_first_hint_names_the_node_to_keep_if_the_hook_waits(self):
+        self.cluster.deploy(self.values("--on-crash", "wait"))
+        self.leave_newest_data_on(THIRD)
+        first = json.loads(self.run_command("status", "--json", code=1).out)["findings"][0]
+        self.assertEqual(shlex.split(first["hint"])[1:5], ["heal", "--keep", THIRD, "--apply"])
 
 
 class WithSentinels(Changing):

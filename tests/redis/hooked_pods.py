@@ -38,16 +38,19 @@ class Pod(HostedServer):
         lines = [f"replicaof {SERVICE} {1 if self.tls else PORT}", f"masterauth {PASSWORD}", f"pidfile {self.folder}/redisctl.pid"]
         return super().configuration() + lines + (["tls-replication yes"] if self.tls else [])
 
-    def run(self, *user_hook: str, **settings: object) -> "Pod":
-        assert self.start()
+    def start_script(self, script: Path, *user_hook: str, **settings: object) -> subprocess.Popen:
         release = self.release
         settings = {"service": SERVICE, "headless": HEADLESS, "statefulsets": f"{STATEFULSET}:{len(release.pods)}", "dir": self.folder,
                     "password_variable": "REDIS_PASSWORD", "timeout": 600} | release.settings | settings
         if tls := self.tls:
             settings["cli_options"] = f"--tls --cacert {tls['ca.crt']} --cert {tls['client.crt']} --key {tls['client.key']}"
-        command = [*release.shell, "-c", HOOK.read_text(), "redisctl-start-hook", *(f"{name}={value}" for name, value in settings.items())]
-        self.hook = subprocess.Popen([*self.container(), *command, *(["--", *user_hook] if user_hook else [])], env=release.environment,
-                                     stdout=subprocess.PIPE, stderr=subprocess.STDOUT, start_new_session=True, preexec_fn=end_with_parent)
+        command = [*release.shell, "-c", script.read_text(), script.stem, *(f"{name}={value}" for name, value in settings.items())]
+        return subprocess.Popen([*self.container(), *command, *(["--", *user_hook] if user_hook else [])], env=release.environment,
+                                stdout=subprocess.PIPE, stderr=subprocess.STDOUT, start_new_session=True, preexec_fn=end_with_parent)
+
+    def run(self, *user_hook: str, **settings: object) -> "Pod":
+        assert self.start()
+        self.hook = self.start_script(HOOK, *user_hook, **settings)
         # As the kubelet does, which starts no probe until the output has ended.
         output, _ = self.hook.communicate(timeout=30)
         assert self.hook.returncode == 0, output

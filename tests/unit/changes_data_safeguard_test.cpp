@@ -92,6 +92,7 @@ TEST_CASE("No feature replaces a node's data outside the safeguard") {
                                                  "lib/changes/executor/live_instance_client.cpp",
                                                  "lib/drill/fault.cpp",  // the fault that the user has asked for
                                                  "lib/failover/recovery_tasks.cpp",  // only stopped pods with a PVC
+                                                 "lib/guard/drain_watch.cpp",        // only a replica that is in sync
                                                  "lib/rebuild/rebuild.cpp",          // sets the files aside first
                                                  "lib/upgrade/rolling_update.cpp",
                                              });

@@ -2,10 +2,12 @@
 #include "harden/self_fence.h"
 #include "harden/values.h"
 #include "model/hardening.h"
+#include "tests/support/world.h"
 
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <fstream>
 #include <random>
 #include <string>
 #include <vector>
@@ -47,6 +49,20 @@ harden::Release valkey_release() {
     return release;
 }
 
+Words stored_hook(const char* event) {
+    return Json::parse(std::ifstream(REDISCTL_SOURCES "/tests/stored/pod-hooks-1.json")).at(event);
+}
+
+fleet::Listed with_stored_start_hook() {
+    fleet::Listed listed = testing::sb_replica();
+    for (kube::Pod& pod : listed.pods) pod.containers.front().post_start = stored_hook("postStart");
+    return listed;
+}
+
+bool hints_heal(testing::World& world) {
+    return std::ranges::count(world.look().findings, "heal", &Finding::hint_command) > 0;
+}
+
 }  // namespace
 
 TEST_CASE("harden: the extra flags of a start script are read as they were written") {
@@ -61,15 +77,16 @@ TEST_CASE("harden: the extra flags of a start script are read as they were writt
 TEST_CASE("harden: a start hook is parsed back from its command") {
     std::mt19937 random(1);  // NOLINT(bugprone-random-generator-seed)
     for (int round = 0; round < 500; round++) {
-        model::StartHook hook{.user_command = random_words(random)};
+        model::PodHook hook{.user_command = random_words(random)};
         for (const std::string& value : random_words(random)) hook.settings["n" + std::to_string(value.size())] = value;
-        const std::optional<model::StartHook> parsed = model::parse_start_hook(hook.command("true"));
+        const std::optional<model::PodHook> parsed =
+            model::parse_hook(hook.command("true", model::start_hook_name), model::start_hook_name);
         REQUIRE(parsed);
         CHECK(parsed->version == model::start_hook_version);
         CHECK(parsed->settings == hook.settings);
         CHECK(parsed->user_command == hook.user_command);
     }
-    CHECK_FALSE(model::parse_start_hook({"sh", "-c", "true"}));
+    CHECK_FALSE(model::parse_hook({"sh", "-c", "true"}, model::start_hook_name));
 }
 
 TEST_CASE("harden: Bitnami's replicas get local probes, and templates stay text") {
@@ -95,4 +112,39 @@ TEST_CASE("harden: the self-fence keeps a stricter number of replicas") {
     CHECK(harden::with_self_fence({"--min-replicas-to-write", "2", "--min-replicas-max-lag", "60"}) ==
           Words{"--min-replicas-to-write", "2", "--min-replicas-max-lag", "5"});
     CHECK(harden::with_self_fence({"--min-replicas-to-write", "0"})[1] == "1");
+}
+
+TEST_CASE("harden: the hooks of version 1 are recognized, and keep the user's commands") {
+    testing::World world(with_stored_start_hook());
+    CHECK(model::start_master(world.look()) == net::HostPort{"redis-master", 6379});
+
+    harden::Release release = valkey_release();
+    release.workloads.front().grace_seconds = 120;
+    for (const char* event : {"postStart", "preStop"})
+        release.workloads.front().container["lifecycle"][event]["exec"]["command"] = stored_hook(event);
+    const Json hooks = (*harden::helm_values(release, false))["primary"]["lifecycleHooks"];
+    const auto start = model::parse_hook(hooks["postStart"]["exec"]["command"].get<Words>(), model::start_hook_name);
+    const auto stop = model::parse_hook(hooks["preStop"]["exec"]["command"].get<Words>(), model::stop_hook_name);
+    REQUIRE(start);
+    REQUIRE(stop);
+    CHECK(start->user_command == Words{"sh", "-c", "echo a=b"});
+    CHECK(stop->user_command == Words{"sleep", "1"});
+    CHECK(stop->setting("timeout") == "60");
+}
+
+TEST_CASE("harden: no finding hints heal while the start hook copies data") {
+    testing::World world(with_stored_start_hook());
+    redis::NodeView& source = world.view("redis-1") = testing::master_view("source");
+    redis::NodeView& restarted = world.view("redis-0") = testing::replica_view("new", "redis-1.redis-headless", 6379);
+    source.second_offset = 990;
+    restarted.uptime_seconds = 150;  // within twice the hook's timeout
+    CHECK_FALSE(hints_heal(world));
+    source.second_offset = 10;  // clients write to it, so the hook only follows it
+    CHECK(hints_heal(world));
+    restarted.link_up = false;
+    CHECK_FALSE(hints_heal(world));
+    restarted.uptime_seconds = 250;
+    CHECK(hints_heal(world));
+    restarted.sync_in_progress = true;
+    CHECK_FALSE(hints_heal(world));
 }

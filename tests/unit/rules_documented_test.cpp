@@ -43,7 +43,7 @@ TEST_CASE("Every code that a finding can have is explained, and no other") {
                                        "explanation.cpp",       "failover_readiness.cpp", "trends.cpp",
                                        "trend_stalls.cpp",      "lost_data.cpp",          "guard_presence.cpp",
                                        "pod_causes.cpp",        "outdated_pods.cpp",      "check_table.cpp",
-                                       "hardening_findings.cpp"};
+                                       "drain_findings.cpp",    "hardening_findings.cpp"};
     std::set<std::string> codes;
     for (const char* folder : {"lib", "commands"})
         for (const auto& entry : std::filesystem::recursive_directory_iterator(root / folder)) {

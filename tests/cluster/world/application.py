@@ -22,11 +22,14 @@ class Target(NamedTuple):
     service_ip: str
     password: str | None
     asks_sentinels: bool
+    sentinels_need_password: bool
 
     def connect(self) -> Client:
         host = self.service_ip
         if self.asks_sentinels:
             with Client(socket.create_connection((host, 26379), TIMEOUT_SECONDS)) as sentinel:
+                if self.sentinels_need_password:
+                    sentinel.command("AUTH", self.password)
                 master = sentinel.command("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster")
             if not master:
                 raise ConnectionError("the Sentinel monitors no master")

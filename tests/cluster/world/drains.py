@@ -2,7 +2,6 @@
 import re
 import shlex
 import signal
-import subprocess
 
 from . import placed, workers
 from .kubectl import eventually, pods, ready
@@ -58,7 +57,7 @@ class Drains:
         with workers.cordoned(worker):
             if runs_evacuate:
                 eventually(f"draining {worker} is safe", lambda: self.evacuate(worker), 90, 3)
-            eventually(f"{worker} is drained", lambda: self.kubectl_drain(worker), 180, 3)
+            workers.drain(worker)
             eventually("the pods are replaced", self.are_pods_replaced, 150, 1)
             self.assertEqual(list(self.redis.pods_on(worker)), [])
             return eventually("one master, and every link is up", self.redis.sole_master, 120, 1)
@@ -72,11 +71,6 @@ class Drains:
             self.repairs.append(repair[1])
             print(redisctl(*shlex.split(repair[1]), "--yes", timeout=150, XDG_STATE_HOME=self.state), flush=True)
         return False
-
-    @staticmethod
-    def kubectl_drain(worker: str) -> bool:
-        """It fails without retrying while a pod has two budgets, the chart's and the guard's."""
-        return subprocess.run(["kubectl", "drain", worker, "--delete-emptydir-data", "--timeout=150s"]).returncode == 0
 
     def are_pods_replaced(self) -> bool:
         running = {name: pod for name, pod in pods(self.redis.namespace).items() if pod["status"]["phase"] == "Running"}

@@ -33,6 +33,7 @@ class Kind:
     password: str | None = systems.PASSWORD
     has_sentinels: bool = False
     clients_ask_sentinels: bool = False
+    sentinels_need_password: bool = False
 
 
 SB = Kind("sb", systems.SWITCHED, "my-redis", charts.PODS, "my-redis-master")
@@ -58,6 +59,9 @@ class Placed(Switched):
 
     def pods_on(self, worker: str) -> dict[str, dict]:
         return {name: pod for name, pod in pods(self.namespace).items() if pod["spec"].get("nodeName") == worker}
+
+    def pod(self, name: str) -> dict:
+        return get("pod", name, "-n", self.namespace)
 
     def worker_of(self, pod: str) -> str:
         return pods(self.namespace)[pod]["spec"]["nodeName"]

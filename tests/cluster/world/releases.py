@@ -76,23 +76,32 @@ class Release(placed.Placed):
             return status.get("observedGeneration") == each["metadata"]["generation"] and status.get("updatedReplicas") == each["spec"]["replicas"]
 
         found = pods(self.namespace)
-        return all(map(is_current, get("statefulsets", "-n", self.namespace)["items"])) and [ready(pod) for pod in found.values()] == [True] * len(self.names)
+        are_ready = all(name in found and ready(found[name]) for name in self.names)
+        return are_ready and all(map(is_current, get("statefulsets", "-n", self.namespace)["items"]))
+
+    def settled_master(self) -> str | None:
+        """The only master, if all pods are current and ready, and the others are linked to it."""
+        if not self.is_rolled_out():
+            return None
+        links = self.following()
+        master = next((name for name, link in links.items() if link == "master"), None)
+        if not master:
+            return None
+        del links[master]
+        try:
+            return master if set(links.values()) == {self.field(master, "replication", "master_replid")} else None
+        except OSError:
+            return None
 
     def wait_until_master(self, master: str) -> None:
-        def is_settled() -> bool:
-            if not self.is_rolled_out():
-                return False
-            links = self.following()
-            return links.pop(master) == "master" and set(links.values()) == {self.field(master, "replication", "master_replid")}
-
         try:
-            eventually(f"all pods are ready and follow {master}", is_settled, 300, 1)
+            eventually(f"all pods are ready and follow {master}", lambda: self.settled_master() == master, 300, 1)
         except AssertionError as failure:
             raise AssertionError(f"{failure}: {self.following()}\n{self.hook_logs()}") from None
 
     def hook_logs(self) -> str:
-        logs = {name: self.volume_of(name) / "redisctl" / "start-hook.log" for name in self.names}
-        return "\n".join(f"{name}:\n{log.read_text()}" for name, log in logs.items() if log.exists())
+        logs = [(name, log) for name in self.names for log in sorted(self.volume_of(name).glob("redisctl/*-hook.log"))]
+        return "\n".join(f"{name}, {log.name}:\n{log.read_text()}" for name, log in logs)
 
 
 def add_values_to_pod(template: dict, values: dict) -> None:

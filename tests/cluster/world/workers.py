@@ -54,3 +54,9 @@ def cordoned(*names: str) -> Iterator[None]:
         kubectl("uncordon", *names)
         for name in names:
             wait_until_schedulable(name)
+
+
+def drain(worker: str) -> None:
+    """One attempt, as a managed upgrade makes it."""
+    done = subprocess.run(["kubectl", "drain", worker, "--delete-emptydir-data", "--timeout=240s"], capture_output=True, text=True)
+    assert done.returncode == 0, f"kubectl drain {worker} failed:\n{done.stderr[-2000:]}"

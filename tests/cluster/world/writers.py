@@ -32,9 +32,11 @@ def keys_in(data: bytes) -> set[str]:
 class Writers:
     def __init__(self, redis: Placed):
         self.redis = redis
-        self.target = application.Target(redis.service(redis.kind.service)["spec"]["clusterIP"], redis.password, redis.kind.clients_ask_sentinels)
+        address = redis.service(redis.kind.service)["spec"]["clusterIP"]
+        self.target = application.Target(address, redis.password, redis.kind.clients_ask_sentinels, redis.kind.sentinels_need_password)
         self.logs = {worker: FOLDER / f"{redis.namespace}-{worker}.jsonl" for worker in workers.NAMES}
         self.processes: list[subprocess.Popen] = []
+        self.counted_from = dict.fromkeys(workers.NAMES, 0)  # offsets in the logs
 
     def __enter__(self) -> "Writers":
         try:
@@ -61,9 +63,34 @@ class Writers:
             process.kill()
             process.wait()
 
+    def change_password(self, password: str) -> None:
+        """As a rolling update does it: the new clients write before the old ones end."""
+        previous = list(self.processes)
+        self.target = self.target._replace(password=password)
+        for worker in workers.NAMES:
+            prefix = f"<{worker}:{len(self.processes)}:"
+            self.start(worker)
+            eventually(f"the new client on {worker} writes", lambda prefix=prefix: any(write.key.startswith(prefix) for write in self.acknowledged()))
+        for process in previous:
+            process.kill()
+
+    def take_acknowledged(self) -> dict[str, list[Write]]:
+        """By worker. All methods then ignore these writes, which keeps them fast in a long run."""
+        taken = {}
+        for worker in workers.NAMES:
+            lines = self.complete_lines(worker)
+            self.counted_from[worker] += sum(len(line) + 1 for line in lines)
+            attempts = (Write(*json.loads(line)) for line in lines)
+            taken[worker] = [write for write in attempts if not write.failure]
+        return taken
+
+    def complete_lines(self, worker: str) -> list[bytes]:
+        with self.logs[worker].open("rb") as log:
+            log.seek(self.counted_from[worker])
+            return log.read().split(b"\n")[:-1]
+
     def attempts(self, worker: str) -> list[Write]:
-        complete_lines = self.logs[worker].read_text().split("\n")[:-1]
-        return [Write(*json.loads(line)) for line in complete_lines]
+        return [Write(*json.loads(line)) for line in self.complete_lines(worker)]
 
     def acknowledged(self, *names: str) -> list[Write]:
         """On the named workers, or on all."""

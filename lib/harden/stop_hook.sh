@@ -1,0 +1,83 @@
+# The stop hook of `redisctl harden`. It keeps a terminating master running
+# until a guard has moved the master to another pod.
+#
+# Arguments: NAME=VALUE settings, then optionally -- and another hook to run.
+# shellcheck shell=dash
+
+service='' service_port=6379 # the master Service
+host=127.0.0.1 port=6379
+password_variable='' cli_options=''
+dir=/data
+timeout=15 # seconds; the server needs the rest of the grace period to save
+
+log() {
+  echo "$(date -u +%FT%TZ) $*" >>"$dir/redisctl/stop-hook.log"
+  echo "redisctl stop hook: $*" >>"/proc/$(cat "$dir/redisctl.pid")/fd/1"
+}
+
+# reply_has HOST PORT COMMAND PATTERN
+reply_has() {
+  # shellcheck disable=SC2086
+  [ -n "$("$cli" -h "$1" -p "$2" $cli_options $3 | tr -d '\r' | sed -n "/$4/p")" ]
+}
+
+is_master() { reply_has "$host" "$port" 'info replication' '^role:master$'; }
+has_replica() { reply_has "$host" "$port" 'info replication' state=online; }
+has_guard() { reply_has "$host" "$port" 'client list' ' name=redisctl:guard '; }
+is_switching() { reply_has "$host" "$port" 'client list' ' name=redisctl:[0-9a-f]\{12\} '; }
+# With the self-fence, the new master refuses writes without a replica.
+is_last_replica() { reply_has "$service" "$service_port" 'info replication' '^min_slaves_good_slaves:1$'; }
+
+# The same drain may have evicted the guard, so its standby gets a moment.
+wait_for_guard() {
+  for _ in 1 2 3; do
+    ! has_guard || return 0
+    sleep 1
+  done
+  has_guard || is_switching
+}
+
+hold() {
+  if ! is_master; then
+    log "stopping: the server is not the master, or does not respond"
+    return
+  fi
+  if ! has_replica || ! wait_for_guard; then
+    log "stopping as the master: no replica or no guard is connected"
+    return
+  fi
+  log "waiting for the guard to move the master"
+  while has_replica && is_master; do sleep 1; done
+  while is_switching; do sleep 1; done
+  if is_master; then
+    log "stopping as the master: no replica is left"
+    return
+  fi
+  while is_last_replica; do sleep 1; done
+  log "stopping: the master has moved"
+}
+
+main() {
+  for setting; do
+    [ "$setting" != -- ] || break
+    export "${setting?}"
+  done
+  cli=$(command -v redis-cli || command -v valkey-cli)
+  if [ -n "$password_variable" ]; then
+    eval "password=\$$password_variable password_file=\$${password_variable}_FILE"
+    [ -z "$password_file" ] || password=$(cat "$password_file")
+    [ -z "$password" ] || export REDISCLI_AUTH="$password"
+  fi
+  true >"$dir/redisctl/stop-hook.log"
+  sleep "$timeout" &
+  timer=$!
+  (hold; kill $timer) &
+  holder=$!
+  wait $timer || return 0
+  kill $holder
+  log "stopping after $timeout s"
+}
+
+(exec </dev/null >/dev/null 2>&1 && main "$@")
+while [ $# -gt 0 ] && [ "$1" != -- ]; do shift; done
+[ $# -lt 2 ] || { shift && exec "$@"; }
