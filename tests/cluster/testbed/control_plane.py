@@ -1,9 +1,15 @@
 """etcd, the API server, the controllers, the scheduler and DNS."""
+import os
+import signal
+import time
+from pathlib import Path
 from typing import NamedTuple
 
+from . import ground
 from .components import Component, await_, kubectl, start
 from .places import API, BIN, HOME, KUBECONFIG, NODE_IP, PKI, SERVICE_RANGE
 
+API_OUTAGE_SECONDS = 15
 ETCD = "http://127.0.0.1:2379"
 COREFILE = """cluster.local:53 {{
   bind {ip}
@@ -28,8 +34,7 @@ def start_all(delays: Delays) -> None:
     (HOME / "Corefile").write_text(COREFILE.format(ip=NODE_IP, kubeconfig=KUBECONFIG))
     start("etcd", BIN / "etcd", "--data-dir", HOME / "etcd", "--listen-client-urls", ETCD, "--advertise-client-urls", ETCD,
           "--listen-peer-urls", "http://127.0.0.1:2380", "--unsafe-no-fsync", "--log-level", "warn")
-    apiserver = start_apiserver(delays.eviction)
-    await_(120, "the API server", lambda: kubectl("get", "--raw", "/readyz").returncode == 0, apiserver)
+    wait_until_ready(start_apiserver(delays.eviction))
     # With the default rate limits, 1,000 pods would wait for these two clients.
     client = ["--kubeconfig", KUBECONFIG, "--leader-elect=false", "--kube-api-qps", "500", "--kube-api-burst", "1000"]
     start("controller-manager", BIN / "controller-manager", *client, "--service-account-private-key-file", PKI / "sa.key",
@@ -37,6 +42,18 @@ def start_all(delays: Delays) -> None:
           "--node-monitor-grace-period", f"{delays.not_ready}s", "--node-monitor-period", f"{delays.not_ready / 10}s")
     start("scheduler", BIN / "scheduler", *client)
     start("coredns", BIN / "coredns", "-conf", HOME / "Corefile")
+
+
+def wait_until_ready(apiserver: Component) -> None:
+    await_(120, "the API server", lambda: kubectl("get", "--raw", "/readyz").returncode == 0, apiserver)
+
+
+def restart_apiserver() -> None:
+    pid = ground.named("apiserver")
+    command = Path(f"/proc/{pid}/cmdline").read_text().split("\0")[:-1]
+    os.kill(pid, signal.SIGKILL)
+    time.sleep(API_OUTAGE_SECONDS)
+    wait_until_ready(start("apiserver", *command))
 
 
 def start_apiserver(eviction_seconds: int) -> Component:

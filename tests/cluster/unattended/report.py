@@ -1,0 +1,57 @@
+"""What each event cost each system. The parts of a run share a directory, and the table covers all of them."""
+import itertools
+import json
+import statistics
+from dataclasses import asdict, dataclass, field
+from pathlib import Path
+
+from .schedule import Event
+
+# The clients write ten times a second.
+SHORTEST_OUTAGE_SECONDS = 0.5
+
+
+@dataclass
+class Outcome:
+    downtime: float = 0
+    acknowledged: int = 0
+    lost: int = 0
+    problems: list[str] = field(default_factory=list)
+
+
+def downtime_of(times: list[float], start: float, end: float) -> float:
+    """The sum of one client's outages, from the times of its acknowledged writes."""
+    points = [start, *sorted(time for time in times if start < time < end), end]
+    gaps = (later - earlier for earlier, later in itertools.pairwise(points))
+    return sum(gap for gap in gaps if gap >= SHORTEST_OUTAGE_SECONDS)
+
+
+def save(directory: Path, event: Event, outcomes: dict[str, Outcome]) -> None:
+    record = {"event": event.name, "outcomes": {system: asdict(outcome) for system, outcome in outcomes.items()}}
+    (directory / f"{event.number:03}.json").write_text(json.dumps(record))
+
+
+def cell_of(outcomes: list[Outcome]) -> str:
+    downtimes = [outcome.downtime for outcome in outcomes]
+    return f"{statistics.median(downtimes):.1f} s, {max(downtimes):.1f} s, {sum(outcome.lost for outcome in outcomes)}"
+
+
+def table(directory: Path) -> str:
+    records = [json.loads(file.read_text()) for file in sorted(directory.glob("*.json"))]
+    if not records:
+        return "no event has finished"
+    systems = list(records[0]["outcomes"])
+
+    def columns(chosen: list[dict]) -> list[list[Outcome]]:
+        return [[Outcome(**record["outcomes"][system]) for record in chosen] for system in systems]
+
+    rows = [["event", "count", *systems], ["---"] * (2 + len(systems))]
+    for name in sorted({record["event"] for record in records}):
+        chosen = [record for record in records if record["event"] == name]
+        rows.append([name, len(chosen), *map(cell_of, columns(chosen))])
+    totals = {"seconds of downtime": lambda one: one.downtime, "acknowledged writes": lambda one: one.acknowledged,
+              "lost writes": lambda one: one.lost, "events that broke a rule": lambda one: bool(one.problems)}
+    for name, value_of in totals.items():
+        rows.append([f"**{name}**", len(records), *(round(sum(map(value_of, column))) for column in columns(records))])
+    lines = [f"| {' | '.join(map(str, row))} |" for row in rows]
+    return "\n".join(["Median downtime, longest downtime, lost writes:", *lines])
