@@ -3,7 +3,7 @@
 #include "changes/plan/engines.h"
 #include "changes/plan/steps.h"
 #include "failover/switch_steps.h"
-#include "model/dns_label.h"
+#include "model/addresses.h"
 #include "redis/node_view.h"
 
 #include <fmt/core.h>

@@ -6,7 +6,7 @@
 #include "failover/checks/pre_checks.h"
 #include "kube/changes.h"
 #include "kube/request.h"
-#include "model/dns_label.h"
+#include "model/addresses.h"
 #include "observe/observe.h"
 #include "observe/roles.h"
 #include "runner/data_replacement.h"
