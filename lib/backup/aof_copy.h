@@ -16,8 +16,8 @@ struct AofContents {
     std::optional<int64_t> last_time = {};
     std::optional<int64_t> stopped_at = {};  // the first timestamp that was left out by `until`
     bool stopped_at_flush = false;
-    bool is_truncated = false;               // it ends inside a command or a transaction
-    bool has_field_expiry = false;           // a command depends on the expiry of a hash field, or changes it
+    bool is_truncated = false;      // it ends inside a command or a transaction
+    bool has_field_expiry = false;  // a command depends on the expiry of a hash field, or changes it
 };
 
 // Where a copy ends; at most one is set.

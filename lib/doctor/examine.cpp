@@ -96,10 +96,13 @@ void explain_unfinished_upgrades(std::vector<Finding> explained, std::vector<Fin
     add_new(findings, std::move(explained));
 }
 
-void add_drain_limits(Context& context, const InstanceState& state, std::vector<Finding>& findings) {
-    std::vector<Finding> limits = rules::find_drain_limits(state, observe::guard_budget_name(state.name));
-    if (limits.empty() || !observe::is_guard_running(*context.client(), state).value_or(false)) return;
-    add_new(findings, std::move(limits));
+void add_guard_findings(Context& context, const InstanceState& state, std::vector<Finding>& findings) {
+    if (context.client() == nullptr || state.ns.empty()) return;
+    const Result<observe::GuardLease> lease = observe::read_guard_lease(*context.client(), state);
+    if (!lease) return;  // the Role that only reads has no access to Leases
+    add_new(findings, observe::find_about_guard(*lease, state));
+    if (observe::has_working_guard(*lease))
+        add_new(findings, rules::find_drain_limits(state, observe::guard_budget_name(state.name)));
 }
 
 void examine_instance(Context& context, const InstanceState& state, std::vector<Finding>& findings) {
@@ -111,14 +114,12 @@ void examine_instance(Context& context, const InstanceState& state, std::vector<
     const std::vector<rules::FaultyLink> faulty = rules::faulty_links(state);
     add_new(findings, rules::find_about_condition(state, around));
     replace_data_findings(findings, rules::find_about_candidates(state, faulty));
-    add_new(findings, observe::find_about_guard(context.client(), state));
     explain_unfinished_upgrades(std::move(upgrades), findings);
-    add_new(findings, observe::find_abandoned_budget(context.client(), state));
     rules::Findings about_scripts(state);
     rules::find_about_scripts(about_scripts, state);
     rules::find_about_hardening(about_scripts, state);
     add_new(findings, about_scripts.take());
-    add_drain_limits(context, state, findings);
+    add_guard_findings(context, state, findings);
     rules::explain_link_findings(state, faulty, findings);
     add_new(findings, rules::find_link_faults(state, faulty, findings));
     add_new(findings, doctor::find_failover_obstacles(state, findings));

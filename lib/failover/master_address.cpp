@@ -5,7 +5,6 @@
 #include "changes/plan/steps.h"
 #include "failover/node_address.h"
 #include "model/addresses.h"
-#include "model/dns_label.h"
 #include "model/hardening.h"
 #include "model/replication.h"
 #include "model/services.h"

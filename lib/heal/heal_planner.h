@@ -21,7 +21,7 @@ struct HealOptions {
     std::vector<std::string> give_up;  // nodes whose divergent writes are discarded if they cannot be saved
     ReadLimits limits;
     std::optional<Millis> timeout = {};  // until the replicas are in sync; nullopt: while they advance
-    bool probe = true;       // write a key at the end
+    bool probe = true;                   // write a key at the end
 };
 
 // masters.current must be the survivor. Without a survivor the plan has no steps.

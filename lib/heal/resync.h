@@ -15,9 +15,9 @@ namespace redisctl::heal {
 
 struct ResyncOptions {
     std::string node, operation;
-    bool full = false;           // force a full resync, even if a partial one is possible
+    bool full = false;                   // force a full resync, even if a partial one is possible
     std::optional<Millis> timeout = {};  // until the link is up; nullopt: while the resync advances
-    std::string directory = {};  // for the replica's divergent writes
+    std::string directory = {};          // for the replica's divergent writes
 };
 
 // Sets the operation and the directory of `options` itself. A refusal is in the result.

@@ -2,7 +2,6 @@
 
 #include "base/text.h"
 #include "model/addresses.h"
-#include "model/dns_label.h"
 
 #include <fmt/core.h>
 

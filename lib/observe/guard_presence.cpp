@@ -13,10 +13,20 @@ namespace redisctl::observe {
 
 namespace {
 
-struct GuardLease {
-    bool is_held = false;
-    std::optional<model::GuardRecord> record;  // only if the holder has written it
-};
+std::vector<Finding> find_abandoned_budget(const InstanceState& state) {
+    if (!state.kubernetes || !state.kubernetes->budgets) return {};
+    const std::string name = guard_budget_name(state.name);
+    const auto is_guards = [&](const kube::DisruptionBudget& budget) { return budget.meta.name == name; };
+    if (std::ranges::none_of(*state.kubernetes->budgets, is_guards)) return {};
+
+    rules::Findings out(state);
+    out.add(Severity::warning, "GUARD_GONE", "",
+            fmt::format("no guard is running, but its PodDisruptionBudget {} still blocks drains", name),
+            "start the guard again, or run: " + out.kubectl("delete pdb", name));
+    return out.take();
+}
+
+}  // namespace
 
 Result<GuardLease> read_guard_lease(kube::Client& client, const fleet::InstanceResources& instance) {
     constexpr Millis timeout{5'000};
@@ -28,8 +38,6 @@ Result<GuardLease> read_guard_lease(kube::Client& client, const fleet::InstanceR
     if (lease.record && lease.record->holder != lock.holder) lease.record.reset();
     return lease;
 }
-
-}  // namespace
 
 std::string guard_lock_name(const std::string& instance) {
     return "guard-" + instance;
@@ -49,10 +57,13 @@ std::string why_guard_is_blind(const model::GuardRecord& record, model::WallTime
     return fmt::format("its last complete observation was {} s ago", age.count());
 }
 
-Result<bool> is_guard_running(kube::Client& client, const fleet::InstanceResources& instance) {
-    TRY_ASSIGN(const GuardLease lease, read_guard_lease(client, instance));
+bool has_working_guard(const GuardLease& lease) {
     if (!lease.record) return lease.is_held;
     return why_guard_is_blind(*lease.record, model::wall_clock_now()).empty();
+}
+
+Result<bool> is_guard_running(kube::Client& client, const fleet::InstanceResources& instance) {
+    return read_guard_lease(client, instance).map(has_working_guard);
 }
 
 Finding fencing_forecast(const InstanceState& state, const NodeState& master) {
@@ -72,12 +83,11 @@ Finding fencing_forecast(const InstanceState& state, const NodeState& master) {
     return out.take().front();
 }
 
-std::vector<Finding> find_about_guard(kube::Client* client, const InstanceState& state) {
-    if (client == nullptr || state.ns.empty()) return {};
-    const Result<GuardLease> lease = read_guard_lease(*client, state);
-    if (!lease || !lease->record) return {};
+std::vector<Finding> find_about_guard(const GuardLease& lease, const InstanceState& state) {
+    if (!lease.is_held) return find_abandoned_budget(state);
+    if (!lease.record) return {};
 
-    const model::GuardRecord& record = *lease->record;
+    const model::GuardRecord& record = *lease.record;
     if (const std::string why = why_guard_is_blind(record, model::wall_clock_now()); !why.empty()) {
         rules::Findings out(state);
         out.add(Severity::warning, "GUARD_BLIND", "",
@@ -88,21 +98,6 @@ std::vector<Finding> find_about_guard(kube::Client* client, const InstanceState&
     const NodeState* master = state.only_master();
     if (!record.failover_after || master == nullptr || !master->view) return {};
     return {fencing_forecast(state, *master)};
-}
-
-std::vector<Finding> find_abandoned_budget(kube::Client* client, const InstanceState& state) {
-    if (client == nullptr || !state.kubernetes || !state.kubernetes->budgets) return {};
-    const std::string name = guard_budget_name(state.name);
-    const auto is_guards = [&](const kube::DisruptionBudget& budget) { return budget.meta.name == name; };
-    if (std::ranges::none_of(*state.kubernetes->budgets, is_guards)) return {};
-    const Result<GuardLease> lease = read_guard_lease(*client, state);
-    if (!lease || lease->is_held) return {};
-
-    rules::Findings out(state);
-    out.add(Severity::warning, "GUARD_GONE", "",
-            fmt::format("no guard is running, but its PodDisruptionBudget {} still blocks drains", name),
-            "start the guard again, or run: " + out.kubectl("delete pdb", name));
-    return out.take();
 }
 
 }  // namespace redisctl::observe

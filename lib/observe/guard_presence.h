@@ -8,6 +8,7 @@
 #include "model/guard_record.h"
 #include "model/instance_state.h"
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -20,20 +21,26 @@ std::string guard_budget_name(const std::string& instance);
 // Short enough for a standby guard, which reads the Lease once a second, to take over within 15 s.
 inline constexpr changes::LeaseTerms guard_lease_terms{Millis(12'000), Millis(2'000), "redisctl.io/guard"};
 
+struct GuardLease {
+    bool is_held = false;
+    std::optional<model::GuardRecord> record;  // only if the holder has written it
+};
+
+// Errors: those of the API.
+Result<GuardLease> read_guard_lease(kube::Client& client, const fleet::InstanceResources& instance);
+
 // Why the guard that keeps this record does not see the instance; empty if it does. Pure.
 std::string why_guard_is_blind(const model::GuardRecord& record, model::WallTime now);
 
 // Whether a guard holds its Lease, and sees the instance. A killed guard counts until its Lease expires, and one of a
-// version that keeps no record counts by its Lease alone. Errors: those of the API.
+// version that keeps no record counts by its Lease alone.
+bool has_working_guard(const GuardLease& lease);
 Result<bool> is_guard_running(kube::Client& client, const fleet::InstanceResources& instance);
 
 // GUARD_CAN_FENCE or GUARD_CANNOT_FENCE, for a guard with --failover-after. Needs the master's settings. Pure.
 Finding fencing_forecast(const InstanceState& state, const NodeState& master);
 
-// GUARD_BLIND or the fencing forecast, if a guard holds its Lease.
-std::vector<Finding> find_about_guard(kube::Client* client, const InstanceState& state);
-
-// GUARD_GONE, if a guard has left its budget behind. `state` must have been read at Depth::measurements.
-std::vector<Finding> find_abandoned_budget(kube::Client* client, const InstanceState& state);
+// GUARD_GONE, GUARD_BLIND, or the fencing forecast. `state` must have been read at Depth::measurements.
+std::vector<Finding> find_about_guard(const GuardLease& lease, const InstanceState& state);
 
 }  // namespace redisctl::observe

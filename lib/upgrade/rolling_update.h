@@ -37,7 +37,7 @@ struct RollJob {
     // Filled in by the tasks.
     std::optional<Observation> seen;    // the last look that worked
     std::vector<changes::Check> gates;  // at the end; empty when it did not come to it
-    bool held = false;              // the StatefulSets are left at OnDelete
+    bool held = false;                  // the StatefulSets are left at OnDelete
 };
 
 // Where a task fails, everything stays as it is, so that the roll can go on or back from there. All arguments must

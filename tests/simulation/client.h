@@ -77,7 +77,7 @@ class SimulatedClient final : public changes::StubInstanceClient {
 
     Schedule schedule_;
     bool is_joint_ = false;  // the current request is a part of the previous one
-    Millis waited_{0};  // since the last change
+    Millis waited_{0};       // since the last change
 };
 
 std::string uid_of(const Model& model, size_t node);

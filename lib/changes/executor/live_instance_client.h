@@ -71,7 +71,7 @@ class LiveInstanceClient final : public InstanceClient {
     Lock* lock_ = nullptr;
     SaveAll save_;
     std::map<std::pair<ObjectKind, std::string>, std::string> read_versions_;  // from read_jointly(), for one patch
-    std::set<std::pair<ObjectKind, std::string>> abandoned_patches_;  // unanswered, and may still arrive
+    std::set<std::pair<ObjectKind, std::string>> abandoned_patches_;           // unanswered, and may still arrive
 };
 
 }  // namespace redisctl::changes
