@@ -40,8 +40,11 @@ class GuardConsole final : public Console {
     void step(const std::string& operation, int seq, const changes::StepReport& report,
               const std::string& sentence) override {
         if (output::is_document(output_.settings().format)) return print_event(output_, operation, seq, report);
-        if (report.error)
-            output_.note(fmt::format("{} {}: {}", report.id, printable(report.node), printable(report.error->message)));
+        const std::string subject = report.node.empty() ? report.id : report.id + " " + report.node;
+        if (report.id == "alarm")
+            output_.note(fmt::format("{}: {}", subject, report.error->name()));
+        else if (report.error)
+            output_.note(fmt::format("{}: {}", subject, report.error->message));
         else if (!sentence.empty())
             (void)output_.write(fmt::format("{} {}\n", rfc3339_now(), sentence));
         if (report.id == "alarm") output_.error(*report.error);

@@ -268,7 +268,8 @@ void report_stopped_replicas(const InstanceState& state, Plan& plan) {
 }
 
 void add_return_to_service(const InstanceState& state, const SwitchRequest& request, Plan& plan) {
-    if (!request.options.move_services) return;
+    // A guard does this itself, once the master can spare a replica.
+    if (!request.options.move_services || request.options.emergency_only) return;
     std::vector<std::string> replicas = plan.others;
     if (state.view_of(plan.from) != nullptr) replicas.push_back(plan.from);
     add_service_following(state, replicas, plan);

@@ -2,6 +2,7 @@
 
 #include "base/hint.h"
 #include "changes/executor/attachment.h"
+#include "model/replication.h"
 
 #include <algorithm>
 #include <set>
@@ -20,8 +21,7 @@ bool is_served_a_resync(const InstanceState& state, const std::string& name) {
     if (replica == nullptr || !replica->view) return false;
     const redis::NodeView* master = state.view_of(replica->master_node);
     if (master == nullptr) return false;
-    const auto is_served = [](const redis::AttachedReplica& entry) { return entry.state != "online"; };
-    return replica->view->loading == true || std::ranges::any_of(master->replicas, is_served);
+    return replica->view->loading == true || model::has_waiting_replica(*master);
 }
 
 // Empty if the finding is no alarm.

@@ -131,6 +131,9 @@ Reconciliation reconcile_with_master(const Situation& situation, const NodeState
         out.actions.emplace_back(action::Heal{master.name, state.name});
     if (!out.actions.empty() || routed_node(state) != master.name) return out;
 
+    // The move interrupts a link, which a master with a self-fence must be able to spare.
+    const std::optional<int64_t>& good_replicas = master.view->good_replicas;
+    if (good_replicas && *good_replicas <= master.number("min-replicas-to-write").value_or(1)) return out;
     for (const NodeState& node : state.nodes)
         if (failover::needs_service(state, node.name, master.name))
             out.actions.emplace_back(action::FollowService{node.name});

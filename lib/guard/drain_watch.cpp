@@ -94,11 +94,8 @@ Result<drain::DrainSigns> DrainWatch::read_signs(const NodeState& master) {
 Result<bool> DrainWatch::is_change_running() {
     if (evacuation_) return true;
     const Deadline deadline = Deadline::after(drain_api_timeout);
-    const std::string name = changes::LeaseLock::lease_name(state_.name);
-    const auto lease = kube::read_now(*context_.client(), deadline, kube::read_lease, state_.ns, name);
-    if (!lease && lease.error().code == ErrorCode::not_found) return false;
-    TRY(lease);
-    return !lease->holder.empty() && !changes::LeaseLock::may_have_expired(*lease);
+    TRY_ASSIGN(const auto lock, changes::LeaseLock::peek(*context_.client(), state_.ns, state_.name, deadline));
+    return !lock.holder.empty();
 }
 
 Result<void> DrainWatch::refresh_budgets() {

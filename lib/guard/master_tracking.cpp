@@ -21,6 +21,8 @@ constexpr std::chrono::hours record_lifetime{1};
 constexpr Millis restart_link_margin{30'000};
 // The hook needs a few seconds, unless it waits for a peer or a person.
 constexpr int64_t start_hook_seconds = 15;
+// It promotes the source of a copy a moment before it follows that node.
+constexpr int64_t start_hook_copy_seconds = 60;
 
 bool is_loading_data(const NodeState& node) {
     return node.view && node.view->loading == true;
@@ -246,8 +248,9 @@ bool is_start_hook_at_work(const InstanceState& state, const GuardRecord& record
     if (node == nullptr || !node->is_replica() || node->view->run_id == record.master_run_id) return false;
     const auto is_detached = [](const NodeState& one) { return one.is_replica() && redis::is_parked(*one.view); };
     if (!model::is_hardened(state) || std::ranges::any_of(state.nodes, is_detached)) return false;
-    const bool is_copying = node->view->loading == true || node->view->sync_in_progress == true;
-    return is_copying || node->view->uptime_seconds < start_hook_seconds;
+    if (model::is_start_hook_working(state) && state.has_master()) return true;
+    const int64_t limit = state.has_master() ? start_hook_copy_seconds : start_hook_seconds;
+    return node->view->loading == true || node->view->uptime_seconds < limit;
 }
 
 }  // namespace redisctl::guard

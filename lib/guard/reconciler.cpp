@@ -2,6 +2,8 @@
 
 #include "base/interrupt.h"
 #include "base/reasons.h"
+#include "changes/executor/clients/late_clients.h"
+#include "changes/executor/live_instance_client.h"
 #include "guard/startup.h"
 #include "observe/guard_presence.h"
 #include "observe/guard_record_format.h"
@@ -160,9 +162,23 @@ void Reconciler::reconcile_roles(const InstanceState& state, std::vector<Alarm>&
     is_outdated_ = repairs_.run_first(situation, next.actions, raise_alarms);
     if (is_outdated_) saved_writes_.expect_files();
 
+    if (!is_outdated_ && master != nullptr && routed_node(state) == master->name) move_stranded_clients(state, alarms);
+
     // A running change passes through such states.
     if (!is_outdated_ && !alarms.empty() && repairs_.is_locked_by_another(state))
         for (Alarm& alarm : alarms) alarm.is_finding = true;
+}
+
+void Reconciler::move_stranded_clients(const InstanceState& state, std::vector<Alarm>& alarms) {
+    StrandedClients::Verdict verdict = stranded_clients_.on_poll(state, SteadyClock::now());
+    std::ranges::move(verdict.alarms, std::back_inserter(alarms));
+    if (verdict.disconnect.empty() || repairs_.is_locked_by_another(state)) return;
+
+    changes::LiveInstanceClient client(context_.loop(), context_.fleet(), state, context_.client());
+    for (const std::string& replica : verdict.disconnect)
+        if (changes::close_writers(client, replica, false))
+            log_.notify({"disconnect", replica, changes::StepStatus::done, {}, {}},
+                        fmt::format("disconnected the clients that write to the replica {}", replica));
 }
 
 // Returns whether it has moved the Service.

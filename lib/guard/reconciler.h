@@ -10,6 +10,7 @@
 #include "guard/repairs.h"
 #include "guard/saved_writes_keeper.h"
 #include "guard/sentinel_master.h"
+#include "guard/stranded_clients.h"
 #include "session/context.h"
 
 #include <optional>
@@ -36,6 +37,7 @@ class Reconciler {
     void poll_failed(const Error& error);
     void reconcile_roles(const InstanceState& state, std::vector<Alarm>& alarms);
     bool point_service(const InstanceState& state, const std::string& master);
+    void move_stranded_clients(const InstanceState& state, std::vector<Alarm>& alarms);
     void follow_sentinels();
     void report_master(const InstanceState& state, const std::string& master);
     void report_fencing(const InstanceState& state, const NodeState& master);
@@ -51,6 +53,7 @@ class Reconciler {
     GuardRecord record_, stored_;
     Repairs repairs_{context_, log_, record_};
     SavedWritesKeeper saved_writes_{context_, options_.save_directory};
+    StrandedClients stranded_clients_;
     std::optional<DrainWatch> drains_;
     std::optional<MasterService> service_;
     std::optional<Error> service_error_;

@@ -56,7 +56,7 @@ std::optional<Error> why_not_attach(const InstanceState& state, const GuardRecor
     constexpr const char* consequence = "and making it a replica would discard those writes";
     if (writes->wrote)
         return refusal(reasons::diverged,
-                       fmt::format("{} has accepted writes since it came back, {}", node.name, consequence));
+                       fmt::format("{} has accepted writes as a master, {}", node.name, consequence));
     const Relation related = relation(*node.view, *state.view_of(record.master));
     if (related.beyond > 0)
         return refusal(reasons::diverged, fmt::format("{} has {} bytes of writes that {} never received, {}", node.name,

@@ -2,6 +2,7 @@
 import json
 import re
 import signal
+import socket
 import unittest
 import urllib.error
 import urllib.parse
@@ -122,6 +123,13 @@ class Repairs(Guarded):
         self.servers[THIRD].command("REPLICAOF", "127.0.0.1", free_port())
         guard.until_event("attach", "done", THIRD, SECONDS)
         self.await_master(FIRST)
+
+    def test_a_client_that_writes_to_a_replica_is_disconnected(self):
+        guard = self.guard()
+        with socket.create_connection(("127.0.0.1", self.servers[THIRD].port), SECONDS) as client:
+            client.sendall(f"AUTH {PASSWORD}\r\nSET late 1\r\n".encode())
+            self.assertIn(b"READONLY", client.makefile("rb").read())  # until the connection is closed
+        guard.until_event("disconnect", "done", THIRD)
 
     def test_a_master_service_without_sentinels(self):
         guard = self.guard("--master-service", "writes")

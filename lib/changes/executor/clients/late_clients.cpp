@@ -76,18 +76,6 @@ void poll_late_clients(InstanceClient& client, LateClientReadings& late) {
     record_late_poll(late, count_refusals(client, late.node, late_poll_timeout), has_writers);
 }
 
-// Subscribers and other hosts' readers may be on the replica on purpose, so they are spared where possible.
-Result<void> close_writers(InstanceClient& client, const std::string& node, bool on_all_hosts) {
-    TRY_ASSIGN(Applications clients, list_applications(client, node));
-    std::set<std::string> hosts;
-    if (!on_all_hosts) hosts = hosts_of_writers(client, node, clients);
-    std::erase_if(clients, [&](const redis::ConnectedClient& one) {
-        const bool may_be_writer = hosts.empty() || hosts.contains(one.host());
-        return one.type != "normal" || !may_be_writer;
-    });
-    return close_listed(client, node, clients);
-}
-
 bool closes_clients_of(const Action& action, const std::string& node) {
     if (std::holds_alternative<HandOver>(action)) return true;
     const auto* send = std::get_if<Send>(&action);
@@ -138,6 +126,17 @@ Result<void> close_until_refusals_end(InstanceClient& client, const CloseClients
 }
 
 }  // namespace
+
+Result<void> close_writers(InstanceClient& client, const std::string& node, bool on_all_hosts) {
+    TRY_ASSIGN(Applications clients, list_applications(client, node));
+    std::set<std::string> hosts;
+    if (!on_all_hosts) hosts = hosts_of_writers(client, node, clients);
+    std::erase_if(clients, [&](const redis::ConnectedClient& one) {
+        const bool may_be_writer = hosts.empty() || hosts.contains(one.host());
+        return one.type != "normal" || !may_be_writer;
+    });
+    return close_listed(client, node, clients);
+}
 
 void track_late_clients(InstanceClient& client, const Plan& plan, const Step& done, LateClientReadings& late) {
     if (late.node.empty()) {

@@ -10,6 +10,9 @@
 
 namespace redisctl::changes {
 
+// Subscribers and other hosts' readers may be on the replica on purpose, so they are spared where possible.
+Result<void> close_writers(InstanceClient& client, const std::string& node, bool on_all_hosts);
+
 // Call it after each step from the promotion on. It records when the old master last refused a write, and sends
 // nothing unless the plan has moved a Service.
 void track_late_clients(InstanceClient& client, const Plan& plan, const Step& done, LateClientReadings& late);
