@@ -57,7 +57,10 @@ class Evacuation {
     Result<void> observe_instance() {
         TRY_ASSIGN(observed_, observe::observe(context_, {observe::Depth::measurements, observe::Scope::one}));
         rules::disregard_stray_replicas(observed_.instances.front());
-        const Result<bool> guard_runs = observe::is_guard_running(*context_.client(), state());
+        const Result<observe::GuardLease> lease = observe::read_guard_lease(*context_.client(), state());
+        abandoned_budget_.clear();
+        if (lease) abandoned_budget_ = observe::find_abandoned_budget(*lease, state());
+        const Result<bool> guard_runs = lease.map(observe::has_working_guard);
         guard_runs_ = guard_runs.value_or(false);
         checks_ = drain_checks(state(), k8s_node_, guard_runs);
         check_schedulable_replica();
@@ -164,7 +167,7 @@ class Evacuation {
             if (check.overridden)
                 warnings.push_back({ErrorCode::refused, fmt::format("{} was overridden: {}", check.name, check.value),
                                     "required: " + check.limit, check.hint, "OVERRIDDEN"});
-        for (const Finding& finding : observe::find_abandoned_budget(context_.client(), state()))
+        for (const Finding& finding : abandoned_budget_)
             warnings.push_back({ErrorCode::conflict, finding.message, {}, finding.hint, finding.code});
         result.achieved.push_back(fmt::format("draining {} is safe for {}", k8s_node_, state().full_name()));
         return result;
@@ -178,6 +181,7 @@ class Evacuation {
     Observation observed_;
     std::vector<changes::Check> checks_;
     std::vector<std::string> drained_elsewhere_;  // replicas on other Kubernetes nodes that are being drained
+    std::vector<Finding> abandoned_budget_;
     bool guard_runs_ = false;
 };
 

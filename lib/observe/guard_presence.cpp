@@ -11,10 +11,8 @@
 
 namespace redisctl::observe {
 
-namespace {
-
-std::vector<Finding> find_abandoned_budget(const InstanceState& state) {
-    if (!state.kubernetes || !state.kubernetes->budgets) return {};
+std::vector<Finding> find_abandoned_budget(const GuardLease& lease, const InstanceState& state) {
+    if (lease.is_held || !state.kubernetes || !state.kubernetes->budgets) return {};
     const std::string name = guard_budget_name(state.name);
     const auto is_guards = [&](const kube::DisruptionBudget& budget) { return budget.meta.name == name; };
     if (std::ranges::none_of(*state.kubernetes->budgets, is_guards)) return {};
@@ -25,8 +23,6 @@ std::vector<Finding> find_abandoned_budget(const InstanceState& state) {
             "start the guard again, or run: " + out.kubectl("delete pdb", name));
     return out.take();
 }
-
-}  // namespace
 
 Result<GuardLease> read_guard_lease(kube::Client& client, const fleet::InstanceResources& instance) {
     constexpr Millis timeout{5'000};
@@ -62,10 +58,6 @@ bool has_working_guard(const GuardLease& lease) {
     return why_guard_is_blind(*lease.record, model::wall_clock_now()).empty();
 }
 
-Result<bool> is_guard_running(kube::Client& client, const fleet::InstanceResources& instance) {
-    return read_guard_lease(client, instance).map(has_working_guard);
-}
-
 Finding fencing_forecast(const InstanceState& state, const NodeState& master) {
     const model::SelfFence fence = model::self_fence_of(state, master);
     const std::string why_not = model::why_not_self_fencing(state, master.name, fence);
@@ -84,7 +76,7 @@ Finding fencing_forecast(const InstanceState& state, const NodeState& master) {
 }
 
 std::vector<Finding> find_about_guard(const GuardLease& lease, const InstanceState& state) {
-    if (!lease.is_held) return find_abandoned_budget(state);
+    if (!lease.is_held) return find_abandoned_budget(lease, state);
     if (!lease.record) return {};
 
     const model::GuardRecord& record = *lease.record;

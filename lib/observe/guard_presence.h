@@ -35,12 +35,14 @@ std::string why_guard_is_blind(const model::GuardRecord& record, model::WallTime
 // Whether a guard holds its Lease, and sees the instance. A killed guard counts until its Lease expires, and one of a
 // version that keeps no record counts by its Lease alone.
 bool has_working_guard(const GuardLease& lease);
-Result<bool> is_guard_running(kube::Client& client, const fleet::InstanceResources& instance);
 
 // GUARD_CAN_FENCE or GUARD_CANNOT_FENCE, for a guard with --failover-after. Needs the master's settings. Pure.
 Finding fencing_forecast(const InstanceState& state, const NodeState& master);
 
-// GUARD_GONE, GUARD_BLIND, or the fencing forecast. `state` must have been read at Depth::measurements.
+// GUARD_GONE, if a guard has left its budget behind. `state` must have been read at Depth::measurements.
+std::vector<Finding> find_abandoned_budget(const GuardLease& lease, const InstanceState& state);
+
+// That, GUARD_BLIND, or the fencing forecast.
 std::vector<Finding> find_about_guard(const GuardLease& lease, const InstanceState& state);
 
 }  // namespace redisctl::observe
