@@ -97,6 +97,14 @@ groups:
     annotations:
       summary: "{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.instance }} would need a person if the master's Kubernetes node failed"
       description: "redisctl doctor{{ if $labels.namespace }} -n {{ $labels.namespace }} --instance {{ $labels.instance }}{{ else }} with the same --host or --sentinel flags as redisctl metrics{{ end }}"
+  - alert: RedisRecordingStalled
+    expr: "time() - redisctl_last_recording_timestamp_seconds > 150 < 86400"
+    for: "1m"
+    labels:
+      severity: warning
+    annotations:
+      summary: "{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.instance }} is no longer recorded: read the recorder's log"
+      description: "redisctl status{{ if $labels.namespace }} -n {{ $labels.namespace }} --instance {{ $labels.instance }}{{ else }} with the same --host or --sentinel flags as redisctl metrics{{ end }}"
   - alert: RedisMetricsMissing
     expr: absent(redisctl_up)
     for: "10m"
