@@ -245,6 +245,17 @@ class Local(Recorded):
         self.only(self.listed())
         self.check_moment(moment)
 
+    def test_idle_time_is_covered_after_a_rotation_that_leaves_the_stream_open(self):
+        password = self.home / "password"
+        password.write_text("pa55-old")
+        self.source.command("CONFIG", "SET", "repl-ping-replica-period", 3600)
+        self.source.command("ACL", "SETUSER", "recorder", "on", ">pa55-old", "~*", "+@all")
+        self.record("--user", "recorder", "--password-file", password)
+        password.write_text("pa55-new")
+        self.source.command("ACL", "SETUSER", "recorder", "resetpass", ">pa55-new")
+        self.source.command("CLIENT", "KILL", "TYPE", "normal")
+        self.moment()
+
     def test_restoring_only_the_base_is_a_warning(self):
         self.record()
         self.source.command("SET", "a", 1)

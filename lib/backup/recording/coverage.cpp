@@ -48,7 +48,9 @@ Result<void> CoverageCheck::confirm() {
 
 Result<redis::NodeView> CoverageCheck::read_source() {
     const fleet::Call call{&source_, redis::node_view_requests()};
-    const auto outcomes = fleet_.exec({&call, 1}, Deadline::after(source_check_timeout));
+    const auto outcomes = context_.fleet().exec({&call, 1}, Deadline::after(source_check_timeout));
+    // The stream outlives a rotation, so hours can pass without an observation.
+    context_.renew_credentials(outcomes);
     TRY(outcomes.front().replies);
     const auto& replies = *outcomes.front().replies;
     is_shutting_down_ = redis::is_shutting_down(redis::parse_info(replies.front().text));

@@ -5,9 +5,9 @@
 #include "backup/recording/recording.h"
 #include "base/result.h"
 #include "base/time.h"
-#include "fleet/fleet.h"
 #include "fleet/node.h"
 #include "redis/node_view.h"
+#include "session/context.h"
 
 #include <cstdint>
 #include <optional>
@@ -19,8 +19,8 @@ namespace redisctl::backup {
 class CoverageCheck {
   public:
     // The first three must outlive it. `role` is the source's when the stream began.
-    CoverageCheck(fleet::Fleet& fleet, const fleet::Node& source, Recording& recording, redis::Role role)
-        : fleet_(fleet), source_(source), recording_(recording), role_(role) {}
+    CoverageCheck(Context& context, const fleet::Node& source, Recording& recording, redis::Role role)
+        : context_(context), source_(source), recording_(recording), role_(role) {}
 
     // Asks twice a second, and more often while the recording is behind.
     Result<void> poll();
@@ -38,7 +38,7 @@ class CoverageCheck {
     Result<redis::NodeView> read_source();
     void check_caught_up();
 
-    fleet::Fleet& fleet_;
+    Context& context_;
     const fleet::Node& source_;
     Recording& recording_;
     const redis::Role role_;

@@ -182,7 +182,7 @@ class Recorder {
         TRY(link->snapshot->stream_commands(append, recording->received()));
         context_->messages().note(
             fmt::format("recording {} from {}", recording->manifest().id, link->source.node->name));
-        active.coverage = std::make_unique<backup::CoverageCheck>(context_->fleet(), *link->source.node, *recording,
+        active.coverage = std::make_unique<backup::CoverageCheck>(*context_, *link->source.node, *recording,
                                                                   link->source.state->view->role);
         active.link = std::move(link);
         disconnected_by_.reset();
