@@ -17,11 +17,10 @@ bool is_pod_in_service(const InstanceState& state, const NodeState& node) {
     return pod != nullptr && pod->ready && !node.terminating && !node.worker.is_not_ready;
 }
 
-// A replica that was not asked counts, and the switch then checks it.
 bool has_destination(const InstanceState& state, const NodeState& master, const DrainSigns& signs) {
     return std::ranges::any_of(state.nodes, [&](const NodeState& node) {
         if (node.name == master.name || signs.contains(node.pod)) return false;
-        return is_pod_in_service(state, node) && (!master.view || is_lasting_replica(node));
+        return is_pod_in_service(state, node) && is_lasting_replica(node);
     });
 }
 
@@ -40,7 +39,7 @@ DrainResponse hand_over_response(const InstanceState& state, const NodeState& ma
 // nullptr while any pod is missing or unhealthy, so that at most one replica is away, also across restarts of the
 // guard.
 const NodeState* replica_to_move(const InstanceState& state, const NodeState& master) {
-    if (!master.is_master() || state.missing_pods > 0) return nullptr;
+    if (state.missing_pods > 0) return nullptr;
     const NodeState* chosen = nullptr;
     for (const NodeState& node : state.nodes) {
         if (node.name == master.name) continue;
@@ -65,7 +64,7 @@ DrainResponse respond_to_drain(const InstanceState& state, const NodeState& mast
     using Action = DrainResponse::Action;
     if (must_hand_over(state, master)) return hand_over_response(state, master, signs);
     const auto sign = signs.find(master.pod);
-    if (sign == signs.end() || master.terminating || master.worker.is_not_ready) return {};
+    if (sign == signs.end() || master.terminating || !master.is_master()) return {};
     const std::string cause = fmt::format("{} is {}", master.k8s_node, sign->second);
     if (has_destination(state, master, signs)) return {Action::evacuate, cause};
     // Nothing blocks its eviction, and it hands over then.
