@@ -106,6 +106,9 @@ void record_silent_master(GuardRecord& record, const InstanceState& state) {
         recorded != nullptr && recorded->is_replica() && recorded->view->run_id == record.master_run_id;
     if (!record.master.empty() && !has_handed_over) return;
     if (state.has_master() || state.masters.current.empty()) return;
+    // In a migration, the nodes follow the master of another instance, which this guard cannot fence.
+    const bool is_outside = state.node(state.masters.current) == nullptr;
+    if (is_outside && (has_handed_over || state.masters.agreed == state.masters.current)) return;
     record.master = state.masters.current;
     record.master_run_id = record.nodes[record.master].run_id;
 }

@@ -16,7 +16,8 @@ EVERYTHING = ("guard.failoverAfter=30s", "guard.masterService=writes", "guard.ex
 
 def template(*settings, namespace="shop"):
     values = ",".join(("instance=redis", "image=redisctl:0.1.0", *settings))
-    return subprocess.run([helm.program(3), "template", "ops", ROOT / "packaging/helm", "-n", namespace, "--set", values], capture_output=True, text=True, timeout=60)
+    command = [helm.program(3), "template", "ops", ROOT / "packaging/helm", "-n", namespace, "--set", values]
+    return subprocess.run(command, capture_output=True, text=True, timeout=60)
 
 
 def rendered(*settings, **options):

@@ -221,6 +221,14 @@ TEST_CASE("The replicas are detached before a node is chosen to replace a restar
     CHECK(it.poll().front() == "keep redis-2");
 }
 
+TEST_CASE("The guard does not replace the master of another instance") {
+    FailingOver it;
+    it.world.view("redis-1") = replica_view("run-1", "10.9.9.9", 6379);
+    CHECK(it.poll() == Lines{"NO_MASTER redis-1"});
+    it.world.view("redis-1").link_up = false;
+    CHECK(it.poll(seconds(60)) == Lines{"keep ", "NO_MASTER redis-1"});  // `heal` then refuses
+}
+
 TEST_CASE("A master that may still be heard keeps its replicas") {
     FailingOver it(true);
     it.lose_worker("redis-1");
