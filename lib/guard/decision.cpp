@@ -131,6 +131,8 @@ Reconciliation reconcile_with_master(const Situation& situation, const NodeState
         out.actions.emplace_back(action::Heal{master.name, state.name});
     if (!out.actions.empty() || routed_node(state) != master.name) return out;
 
+    // A late kube-proxy could lead a replica to a silent node that is still a master.
+    if (std::ranges::any_of(state.nodes, &NodeState::error)) return out;
     // The move interrupts a link, which a master with a self-fence must be able to spare.
     const std::optional<int64_t>& good_replicas = master.view->good_replicas;
     if (good_replicas && *good_replicas <= master.number("min-replicas-to-write").value_or(1)) return out;
