@@ -41,7 +41,7 @@ class GuardProcess {
         // connected. A switch is safe beside a guard, which does nothing while the instance is locked.
         context_.begin_operation("guard");
         context_.answer_within(node_timeout);
-        TRY_ASSIGN(const Observation seen, poller_.poll());
+        TRY_ASSIGN(const Observation seen, first_poll());
         first_ = seen.state();
         TRY_ASSIGN(const std::optional<Error> why_not, why_no_guard(context_, options_, first_));
         if (why_not) return refused(*why_not);
@@ -56,6 +56,18 @@ class GuardProcess {
     }
 
   private:
+    // In a pod, an exit would end in a restart back-off of up to five minutes.
+    Result<Observation> first_poll() {
+        for (;;) {
+            Result<Observation> seen = poller_.poll();
+            if (seen || !options_.stands_by || !context_.wired() || log_.observer().is_dry_run()) return seen;
+            const ErrorCode code = seen.error().code;
+            if (code != ErrorCode::timeout && code != ErrorCode::unreachable && code != ErrorCode::server) return seen;
+            context_.messages().error(seen.error());
+            TRY(context_.loop().pause(Deadline::after(standby_retry_interval)));
+        }
+    }
+
     Result<changes::Ended> show_plan() {
         changes::Plan plan = changes::plan_about(first_, "guard");
         plan.context = context_.kube_context();

@@ -6,6 +6,7 @@
 #include "model/surviving_data.h"
 #include "redis/history.h"
 #include "redis/keyspace.h"
+#include "rules/broken_replicas.h"
 
 #include <algorithm>
 #include <chrono>
@@ -68,6 +69,18 @@ const NodeState* routed_successor(const InstanceState& state, const GuardRecord&
     return is_chosen && !is_temporary && routed->name != record.master ? routed : nullptr;
 }
 
+// One poll in which the replicas time out must not make an emptied master the accepted one.
+bool awaits_comparison(const InstanceState& state, const GuardRecord& record, WallTime now) {
+    constexpr Millis longest_wait{30'000};
+    const auto is_late = [&](const NodeState& node) {
+        return !node.view && !rules::is_stopped(state, node, *node.error());
+    };
+    if (std::ranges::any_of(state.nodes, &NodeState::is_replica) || std::ranges::none_of(state.nodes, is_late))
+        return false;
+    const std::chrono::seconds uptime(state.only_master()->view->uptime_seconds.value_or(0));
+    return std::min<Millis>(uptime, now - record.outage_since.value_or(now)) < longest_wait;
+}
+
 bool may_accept_only_master(const InstanceState& state, const GuardRecord& record, const NodeState& master,
                             WallTime now) {
     if (is_loading_data(master)) return false;
@@ -75,7 +88,7 @@ bool may_accept_only_master(const InstanceState& state, const GuardRecord& recor
     if (master.view->wanted_replicas == redis::fencing_minimum) return record.master.empty();
     if (!is_new_process(record, master)) return true;
     if (replica_with_lost_data(state, record, master) != nullptr) return false;
-    if (master.name == record.master) return true;
+    if (master.name == record.master) return !awaits_comparison(state, record, now);
 
     const bool has_silent_rival = state.masters.current != master.name;
     if (record.master.empty()) return !has_silent_rival || routed_node(state) == master.name;

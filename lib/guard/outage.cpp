@@ -139,7 +139,9 @@ class OutageDecision {
         if (must_detach && detach_replicas()) return;
         if (!can_replace || !is_due()) return;
 
-        const std::optional<Millis> fenced_in = uses_fence ? time_until_fenced() : Millis(0);
+        // A pod that was deleted by force, or with its Node object, may still run.
+        const bool awaits_fence = uses_fence || (why_unfenced.empty() && is_pod_gone());
+        const std::optional<Millis> fenced_in = awaits_fence ? time_until_fenced() : Millis(0);
         if (!fenced_in) return;
         if (!state_.has_master())
             out_.actions.emplace_back(action::FailOver{.deletes_pod = !uses_fence, .fenced_in = *fenced_in});

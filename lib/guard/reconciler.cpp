@@ -126,6 +126,7 @@ void Reconciler::poll() {
     if (service_error_) alarms.push_back({service_->name(), *service_error_});
     if (drains_) {
         drains_->on_poll(state, log_.status.master);
+        if (!drains_->alarms().empty()) repairs_.expect_unfinished_change();
         std::ranges::move(drains_->alarms(), std::back_inserter(alarms));
     }
     if (std::optional<Alarm> alarm = saved_writes_.on_poll(state)) alarms.push_back(std::move(*alarm));

@@ -34,6 +34,9 @@ class Repairs {
     // Why the last attempts at these actions have failed.
     std::vector<Alarm> failures(const Situation& situation, const std::vector<Action>& actions) const;
 
+    // For an evacuation that has failed in its own process.
+    void expect_unfinished_change() { may_be_unfinished_ = true; }
+
     // False if the lock cannot be read: taking it then fails with the cause.
     bool is_locked_by_another(const InstanceState& state);
 

@@ -11,7 +11,10 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
 #include <optional>
+#include <set>
+#include <string_view>
 #include <utility>
 
 namespace redisctl::guard {
@@ -19,13 +22,20 @@ namespace redisctl::guard {
 namespace {
 
 bool is_run_by_guards(const changes::Plan& plan) {
-    return plan.command == own_command || plan.command == "heal" || plan.command == "evacuate" ||
-           plan.command == "label sync";
+    static const std::set<std::string_view> commands{own_command, "heal", "label sync", "evacuate", "switchover"};
+    return commands.contains(plan.command);
+}
+
+// A planned switch that has promoted no node is undone. nullopt: the change is only closed.
+std::optional<changes::Continue> direction_for(const InstanceState& state, const changes::Plan& plan) {
+    if (plan.command == own_command) return std::nullopt;
+    const bool has_promoted = std::ranges::count(state.masters.claimed, plan.to) > 0;
+    return plan.engine.empty() || has_promoted ? changes::Continue::forward : changes::Continue::backward;
 }
 
 struct LeftChange {
     std::string operation;
-    bool may_resume = false;
+    std::optional<changes::Continue> direction;
     std::string journal = {};  // empty if only the Lease has it
 };
 
@@ -38,14 +48,15 @@ Result<std::optional<LeftChange>> find_left_change(Context& context, const Insta
     const changes::SystemId system = identify(context, state);
     for (const changes::Recorded& journal : changes::read_open_journals(context.environment())) {
         if (journal.unreadable || !is_run_by_guards(journal.plan) || !changes::concerns(journal, system)) continue;
-        if (journal.running) return std::nullopt;
+        if (journal.running) return fail(changes::lock_held(state.name, journal.operation + " is still running"));
         // A repair from another machine replaces the plan on the Lease, but cannot close this journal.
         const bool is_latest = noted && noted->operation == journal.operation;
-        return LeftChange{journal.operation, is_latest && journal.plan.command != own_command, journal.path};
+        return LeftChange{journal.operation, is_latest ? direction_for(state, journal.plan) : std::nullopt,
+                          journal.path};
     }
     if (!noted || !is_run_by_guards(noted->plan)) return std::nullopt;
     if (!lock.holder.empty()) return fail(changes::lock_held(state.name, lock.holder + " holds the lock"));
-    return LeftChange{noted->operation, noted->plan.command != own_command};
+    return LeftChange{noted->operation, direction_for(state, noted->plan)};
 }
 
 Result<void> abandon(Context& context, const InstanceState& state, const std::string& holder, const LeftChange& left) {
@@ -69,9 +80,9 @@ Result<Unfinished> end_unfinished_change(Context& context, const InstanceState& 
                                          changes::ChangeObserver& observer) {
     TRY_ASSIGN(std::optional<LeftChange> left, find_left_change(context, state));
     if (!left) return Unfinished::none;
-    if (left->may_resume) {
+    if (left->direction) {
         const Result<changes::Ended> ended =
-            changes::end_operation(context, left->operation, changes::Continue::forward, true, observer);
+            changes::end_operation(context, left->operation, *left->direction, true, observer);
         if (ended && *ended) (void)observer.part_ended(**ended);
         TRY_ASSIGN(left, find_left_change(context, state));
         if (!left) return Unfinished::resumed;

@@ -14,9 +14,9 @@ inline constexpr const char* own_command = "guard";  // names the guard's failov
 
 enum class Unfinished { none, resumed, abandoned };
 
-// Resumes it once, and otherwise closes it, so that it blocks no repair. An emergency failover is never resumed: its
-// evidence is out of date, and the next decision starts from what the servers show. `holder`: for the instance's lock.
-// Errors: those of the API and of the lock.
+// Resumes or aborts it once, and otherwise closes it, so that it blocks no repair. An emergency failover is never
+// resumed: its evidence is out of date, and the next decision starts from what the servers show. `holder`: for the
+// instance's lock. Errors: those of the API and of the lock.
 Result<Unfinished> end_unfinished_change(Context& context, const InstanceState& state, const std::string& holder,
                                          changes::ChangeObserver& observer);
 

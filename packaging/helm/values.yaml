@@ -89,4 +89,7 @@ podSecurityContext:
     type: RuntimeDefault
 podLabels: {}
 nodeSelector: {}
-tolerations: []
+# By default, Kubernetes would replace the pods of a dead node only after five minutes.
+tolerations:
+- {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 10}
+- {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 10}

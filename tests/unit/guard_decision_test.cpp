@@ -229,6 +229,17 @@ TEST_CASE("The guard does not replace the master of another instance") {
     CHECK(it.poll(seconds(60)) == Lines{"keep ", "NO_MASTER redis-1"});  // `heal` then refuses
 }
 
+TEST_CASE("A restarted master is not accepted in a poll in which its replicas time out") {
+    FailingOver it;
+    it.restart("redis-1");
+    it.world.view("redis-1").role = redis::Role::master;
+    it.world.silence("redis-0");
+    it.world.silence("redis-2");
+    CHECK(it.poll() == Lines{"NO_MASTER redis-1"});
+    it.world.view("redis-1").uptime_seconds = 31;
+    CHECK(it.poll(seconds(30)).empty());
+}
+
 TEST_CASE("A master that may still be heard keeps its replicas") {
     FailingOver it(true);
     it.lose_worker("redis-1");
