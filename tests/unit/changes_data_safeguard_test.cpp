@@ -102,12 +102,12 @@ TEST_CASE("No feature replaces a node's data outside the safeguard") {
         return file.starts_with("lib/changes/") || file.starts_with("lib/failover/") || file.starts_with("lib/heal/");
     });
     CHECK(senders == std::set<std::string>{
-                         "lib/guard/repairs.cpp",  // only detaches, which discards nothing
                          "lib/migrate/plans.cpp",
                          "lib/observe/node_requests.cpp",  // only asks whether it is permitted
                      });
     CHECK(files_with("failover::attach_to_master(") ==
           std::set<std::string>{"lib/guard/attach.cpp", "lib/upgrade/rolling_update.cpp"});
+    CHECK(files_with("changes::replicaof(redis::parking_host").contains("lib/guard/repairs.cpp"));  // it only detaches
     CHECK(files_with("risk_of_attachment(").contains("lib/guard/attach.cpp"));
     CHECK(files_with("changes::data_at_risk(").contains("lib/guard/returning_nodes.cpp"));
     CHECK(files_with("changes::check_data_replacement(").contains("lib/upgrade/rolling_update.cpp"));

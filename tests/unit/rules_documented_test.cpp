@@ -43,18 +43,19 @@ TEST_CASE("Every code that a finding can have is explained, and no other") {
                                        "explanation.cpp",       "failover_readiness.cpp", "trends.cpp",
                                        "trend_stalls.cpp",      "lost_data.cpp",          "guard_presence.cpp",
                                        "pod_causes.cpp",        "outdated_pods.cpp",      "check_table.cpp",
-                                       "drain_findings.cpp",    "hardening_findings.cpp"};
+                                       "drain_findings.cpp",    "hardening_findings.cpp", "saved_writes.cpp",
+                                       "address_findings.cpp"};
     std::set<std::string> codes;
     for (const char* folder : {"lib", "commands"})
         for (const auto& entry : std::filesystem::recursive_directory_iterator(root / folder)) {
             const std::string name = entry.path().filename(), above = entry.path().parent_path().filename();
             if (entry.path().extension() != ".cpp" || name.starts_with("finding_codes")) continue;
             const bool is_of_roles = above == "rules" && of_roles.contains(name), ours = others.contains(name);
-            codes.merge(
-                words(text_of(entry.path()),
-                      is_of_roles ? "\"([A-Z]+(?:_[A-Z]+)*)\""
-                      : ours      ? "\"([A-Z]+(?:_[A-Z]+)+)\""
-                             : "\"((?:HAPROXY|CLIENTS|BACKUP|DRILL|UPGRADE|SNAPSHOT_AS|DELETE|MANIFEST)_[A-Z_]+)\""));
+            codes.merge(words(
+                text_of(entry.path()),
+                is_of_roles ? "\"([A-Z]+(?:_[A-Z]+)*)\""
+                : ours      ? "\"([A-Z]+(?:_[A-Z]+)+)\""
+                       : "\"((?:HAPROXY|CLIENTS|BACKUP|DRILL|UPGRADE|SNAPSHOT_AS|DELETE|MANIFEST|FLUSH)_[A-Z_]+)\""));
         }
     for (const char* reason : {"NOT_RUNNING", "DIAGNOSTIC_MODE", "BACKUP_UNREADABLE", "CLIENTS_ON_REPLICA"})
         codes.erase(reason);
