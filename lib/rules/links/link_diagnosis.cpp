@@ -99,6 +99,13 @@ LinkFault unknown_fault(const InspectedLink& at) {
                     {},
                     "settings and statistics do not show the cause",
                     at.hints.read_log(*link.from.node, at.from.setting("logfile").value_or(""))};
+    // A replica that gets as far as the handshake has passed any firewall.
+    const std::string phase = link.is_replication() ? link.from.redis->view->role_state : "";
+    const bool cannot_connect = !link.is_replication() || phase == "connect" || phase == "connecting";
+    if (link.state == LinkState::down && cannot_connect && !model::is_loopback(link.host))
+        fault.fix +=
+            fmt::format("\nif it cannot connect: a firewall or NetworkPolicy may block port {} between {} and {}",
+                        link.port, link.from.name(), link.to.name());
     if (link.is_replication() && repeats_full_resyncs(at)) {
         fault.why += fmt::format("; {} has started {} full resyncs", link.to.name(), *at.to.counter("sync_full"));
         add_directory_lead(at, fault);
@@ -107,12 +114,6 @@ LinkFault unknown_fault(const InspectedLink& at) {
         fault.why += fmt::format("; {} received a request for a full resync that never started", link.to.name());
         add_directory_lead(at, fault);
     }
-    // A replica that gets as far as the handshake has passed any firewall.
-    const bool cannot_connect = !link.is_replication() || link.from.redis->view->role_state.starts_with("connect");
-    if (link.state == LinkState::down && cannot_connect && !model::is_loopback(link.host))
-        fault.fix +=
-            fmt::format("\nif it cannot connect: a firewall or NetworkPolicy may block port {} between {} and {}",
-                        link.port, link.from.name(), link.to.name());
     if (!link.is_replication() && at.to.certificate) {
         fault.why += "; Sentinels do not report their tls-replication and tls-ca-cert-file settings";
         if (redis::has_flag(link.from.sentinel->master->flags, "s_down"))
