@@ -250,7 +250,7 @@ void bind_restore_aof(Spec& spec) {
     spec.options = restore_options(options->restore);
     const std::vector<Option> own = {
         {"--until", "TIME", "Restore writes up to and including this second (RFC 3339 or Unix time)", &options->until},
-        {"--before-flush", "N", "Restore the writes before the Nth FLUSHALL, FLUSHDB or SWAPDB",
+        {"--before-flush", "N", "Stop before the Nth FLUSHALL, FLUSHDB or SWAPDB",
          AtLeast{1, &options->before_flush, 1}},
         {"--work-dir", "DIR", "Temporary directory; needs twice the AOF size (default: $TMPDIR)", &options->work_dir},
         {"--load-wait", "DURATION", "Timeout for loading the AOF (default: 30m)", &options->load_wait},
@@ -259,9 +259,8 @@ void bind_restore_aof(Spec& spec) {
     spec.options.insert(spec.options.end(), own.begin(), own.end());
     spec.positionals = {
         {"BACKUP", "Backup ID, 'latest', an AOF file or directory, or - for stdin", &options->what, true}};
-    spec.examples = {"redisctl restore aof 20261122T033000Z-1a2b3c4d --dir /var/backups/redis --dry-run",
+    spec.examples = {"redisctl restore aof latest --before-flush 1 --only-missing --dry-run",
                      "redisctl restore aof /srv/redis/appendonlydir --until 2026-11-22T09:14:59Z --replace-all",
-                     "redisctl restore aof latest --dir /var/backups/redis --before-flush 1 --only-missing",
                      "redisctl restore aof appendonly.aof --server /opt/redis/bin/redis-server --confirm redis --json"};
     spec.run = [options](Context& context) { return RestoreAof(context, *options).run(); };
 }

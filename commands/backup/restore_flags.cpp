@@ -5,8 +5,8 @@
 namespace redisctl {
 
 std::vector<Option> restore_options(RestoreOptions& options) {
-    return {{"--only-missing", "", "Restore only keys that do not exist; never overwrite a key", &options.only_missing},
-            {"--merge", "", "Overwrite keys that are in the backup, and keep all other keys", &options.merge},
+    return {{"--only-missing", "", "Restore only keys that do not exist", &options.only_missing},
+            {"--merge", "", "Overwrite the backup's keys, and keep all others", &options.merge},
             {"--replace-all", "", "Delete all current keys and functions first", &options.replace_all},
             {"--pattern", "PATTERN", "Restore only keys that match, such as user:*", &options.selection.patterns},
             {"--db", "N", "Restore only this database", DatabaseNumber{&options.selection.database}},
@@ -19,7 +19,7 @@ std::vector<Option> restore_options(RestoreOptions& options) {
 }
 
 Option server_option(std::string& server) {
-    constexpr const char* help = "Local redis-server used to load an AOF or an unknown RDB format";
+    constexpr const char* help = "Local redis-server that loads an AOF or unknown RDB";
     return {"--server", "PATH", help, &server};
 }
 
