@@ -107,7 +107,10 @@ class Cables(Changing):
         self.net.cut(TOOL, master)
         running.go_on()
         change = self.finished(running, 9, "unknown")
-        self.assert_says(change, "NO_ANSWER", f"no response from {master.address}")
+        # The check of the roles has timed out on the only connection, so the hand-over needs a new one.
+        error = change.result["errors"][0]
+        self.assertIn(error["code"], ("TIMEOUT", "CONNECT_TIMEOUT"), change)  # from libcurl, or from our own deadline
+        self.assertIn(master.address, error["message"], change)
         self.assertIsNone(change.result["lostBytes"], change)
         self.assertEqual([is_master(node) for node in nodes], [True, False, False])
         self.assert_nothing_lost(writer, master)
