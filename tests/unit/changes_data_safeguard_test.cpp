@@ -104,6 +104,7 @@ TEST_CASE("No feature replaces a node's data outside the safeguard") {
     CHECK(senders == std::set<std::string>{
                          "lib/migrate/plans.cpp",
                          "lib/observe/node_requests.cpp",  // only asks whether it is permitted
+                         "lib/restore/load_aof.cpp",       // promotes its own temporary server
                      });
     CHECK(files_with("failover::attach_to_master(") ==
           std::set<std::string>{"lib/guard/attach.cpp", "lib/upgrade/rolling_update.cpp"});
