@@ -56,7 +56,7 @@ Result<void> DrainWatch::check() {
     const NodeState* master = state_.node(master_);
     if (master == nullptr) return {};
     TRY_ASSIGN(const drain::DrainSigns signs, read_signs(*master));
-    const Result<void> held = hold_master(*master, signs);
+    Result<void> held = hold_master(*master, signs);
     TRY(respond(*master, signs));
     return held;
 }
