@@ -87,6 +87,12 @@ bool is_planned_demotion(const Plan& plan, const std::string& node, const redis:
     return is_fenced || is_migration_target;
 }
 
+// If the Sentinels elect the target while redisctl is interrupted, `resume` skips the fence with the other early steps.
+bool has_skipped_fence(const Plan& plan, const Readings& readings, const redis::NodeView& master) {
+    const bool needs_fence = plan.mode == Mode::planned && sentinel_failover_of(plan) != nullptr;
+    return needs_fence && !readings.window_opened && !master.good_replicas;
+}
+
 // Whether the user has agreed to discard the writes of this node, or of one that it replicates from.
 bool is_discarded_by(const Plan& plan, const NodeViews& views, std::string node) {
     if (is_new_process(plan, node, *views.at(node)) || has_save_step(plan, node)) return false;
@@ -135,7 +141,8 @@ Result<void> check_attachment(const Plan& plan, const Readings& readings, const 
     const std::string message = fmt::format("{} was not attached to {}", node, source);
     const bool is_master = own->role == redis::Role::master;
     const bool is_saved = is_saved_by(plan, readings, node, *own);
-    const bool has_own_writes = is_master && !is_planned_demotion(plan, node, *own, is_saved);
+    const bool is_unfenced = !is_saved && has_skipped_fence(plan, readings, *own);
+    const bool has_own_writes = is_master && (is_unfenced || !is_planned_demotion(plan, node, *own, is_saved));
     if (!other) {
         // An undo restores the previous link. A failover has seen its new master, which may only be cut off from
         // redisctl. If its process has ended, however, it can come back empty.
