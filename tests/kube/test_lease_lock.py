@@ -221,6 +221,8 @@ class LeaseLock(Calling):
     def test_anybody_may_see_who_holds_it(self):
         self.assertEqual(self.call("peek", "default", "redis").lines, ["none"])
         self.stands("jane@laptop/7/op-2", essence='{"step":"S5"}')
+        self.assertEqual(self.call("peek", "default", "redis").lines, ["none"], "it expired long ago")
+        self.lease["spec"]["renewTime"] = time.strftime("%Y-%m-%dT%H:%M:%S.000000Z", time.gmtime())
         self.assertEqual(self.call("peek", "default", "redis").lines, ['holder "jane@laptop/7/op-2" essence "{"step":"S5"}"'])
 
     def test_no_permission_names_the_whole_rule(self):
