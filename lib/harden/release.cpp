@@ -53,6 +53,12 @@ std::string data_claim_of(const InstanceState& state, const kube::Pod& pod) {
 }
 
 std::optional<Error> why_volumes_are_unsuitable(const InstanceState& state) {
+    const auto mounts_default = [](const kube::Pod* pod) {
+        return fleet::mount_of(server_of(*pod), "/data") != nullptr;
+    };
+    if (server_setting(state, "dir").empty() && !std::ranges::all_of(state.pods, mounts_default))
+        return unsuitable(state, "its data directory is unknown: no server has answered CONFIG GET dir",
+                          Hint("doctor"));
     std::set<std::string> claims;
     for (const kube::Pod* pod : state.pods) {
         const std::string claim = data_claim_of(state, *pod);
