@@ -58,9 +58,11 @@ class GuardProcess {
   private:
     // In a pod, an exit would end in a restart back-off of up to five minutes.
     Result<Observation> first_poll() {
+        const bool is_in_pod = context_.environment()("KUBERNETES_SERVICE_HOST").has_value();
+        const bool retries = is_in_pod && options_.stands_by && !log_.observer().is_dry_run();
         for (;;) {
             Result<Observation> seen = poller_.poll();
-            if (seen || !options_.stands_by || !context_.wired() || log_.observer().is_dry_run()) return seen;
+            if (seen || !retries || !context_.wired()) return seen;
             const ErrorCode code = seen.error().code;
             if (code != ErrorCode::timeout && code != ErrorCode::unreachable && code != ErrorCode::server) return seen;
             context_.messages().error(seen.error());
