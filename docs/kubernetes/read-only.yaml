@@ -5,9 +5,14 @@
 #
 #   user monitor on >PASSWORD -@all +info +role +ping +client|setname +slowlog|get +latency|latest
 #
-# 2. Store that user's password, and create the account. Outside the default namespace, also change the subject below.
+#    Sentinels (Redis 7.0 and later) have other commands, and need this line instead:
 #
-#   kubectl create secret generic redisctl-monitor -n default --from-file=password
+#   user monitor on >PASSWORD -@all +info +role +ping +client|setname +sentinel|masters +sentinel|master +sentinel|replicas +sentinel|slaves +sentinel|sentinels +sentinel|ckquorum +sentinel|myid
+#
+# 2. Store that user's password, and create the account. Outside the default namespace, also change the subject below.
+#    A final newline would become part of the password.
+#
+#   tr -d '\n' < password | kubectl create secret generic redisctl-monitor -n default --from-file=password=/dev/stdin
 #   kubectl apply -n default -f docs/kubernetes/read-only.yaml
 #
 # 3. Run redisctl with: --user monitor --password-secret redisctl-monitor:password

@@ -3,6 +3,7 @@ import re
 import unittest
 from pathlib import Path
 
+from instance import NAME, Instance
 from program import Answer, redisctl
 from real_api import RealApi
 from servers import Server
@@ -45,6 +46,17 @@ class ReadOnly(unittest.TestCase):
         with self.subTest("redisctl-view can delete data, as the manual warns"):
             self.assertEqual(run("redisctl", "exec", "--", "DEL", "kept").code, 0)
             self.assertIsNone(master.command("GET", "kept"))
+
+    def test_the_documented_sentinel_user(self):
+        rule = re.search(r"(?m)^# +user (monitor .*sentinel.*)$", MANIFEST.read_text())[1].replace("PASSWORD", "of-the-monitor")
+        instance = self.enterContext(Instance(down_after=30_000, sentinel_options=(f"user {rule}",)))
+        sentinel = instance.sentinels[0]
+        password = sentinel.folder / "password"
+        password.write_text("of-the-monitor")
+        status = redisctl("status", "--sentinel", sentinel.address, "--sentinel-user", "monitor", "--sentinel-password-file", password)
+        self.assertEqual(status.code, 0, status)
+        self.assertEqual(sentinel.command("ACL", "LOG"), [])
+        self.assertIn(b"no permissions", sentinel.command("ACL", "DRYRUN", "monitor", "SENTINEL", "FAILOVER", NAME))
 
 
 if __name__ == "__main__":
