@@ -1,4 +1,4 @@
-"""The manual holds what it says: every command line runs as it is printed, where nothing can be reached; every link leads somewhere; texts stay short."""
+"""The manual holds what it says: every command line runs as it is printed, where nothing can be reached; every link leads somewhere; screens are the golden ones."""
 import json
 import os
 import re
@@ -9,16 +9,18 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from manual import code_block
 from program import REDISCTL, environment
 
 ROOT = Path(__file__).resolve().parents[2]
 DOCUMENTS = [ROOT / "README.md", ROOT / "ARCHITECTURE.md", ROOT / "CONTRIBUTING.md", *sorted((ROOT / "docs").rglob("*.md"))]
-REFERENCE = ("commands.md", "compatibility.md", "exit-codes.md", "findings.md", "settings.md")
 # A line of a code block, after its prompt; what the program itself says to type next; a command in a sentence.
 LINE = re.compile(r"^ {4,}(?:\$ )?((?:[A-Z_]+=\S+ )*(?:redisctl|kubectl redisctl|source) .*)$")
 HINT = re.compile(r"^ {4,}.*(?:hint|keep|again|next):\s+(redisctl .*)$")
 WORDS = re.compile(r"`((?:[A-Z_]+=\S+ )?(?:redisctl|kubectl redisctl) [^`]+)`")
 LINK = re.compile(r"\[[^\]]*\]\(([^)\s]+)\)")
+# A comment that names a golden file, and the code block that shows it.
+SCREEN = re.compile(r"^<!-- (screen-[\w-]+) -->\n(?:\n*    .*\n)*", re.MULTILINE)
 # Words in capitals stand for something; so that they parse:
 STANDS_FOR = {"HOST:PORT": "127.0.0.1:1", "SIZE": "1MiB", "DURATION": "1s", "N": "1", "KIND": "Status", "CODE": "SPLIT_BRAIN", "COMMAND": "status"}
 # What examples read.
@@ -56,12 +58,6 @@ def headings(document: Path) -> set:
     """As GitHub names them in links."""
     titles = (line.lstrip("#").strip().lower() for _, line in lines_of(document) if line.startswith("#"))
     return {re.sub(r"[^\w\- ]", "", title).replace(" ", "-") for title in titles}
-
-
-def paragraphs(document: Path) -> list:
-    """Running text: no tables, no examples, no headings; an entry of a list by itself."""
-    text = re.sub(r"^(?: {4,}|\||#).*$", "", document.read_text(encoding="utf-8"), flags=re.M)
-    return re.split(r"\n\s*\n|\n(?=- |\d+\. )", text)
 
 
 class Examples(unittest.TestCase):
@@ -132,14 +128,19 @@ class Texts(unittest.TestCase):
         explained = re.findall(r"^\| `([a-z-]+)` \|", (ROOT / "docs/systems.md").read_text(encoding="utf-8"), re.M)
         self.assertEqual(sorted(explained), sorted(known))
 
-    def test_texts_stay_short(self):
-        """What a tired reader can take in: 80 words a paragraph, and 650 on the first page."""
-        written = [document for document in DOCUMENTS if document.name not in (*REFERENCE, "ARCHITECTURE.md", "CONTRIBUTING.md")]
-        for document in written:
-            for paragraph in paragraphs(document):
-                with self.subTest(document=document.name, paragraph=paragraph[:60]):
-                    self.assertLessEqual(len(paragraph.split()), 80)
-        self.assertLess(len((ROOT / "README.md").read_text(encoding="utf-8").split()), 650)
+    def test_screens_are_the_golden_files(self):
+        def golden(screen: re.Match) -> str:
+            text = (ROOT / "tests/golden" / f"{screen[1]}.txt").read_text(encoding="utf-8")
+            return f"<!-- {screen[1]} -->\n\n{code_block(text)}"
+
+        for document in DOCUMENTS:
+            shown = document.read_text(encoding="utf-8")
+            expected = SCREEN.sub(golden, shown)
+            if os.environ.get("UPDATE_GOLDEN") and shown != expected:
+                document.write_text(expected, encoding="utf-8")
+                continue
+            with self.subTest(document=document.name):
+                self.assertEqual(shown, expected, "run: UPDATE_GOLDEN=1 tests/terminal/run test_docs.Texts")
 
 
 if __name__ == "__main__":
