@@ -89,6 +89,11 @@ Result<void> Connection::feed(std::string& in) {
     for (;;) {
         TRY_ASSIGN(std::optional<Value> reply, decoder_.next());
         if (!reply) return {};
+        // Before a login, Redis closes the connection at a command with over 10 words or a word over 16 KiB.
+        if (reply->is_error() && reply->text.starts_with("ERR Protocol error: unauthenticated")) {
+            reply->text = "NOAUTH Authentication required.";
+            return fail(reply_error(*reply, "AUTH"));
+        }
         if (greetings_ > 0)
             TRY(take_greeting(*reply));
         else if (replies_.size() < wanted_)
