@@ -6,7 +6,6 @@ find_package(nlohmann_json 3.11 REQUIRED)
 find_package(CURL 7.88 REQUIRED)
 find_package(OpenSSL 3.0 REQUIRED)
 find_package(yaml-cpp 0.7 REQUIRED)
-find_package(wslay REQUIRED)
 # Debian 12's hiredis has a CMake config that names headers it does not ship; its .pc is right.
 pkg_check_modules(hiredis REQUIRED IMPORTED_TARGET hiredis>=0.14)
 pkg_check_modules(libsodium REQUIRED IMPORTED_TARGET libsodium>=1.0.18)
@@ -22,8 +21,12 @@ else()
   set(YAML_CPP_TARGET yaml-cpp)
 endif()
 
-# wslay's CMake config tells no version, and its header an old one; the library's file name is right.
-get_target_property(wslay_file wslay IMPORTED_LOCATION_NONE)
+# wslay has a CMake config or a .pc file, depending on how it was built. Only the library's file name has the right version.
+find_path(WSLAY_INCLUDE_DIR wslay/wslay.h REQUIRED)
+find_library(WSLAY_LIBRARY wslay REQUIRED)
+add_library(wslay UNKNOWN IMPORTED)
+set_target_properties(wslay PROPERTIES IMPORTED_LOCATION ${WSLAY_LIBRARY} INTERFACE_INCLUDE_DIRECTORIES ${WSLAY_INCLUDE_DIR})
+file(REAL_PATH ${WSLAY_LIBRARY} wslay_file)
 string(REGEX MATCH "[0-9]+\\.[0-9]+\\.[0-9]+$" wslay_VERSION "${wslay_file}")
 
 message(STATUS "redisctl ${PROJECT_VERSION} with CLI11 ${CLI11_VERSION}, fmt ${fmt_VERSION}, nlohmann-json ${nlohmann_json_VERSION}, "

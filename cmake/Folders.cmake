@@ -3,6 +3,7 @@ add_library(redisctl_code STATIC)
 add_library(redisctl_libraries INTERFACE)
 target_link_libraries(redisctl_libraries INTERFACE fmt::fmt nlohmann_json::nlohmann_json CLI11::CLI11 CURL::libcurl OpenSSL::SSL OpenSSL::Crypto wslay
                       PkgConfig::hiredis PkgConfig::libsodium PkgConfig::libzstd PkgConfig::zlib PkgConfig::pugixml ${YAML_CPP_TARGET})
+target_include_directories(redisctl_libraries SYSTEM INTERFACE ${EXPECTED_INCLUDE_DIR})
 target_link_libraries(redisctl_code PUBLIC redisctl_libraries)
 
 option(REDISCTL_UNIT_PER_FOLDER "In a unity build, compile each folder separately: a slower first build, and faster rebuilds" OFF)

@@ -14,7 +14,7 @@ endif()
 # Where files are compiled together, each sees the names of those before it. That one hides another's, or has a type
 # of its own in a class, is no mistake then; builds that compile each file by itself go on looking for both.
 if(CMAKE_UNITY_BUILD)
-  target_compile_options(redisctl_settings INTERFACE -Wno-shadow -Wno-subobject-linkage)
+  target_compile_options(redisctl_settings INTERFACE -Wno-shadow $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
 endif()
 # By default g++ starts to collect its garbage at 128 MB, and in a large unit it does so many times.
 if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
@@ -22,7 +22,9 @@ if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
 endif()
 # Only unreferenced sections are dropped; what is linked is what the program can reach.
 target_compile_options(redisctl_settings INTERFACE -ffunction-sections -fdata-sections)
-target_link_options(redisctl_settings INTERFACE -Wl,--gc-sections -Wl,--as-needed)
+if(NOT APPLE)
+  target_link_options(redisctl_settings INTERFACE -Wl,--gc-sections -Wl,--as-needed)
+endif()
 
 # With a base directory, clones share their objects: tests/packages/test_release builds a second one.
 # ccache's manual requires the sloppiness for precompiled headers.
