@@ -27,7 +27,7 @@ namespace {
 
 using changes::Recorded;
 
-Json recorded_json(const Recorded& recorded, const std::string& by = {}) {
+Json recorded_json(const Recorded& recorded, const std::string& by = {}, const std::string& user = {}) {
     const changes::Plan& plan = recorded.plan;
     return {
         {"operation", recorded.operation},
@@ -46,7 +46,8 @@ Json recorded_json(const Recorded& recorded, const std::string& by = {}) {
         {"goesOnBy", changes::is_left(recorded) ? text_or_null(recorded.continue_command) : Json(nullptr)},
         {"running", recorded.running},
         {"journal", recorded.path},
-        {"by", text_or_null(by)}};
+        {"by", text_or_null(by)},
+        {"user", text_or_null(user)}};
 }
 
 bool is_change_of_target(const Globals& globals, const changes::Plan& plan) {
@@ -105,12 +106,12 @@ Result<ExitCode> run_history(Context& context) {
     const std::vector<changes::PublishedChange> history = read_history(context);
     const bool shows_authors = std::ranges::any_of(history, [](const auto& change) { return !change.by.empty(); });
     if (shows_authors) table.columns.push_back({"BY"});
-    for (const auto& [recorded, by] : history) {
+    for (const auto& [recorded, by, user] : history) {
         if (recorded.unreadable && !recorded.ended) unreadable.push_back(*recorded.unreadable);
         if (recorded.unreadable) continue;
         const changes::Plan& plan = recorded.plan;
         if (!is_change_of_target(context.globals(), plan)) continue;
-        document.add_item(recorded_json(recorded, by));
+        document.add_item(recorded_json(recorded, by, user));
         document.add_name(recorded.operation);
         std::string outcome = recorded.ended ? recorded.outcome : recorded.running ? "running" : "unfinished";
         const bool over = recorded.ended && !changes::is_left(recorded);
@@ -123,7 +124,8 @@ Result<ExitCode> run_history(Context& context) {
                               plan.from,
                               plan.to,
                               {outcome, over ? output::Tone::plain : output::Tone::warn}});
-        if (shows_authors) table.rows.back().emplace_back(by.empty() ? "this machine" : by);
+        const std::string& author = user.empty() ? by : user;
+        if (shows_authors) table.rows.back().emplace_back(author.empty() ? "this machine" : author);
     }
     document.add_table(std::move(table));
     for (const Error& error : unreadable) document.add_error({"", "", error});

@@ -6,6 +6,7 @@
 #include "changes/plan/replaceable.h"
 #include "changes/plan/same_system.h"
 #include "changes/plan/steps.h"
+#include "kube/own_user.h"
 #include "runner/change_event.h"
 #include "runner/final_state.h"
 #include "runner/instance_argument.h"
@@ -195,11 +196,15 @@ Result<Ended> Change::run(Plan plan, const Proposal& proposal, const std::vector
         result_.report.warnings.insert(result_.report.warnings.begin(), warnings.begin(), warnings.end());
         result_.lost_bytes = 0;
     }
+    // Answered during the final observation, so the Event waits for no further round trip.
+    std::optional<kube::OwnUser> user;
+    if (context_.in_kubernetes() && result_.report.changed)
+        user.emplace(*context_.client(), Deadline::after(Millis(5'000)));
     check_findings(plan, proposal);
     if (proposal.describe) proposal.describe(result_);
     if (plan.engine.empty() && parent_ == nullptr)
         observe_master_afterwards(client, before_, proposal.restarts_nodes, result_);
-    const ChangeEvent event(context_, state_, result_);
+    const ChangeEvent event(context_, state_, result_, user ? user->name() : "");
 
     // Clear the plan on the lock before the journal ends. After a kill in between, resume finds the work done; in the
     // other order nobody could take the lock again.

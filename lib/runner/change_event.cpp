@@ -47,7 +47,7 @@ std::unique_ptr<kube::Request> send_event(Context& context, const std::string& n
 }
 
 // The command's arguments are left out, because they may hold a secret.
-nlohmann::json change_fields(const OperationResult& result, const std::string& by) {
+nlohmann::json change_fields(const OperationResult& result, const std::string& by, const std::string& user) {
     const Result<Recorded> journal = read_journal(result.journal);
     return {{"version", 1},
             {"operation", result.operation},
@@ -59,11 +59,12 @@ nlohmann::json change_fields(const OperationResult& result, const std::string& b
             {"to", result.to},
             {"outcome", outcome_name(result.report.outcome)},
             {"started", journal ? journal->started : rfc3339_now()},
-            {"by", by}};
+            {"by", by},
+            {"user", user}};
 }
 
 PublishedChange published_change(const kube::RecordedEvent& event, const Json& fields) {
-    PublishedChange change{{}, text_at(fields, "by")};
+    PublishedChange change{{}, text_at(fields, "by"), text_at(fields, "user")};
     Recorded& recorded = change.recorded;
     recorded.operation = text_at(fields, "operation");
     recorded.started = text_at(fields, "started");
@@ -82,7 +83,8 @@ PublishedChange published_change(const kube::RecordedEvent& event, const Json& f
 
 }  // namespace
 
-ChangeEvent::ChangeEvent(Context& context, const InstanceState& state, const OperationResult& result)
+ChangeEvent::ChangeEvent(Context& context, const InstanceState& state, const OperationResult& result,
+                         const std::string& user)
     : context_(context) {
     if (!context.in_kubernetes() || !result.report.changed) return;
     const fleet::Node* subject = nullptr;
@@ -94,13 +96,14 @@ ChangeEvent::ChangeEvent(Context& context, const InstanceState& state, const Ope
 
     const std::string holder = holder_identity(context.environment(), result.operation);
     const std::string by = holder.substr(0, holder.find('/'));
+    const std::string& author = user.empty() ? by : user;
     std::string message =
-        fmt::format("{} of {} by {}: {}", result.command, result.instance, by, outcome_name(result.report.outcome));
+        fmt::format("{} of {} by {}: {}", result.command, result.instance, author, outcome_name(result.report.outcome));
     if (!result.from.empty() && !result.to.empty()) message += fmt::format(" ({} -> {})", result.from, result.to);
     if (!result.replica.empty()) message += fmt::format(" ({} replicates from {})", result.replica, result.to);
     nlohmann::json event = pod_event(*subject, result.report.outcome != Outcome::done, "RedisctlChange", message);
     event["metadata"]["labels"][change_event_key] = "true";
-    event["metadata"]["annotations"][change_event_key] = kube::dumped(change_fields(result, by));
+    event["metadata"]["annotations"][change_event_key] = kube::dumped(change_fields(result, by, user));
     request_ = send_event(context, subject->ns, event, deadline_);
 }
 

@@ -19,8 +19,9 @@ namespace redisctl::changes {
 // Sends the Event while the change releases its lock and closes its journal. Every failure is ignored.
 class ChangeEvent {
   public:
-    // Sends nothing on plain hosts, or for a result that changed nothing.
-    ChangeEvent(Context& context, const InstanceState& state, const OperationResult& result);
+    // Sends nothing on plain hosts, or for a result that changed nothing. `user` is the Kubernetes user, if known.
+    ChangeEvent(Context& context, const InstanceState& state, const OperationResult& result,
+                const std::string& user = {});
     // A warning about a pod, which `history` does not list.
     ChangeEvent(Context& context, const fleet::Node& node, const std::string& reason, const std::string& message);
     ChangeEvent(const ChangeEvent&) = delete;
@@ -35,8 +36,9 @@ class ChangeEvent {
 };
 
 struct PublishedChange {
-    Recorded recorded;  // without a path and without steps
-    std::string by;     // "user@host"
+    Recorded recorded;      // without a path and without steps
+    std::string by;         // "user@host"
+    std::string user = {};  // in Kubernetes; empty if unknown
 };
 
 // The last Event of each operation. `ns` empty: all namespaces. Errors: those of the API.

@@ -255,6 +255,8 @@ class Cluster(Fake):
     def answer(self, request, kind: str, name: str, query: dict):
         if kind == "selfsubjectaccessreviews":
             return Answer(201, {"kind": "SelfSubjectAccessReview", "spec": {}, "status": {"allowed": True}})
+        if kind == "selfsubjectreviews":
+            return Answer(201, {"kind": "SelfSubjectReview", "status": {"userInfo": {"username": "oidc:on-call"}}})
         if kind not in KINDS:
             return None
         with self.changed:

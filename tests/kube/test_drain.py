@@ -286,6 +286,7 @@ class History(Draining):
         change = self.done(self.switch())
         item, = self.history("--instance", NAME)
         self.assertEqual((item["operation"], item["from"], item["to"], item["outcome"]), (change.operation, FIRST, SECOND, "done"))
+        self.assertEqual(item["user"], "oidc:on-call")
         self.assertEqual(self.history("--instance", "other"), [])
         own = self.start("history", "--kubeconfig", self.config).finish().document["items"]
         self.assertEqual([one["by"] for one in own], [None])
