@@ -210,8 +210,9 @@ Result<CheckedFlags> check(const TypedFlags& typed) {
     globals.fail_on_warning = typed.fail_on == "warning";
     TRY_ASSIGN(globals.ignored, finding_codes_of(typed.ignored));
 
-    checked.format =
-        typed.json ? output::Format::json : output::parse_format(typed.format).value_or(output::Format::table);
+    checked.prints_result = typed.format == result_format;
+    checked.format = output::parse_format(typed.format).value_or(output::Format::table);
+    if (typed.json || checked.prints_result) checked.format = output::Format::json;
     const auto value = [&] { return std::string_view(typed.format).substr(format_name(checked.format).size()); };
     if (checked.format == output::Format::json_path) {
         TRY_ASSIGN(checked.path, output::JsonPath::parse(value()));

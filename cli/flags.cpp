@@ -88,7 +88,7 @@ std::vector<FlagGroup> shared_flags(TypedFlags& typed, Uses uses, Group group) {
                           "FORMAT",
                           "Output format; also jsonpath=… and custom-columns=…, as in kubectl",
                           &typed.format,
-                          {"table", "wide", "json", "yaml", "name", "jsonpath=", "custom-columns="}});
+                          {"table", "wide", "json", "yaml", "name", "result", "jsonpath=", "custom-columns="}});
         answer.push_back({"--json", "", "Same as -o json", &typed.json});
         answer.push_back({"--no-headers", "", "Print rows without headers; findings go to stderr", &typed.no_headers});
     }

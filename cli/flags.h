@@ -36,6 +36,7 @@ struct TypedFlags {
 };
 
 inline constexpr std::string_view kOutputFlags = "Output";
+inline constexpr std::string_view result_format = "result";
 
 struct FlagGroup {
     std::string_view title;
@@ -53,6 +54,7 @@ std::vector<Option> all_options(std::vector<Option> own, TypedFlags& typed, Uses
 struct CheckedFlags {
     Globals globals;
     output::Format format = output::Format::table;
+    bool prints_result = false;  // -o result: the command runs as with --json, and its documents are summarized
     std::optional<output::JsonPath> path;
     std::vector<output::CustomColumn> columns;
     output::Headers headers = output::Headers::shown;

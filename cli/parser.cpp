@@ -42,8 +42,6 @@ std::string did_you_mean(const std::optional<std::string>& word) {
 }
 
 std::optional<std::string> nearest_command(const std::string& word, const Commands& commands) {
-    // The command with the nearest spelling would do something else.
-    if (auto name = command_for_synonym(word); name && find_command(commands, *name) != nullptr) return name;
     std::vector<std::string> names;
     for (const Command* command : commands) {
         names.emplace_back(command->name);
@@ -79,11 +77,9 @@ tl::unexpected<Error> unknown_command(const std::string& word, const Commands& c
 tl::unexpected<Error> unknown_flag(const std::string& name, const KnownFlags& known, const Command* command) {
     auto meant = name.starts_with("--") ? nearest(std::string_view(name).substr(2), known.long_names()) : std::nullopt;
     if (meant) meant->insert(0, "--");
-    if (const auto flag = flag_for_synonym(name); flag && known.has(*flag)) meant = flag;
+    if (const auto flag = flag_for_synonym(name, known)) meant = flag;
     std::string what = command ? fmt::format("unknown flag '{}' for {}", printable(name), command->name)
                                : fmt::format("unknown flag '{}' before the command", printable(name));
-    const bool wants_watch = command && command->name == "status" && (name == "-w" || name == "--watch");
-    if (wants_watch) return misuse(what + did_you_mean("watch"), "redisctl watch");
     return misuse(what + did_you_mean(meant), help_hint(command));
 }
 
@@ -255,10 +251,13 @@ Result<void> resolve_target(std::vector<Word>& words, Invocation& invocation, co
     }
     if (is_explicit) return {};
     const bool is_named = !name.empty();
-    if (!is_named && invocation.spec.uses_default_system && !has("-l") && !has("--selector")) name = named.default_name;
+    const bool allows_default =
+        invocation.spec.uses_default_system && invocation.default_system == DefaultSystem::allowed;
+    if (!is_named && allows_default && !has("-l") && !has("--selector")) name = named.default_name;
     const NamedSystem* system = named.find(name);
     if (system == nullptr || !is_named) invocation.unknown_name = is_named || first == words.end() ? name : first->name;
     if (system == nullptr) return {};
+    if (!is_named) invocation.default_system = DefaultSystem::applied;
     std::erase_if(words, [](const Word& word) { return word.kind == Word::Kind::flag && word.name == "--instance"; });
     std::vector<Word> added;
     for (const Word& flag : system->flags) {
@@ -344,9 +343,10 @@ void record_instance_argument(Invocation& invocation, const std::string& name) {
 }
 
 Result<Invocation> parse_command(const Command& command, std::span<const char* const> args, const Commands& commands,
-                                 const Environment& environment) {
+                                 const Environment& environment, DefaultSystem default_system = DefaultSystem::allowed) {
     Invocation invocation;
     invocation.command = &command;
+    invocation.default_system = default_system;
     TRY_ASSIGN(const TypedFlags typed, fill(invocation, args, commands, environment));
     if (typed.help) {
         invocation.asked = Asked::help;
@@ -358,6 +358,13 @@ Result<Invocation> parse_command(const Command& command, std::span<const char* c
     invocation.flags.globals.system_flags = named.system_flags;
     invocation.flags.globals.change = typed.change;
     const Globals& globals = invocation.flags.globals;
+    const auto& has_other_target = invocation.spec.has_other_target;
+    if (invocation.default_system == DefaultSystem::applied && has_other_target &&
+        has_other_target(globals, environment))
+        return parse_command(command, args, commands, environment, DefaultSystem::ignored);
+    if (invocation.flags.prints_result && command.group != Group::change)
+        return fail(ErrorCode::usage, fmt::format("-o result cannot be used with {}", command.name),
+                    "that format is for commands that change an instance", "use --json");
     if (invocation.has_address_argument && globals.hosts.size() == 1)
         record_instance_argument(invocation, net::to_string(globals.hosts.front()));
     if (!invocation.label_argument.empty()) record_instance_argument(invocation, invocation.label_argument);
@@ -458,8 +465,10 @@ Result<Invocation> parse(std::span<const char* const> args, const Commands& comm
 
     auto before = tell_apart(args, shared, Until::first_argument);
     if (!before) return fail(std::move(before).error().with_hint(help_hint(nullptr)));
+    const auto all = tell_apart(args, shared, Until::end);
+    // Before any other guess: the command with the nearest spelling would do something else.
+    if (all && !has_flag(all->words, "-h")) TRY(check_not_a_synonym(all->words, shared));
     const auto check_all = [&]() -> Result<void> {
-        const auto all = tell_apart(args, shared, Until::end);
         return all ? check_redis_cli_flags(all->words, shared) : Result<void>();
     };
     Invocation invocation;

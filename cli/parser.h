@@ -18,6 +18,7 @@
 namespace redisctl::cli {
 
 enum class Asked { run, help, version };
+enum class DefaultSystem { allowed, applied, ignored };
 
 struct Invocation {
     Asked asked = Asked::run;
@@ -26,6 +27,7 @@ struct Invocation {
     Spec spec;                         // bound and filled, except for what read_values() parses
     CheckedFlags flags;
     NamedSystems named;
+    DefaultSystem default_system = DefaultSystem::allowed;
     std::string unknown_name;  // the word that may be a mistyped name of a system
     bool has_address_argument = false;  // the argument INSTANCE was taken as --host
     std::string label_argument;  // the argument INSTANCE next to --host or --sentinel, where it only names the instance

@@ -1,6 +1,7 @@
 #include "cli/run.h"
 
 #include "base/interrupt.h"
+#include "base/json_values.h"
 #include "base/reasons.h"
 #include "base/shell_words.h"
 #include "base/trace.h"
@@ -12,11 +13,14 @@
 #include "cli/hints.h"
 #include "cli/make_words.h"
 #include "cli/parser.h"
+#include "cli/requested_format.h"
 #include "migrate/joined_instance.h"
 #include "output/document.h"
+#include "output/json_text.h"
 #include "output/messages.h"
 #include "output/output.h"
 #include "output/terminal.h"
+#include "report/change_result.h"
 #include "report/result_view.h"
 #include "runner/read_only.h"
 #include "session/context.h"
@@ -56,15 +60,26 @@ Settings settings_for(const CheckedFlags& flags, const Environment& environment)
     return settings;
 }
 
-// Prints the error. Programs get the envelope all the same, save for exits 2 and 70, unless the command has printed its
-// document.
+// The same document for every command, because the command may be unknown.
+ExitCode print_usage_error(const Error& error, Output& output) {
+    output.error(error);
+    const ExitCode code = exit_code(error, 0);
+    if (!output::is_whole_document(output.settings().format) || output.printed()) return code;
+    output::Document document("UsageError", {});
+    document.add_error({"", "", error});
+    (void)print_document(output, document.json());
+    return code;
+}
+
+// Prints the error. Scripts also get it as a document, unless the command has printed one or the error is internal.
 ExitCode failed(const Error& error, const Command& command, std::string_view context, Output& output) {
+    if (error.code == ErrorCode::usage) return print_usage_error(error, output);
     output.error(error);
     ExitCode code = exit_code(error, interrupt::signal_number());
     // A stream of events ends with its result.
     const bool is_open = !output.printed() || (command.kind == "OperationResult" && code != ExitCode::output);
     const bool wanted = output::is_whole_document(output.settings().format) && !command.kind.empty() && is_open;
-    if (!wanted || code == ExitCode::usage || code == ExitCode::internal) return code;
+    if (!wanted || code == ExitCode::internal) return code;
     Result<void> printed;
     if (command.kind == "OperationResult") {
         printed = print_refusal(output, command.name, error, code);
@@ -83,6 +98,10 @@ bool lacks_apply(const Spec& spec) {
     return std::ranges::any_of(spec.options, [](const Option& option) {
         return option.names == "--apply" && !*std::get<bool*>(option.target);
     });
+}
+
+bool only_plans(const Invocation& invocation) {
+    return invocation.flags.globals.change.dry_run || lacks_apply(invocation.spec);
 }
 
 // --read-only as the variable that says the same.
@@ -140,7 +159,7 @@ ExitCode run_command(const Invocation& invocation, const Environment& outside, O
     const Command& command = *invocation.command;
     const Environment environment = with_read_only(outside, invocation.flags.read_only);
     Globals globals = invocation.flags.globals;
-    globals.change.dry_run = globals.change.dry_run || lacks_apply(invocation.spec);
+    globals.change.dry_run = only_plans(invocation);
     // Here, so that no command can forget it. Those that change something only at times ask for themselves.
     if (command.group == Group::change && !globals.change.dry_run)
         if (const Result<void> allowed = changes::changes_allowed(environment); !allowed)
@@ -189,16 +208,35 @@ Result<Invocation> parse_also_make(std::span<const char* const> args, const Envi
     return parse(words, commands, environment);
 }
 
+ExitCode run_if_valid(const Result<Invocation>& parsed, const Environment& environment, Output& output) {
+    return parsed ? run_command(*parsed, environment, output) : print_usage_error(parsed.error(), output);
+}
+
+ExitCode run_with_result(const Result<Invocation>& parsed, const Environment& environment, Output& output) {
+    Json documents = Json::array();
+    output.collect_into(&documents);
+    FinishedCommand finished;
+    finished.exit_code = run_if_valid(parsed, environment, output);
+    output.collect_into(nullptr);
+    if (parsed) {
+        finished.name = parsed->command->name;
+        finished.is_dry_run = only_plans(*parsed);
+    }
+    const Result<void> written =
+        output.write(output::json_text(change_result(finished, documents), output::Layout::indented));
+    if (written) return finished.exit_code;
+    output.error(written.error());
+    return finished.exit_code == ExitCode::ok ? exit_code(written.error(), 0) : finished.exit_code;
+}
+
 ExitCode answer(std::span<const char* const> args, const Environment& environment, const Commands& commands) {
     std::string note;
     auto parsed = parse_also_make(args, environment, commands, note);
-    Output output(settings_for(parsed ? parsed->flags : CheckedFlags{}, environment));
+    const CheckedFlags flags = parsed ? parsed->flags : requested_format(args);
+    Output output(settings_for(flags, environment));
     if (!note.empty()) output.note(note);
-    if (!parsed) {
-        output.error(parsed.error());
-        return exit_code(parsed.error(), 0);
-    }
-    if (parsed->asked == Asked::run) return run_command(*parsed, environment, output);
+    if (flags.prints_result) return run_with_result(parsed, environment, output);
+    if (!parsed || parsed->asked == Asked::run) return run_if_valid(parsed, environment, output);
 
     size_t width = help_width(output.settings().out.columns);
     std::string text = fmt::format("redisctl {} ({})\n", kVersion, build_commit);

@@ -1,49 +1,128 @@
 #include "cli/synonyms.h"
 
-#include <map>
+#include "base/shell_words.h"
+#include "base/text.h"
+#include "cli/named_systems.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
 
 namespace redisctl::cli {
 
 namespace {
 
-using Synonyms = std::map<std::string_view, std::string_view>;
+struct Synonym {
+    std::string_view meant;
+    std::string_view guesses;  // separated by commas
+};
 
-std::optional<std::string> find_synonym(const Synonyms& synonyms, std::string_view word) {
-    const auto found = synonyms.find(word);
-    if (found == synonyms.end()) return std::nullopt;
-    return std::string(found->second);
+constexpr auto command_synonyms = std::to_array<Synonym>({
+    {"abort", "undo,cancel,failover abort,switchover abort"},
+    {"aof-rewrite", "bgrewriteaof"},
+    {"backup list --dir DIR", "backups,backup ls,get backups,list backups"},
+    {"backup rdb --dir DIR", "dump,export,cp,create backup,--rdb"},
+    {"backup rdb --dir DIR --retain N", "backup delete,backup prune"},
+    {"bigkeys", "--bigkeys,--memkeys"},
+    {"clients", "client list"},
+    {"config get", "show-config,config view,config show,get config"},
+    {"config set PARAMETER VALUE", "edit,edit-config,patch,reload"},
+    {"config set PARAMETER VALUE --rewrite", "config rewrite"},
+    {"data diff", "diff"},
+    {"doctor", "check,diagnose,auth can-i"},
+    {"evacuate K8S-NODE", "cordon,drain"},
+    {"events", "get events"},
+    {"exec -- COMMAND", "query"},
+    {"heal", "fix,repair,recover,replicaof,slaveof"},
+    {"help systems", "config use-context,config get-contexts,config current-context"},
+    {"history", "rollout history"},
+    {"keys", "scan,--scan"},
+    {"latency", "--latency"},
+    {"password rotate", "rotate,rotate-password"},
+    {"restart", "rollout,rollout restart"},
+    {"restart POD", "delete pod"},
+    {"restore rdb FILE", "import,backup restore,--pipe"},
+    {"resync-replica NODE", "reinit"},
+    {"scale replicas N", "remove"},
+    {"services", "get svc,get service,get services,get endpoints"},
+    {"shell", "attach,debug,exec -it,exec -ti"},
+    {"slowlog", "slowlog get"},
+    {"snapshot list", "snapshot ls"},
+    {"stats", "--stat"},
+    {"status", "list,ls,ps,show,members,cluster-info,get all,get nodes,get po,get pod,get pods,get redis"},
+    {"status --host HOST:PORT", "-u"},
+    {"switchover", "switch,demote,stepdown"},
+    {"upgrade manifests FILE", "apply"},
+    {"upgrade rollback", "rollback,rollout undo"},
+    {"upgrade run --image IMAGE", "set image"},
+    {"uri", "dsn"},
+    {"wait --for healthy", "rollout status"},
+    {"watch", "status -w,status --watch,pods -w,pods --watch"},
+});
+
+// The commands that people type into redis-cli, and that have no command of their own.
+constexpr std::string_view usual_redis_commands =
+    "acl,client kill,cluster,config resetstat,decr,del,eval,exists,expire,get,hdel,hget,hgetall,hkeys,hlen,hset,incr,"
+    "llen,lpop,lpush,lrange,memory usage,mget,mset,object,persist,pttl,publish,rpop,rpush,sadd,scard,script,set,setex,"
+    "shutdown,smembers,srem,ttl,type,unlink,xadd,xinfo,xlen,xrange,zadd,zcard,zrange,zrem";
+
+constexpr auto flag_synonyms = std::to_array<Synonym>({
+    {"--from", "--leader,--master,--primary"},
+    {"--output", "--format"},
+    {"--outdated", "--pending"},
+    {"--promote", "--candidate,--target,--to"},
+    {"--yes", "--force,-f,--assume-yes,--no-confirm"},
+});
+
+bool is_among(std::string_view guess, std::string_view guesses) {
+    return std::ranges::count(split(guesses, ','), guess) > 0;
+}
+
+std::optional<std::string> command_for_guess(const std::string& guess) {
+    for (const Synonym& synonym : command_synonyms)
+        if (is_among(guess, synonym.guesses)) return std::string(synonym.meant);
+    // The arguments are not repeated, because they may hold a password.
+    if (is_among(guess, usual_redis_commands)) return fmt::format("exec -- {} ARGUMENT...", upper(guess));
+    return std::nullopt;
+}
+
+// Without the target, the suggestion would act on another instance.
+std::string with_typed_target(std::string command, const std::vector<Word>& words) {
+    if (command.starts_with("help") || command.starts_with("backup list")) return command;
+    std::string target;
+    for (const Word& word : words) {
+        if (!selects_target(word.name) && word.name != "--instance") continue;
+        target += ' ' + word.name;
+        if (!word.value) continue;
+        const bool is_address = word.name == "--host" || word.name == "--sentinel";
+        const bool may_hold_password = is_address && word.value->find_first_of("@=") != std::string::npos;
+        target += ' ' + (may_hold_password ? "HOST:PORT" : shell_word(*word.value));
+    }
+    return command.insert(std::min(command.find(" -- "), command.size()), target);
 }
 
 }  // namespace
 
-std::optional<std::string> command_for_synonym(std::string_view word) {
-    static const Synonyms commands{
-        {"cordon", "evacuate"},
-        {"drain", "evacuate"},
-        {"dsn", "uri"},
-        {"dump", "backup rdb"},
-        {"edit-config", "config set"},
-        {"get", "status"},
-        {"list", "status"},
-        {"query", "exec"},
-        {"reinit", "resync-replica"},
-        {"replicaof", "heal"},
-        {"rollback", "upgrade rollback"},
-        {"rollout", "restart"},
-        {"show-config", "config get"},
-        {"slaveof", "heal"},
-        {"switch", "switchover"},
-        {"undo", "abort"},
-    };
-    return find_synonym(commands, word);
+Result<void> check_not_a_synonym(const std::vector<Word>& words, const KnownFlags& shared) {
+    std::vector<std::string> guesses;  // the first two words, and then the first alone
+    for (const Word& word : words) {
+        if (shared.has(word.name) || guesses.size() == 2) continue;
+        guesses.insert(guesses.begin(), lower(guesses.empty() ? word.name : guesses.front() + ' ' + word.name));
+    }
+    for (const std::string& guess : guesses) {
+        const std::optional<std::string> meant = command_for_guess(guess);
+        if (!meant) continue;
+        return fail(ErrorCode::usage, fmt::format("unknown command '{}'; did you mean '{}'?", guess, *meant), {},
+                    "redisctl " + with_typed_target(*meant, words));
+    }
+    return {};
 }
 
-std::optional<std::string> flag_for_synonym(std::string_view flag) {
-    static const Synonyms flags{
-        {"--candidate", "--promote"}, {"--leader", "--from"}, {"--primary", "--from"},
-        {"--target", "--promote"},    {"--to", "--promote"},
-    };
-    return find_synonym(flags, flag);
+std::optional<std::string> flag_for_synonym(std::string_view flag, const KnownFlags& known) {
+    for (const Synonym& synonym : flag_synonyms)
+        if (is_among(flag, synonym.guesses) && known.has(synonym.meant)) return std::string(synonym.meant);
+    return std::nullopt;
 }
 
 }  // namespace redisctl::cli

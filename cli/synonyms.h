@@ -1,15 +1,21 @@
 // The words of kubectl, patronictl and redis-cli for what redisctl calls otherwise. They are suggested, never run.
 #pragma once
 
+#include "base/result.h"
+#include "cli/words.h"
+
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace redisctl::cli {
 
-std::optional<std::string> command_for_synonym(std::string_view word);
+// Errors: usage, with redisctl's command as the hint, if the words are a command of one of those tools.
+// `shared`: the flags that all commands have.
+Result<void> check_not_a_synonym(const std::vector<Word>& words, const KnownFlags& shared);
 
-// The caller checks that the command has this flag.
-std::optional<std::string> flag_for_synonym(std::string_view flag);
+// The one of the command's flags that stands for `flag`.
+std::optional<std::string> flag_for_synonym(std::string_view flag, const KnownFlags& known);
 
 }  // namespace redisctl::cli

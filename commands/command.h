@@ -1,6 +1,7 @@
 // What a command declares: its options as data, and the function that runs it. commands.def lists the commands.
 #pragma once
 
+#include "base/environment.h"
 #include "base/exit_code.h"
 #include "base/result.h"
 #include "base/text.h"
@@ -20,6 +21,7 @@
 namespace redisctl {
 
 class Context;
+struct Globals;
 
 // An integer with a lower bound. After an invalid value, the hint suggests the default, or `example` if there is none.
 struct AtLeast {
@@ -79,7 +81,9 @@ struct Spec {
     bool rest_is_optional = false;
     std::vector<std::string>* rest = nullptr;
     bool obeys_node = false;          // a command that does not is refused with --node
-    bool uses_default_system = true;  // false if the command finds its target in a journal
+    bool uses_default_system = true;  // false if the command lists the journals of all systems
+    // True if a journal leads the command to another instance than the default system, whose flags are given.
+    std::function<bool(const Globals&, const Environment&)> has_other_target;
 };
 
 // look and judge accept a part of an instance's name, judge has --fail-on, and change has --dry-run, --yes, --confirm

@@ -13,6 +13,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <memory>
 
 namespace redisctl {
@@ -115,6 +116,9 @@ class ConfigSet {
         item["parameter"] = parameter_;
         item["value"] = shown(value_);
         item["outcome"] = outcome;
+        const auto differs = [](const SettingChange& node) { return node.after != node.before; };
+        const bool is_repeated = outcome == "done" && !options_.rewrite && std::ranges::none_of(nodes_, differs);
+        item["changed"] = outcome != "planned" && !is_repeated;
         item["notes"] = notes_;
         item["nodes"] = Json::array();
         output::Table table{state().full_name(), {{"NODE"}, {"ROLE"}, {"BEFORE"}, {"NOW"}, {"REWRITTEN"}}, {}};

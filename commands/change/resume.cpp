@@ -14,10 +14,12 @@ namespace {
 struct ResumeFlags {
     std::vector<std::string> operation;
     bool forget = false;
+
+    std::string operation_id() const { return operation.empty() ? "" : operation.front(); }
 };
 
 Result<ExitCode> run(Context& context, const ResumeFlags& flags, changes::Continue how) {
-    const std::string operation = flags.operation.empty() ? "" : flags.operation.front();
+    const std::string operation = flags.operation_id();
     Console console(context);
     if (!flags.forget)
         return console.ended(changes::end_operation(context, operation, how, context.globals().change.yes, console));
@@ -34,7 +36,9 @@ void bind_continuation(Spec& spec) {
         {"OPERATION", "ID from `redisctl history` (default: the only unfinished change)", &flags->operation}};
     const std::string name = how == changes::Continue::forward ? "resume" : "abort";
     spec.examples = {"redisctl " + name, "redisctl " + name + " 3f9c1a02b7d4 --yes"};
-    spec.uses_default_system = false;
+    spec.has_other_target = [flags](const Globals& globals, const Environment& environment) {
+        return changes::is_operation_of_other_target(globals, environment, flags->operation_id());
+    };
     spec.run = [flags](Context& context) { return run(context, *flags, how); };
 }
 

@@ -26,6 +26,7 @@ bool is_reported_by(const std::vector<Finding>& findings, const ErrorItem& item)
 }  // namespace
 
 Result<void> Output::print(Document& document) {
+    if (collected_ != nullptr) return collect(document.json());
     TRY_ASSIGN(std::string text, is_template(settings_.format)
                                      ? by_template(document.json())
                                      : render(document, settings_.format, settings_.headers, settings_.out));
@@ -59,6 +60,7 @@ Result<void> Output::print(Document& document) {
 }
 
 Result<void> Output::print_line(const nlohmann::ordered_json& document) {
+    if (collected_ != nullptr) return collect(document);
     if (is_template(settings_.format))
         return by_template(document).and_then([&](const std::string& text) { return write(text); });
     return write(json_text(document, Layout::line));
@@ -66,6 +68,11 @@ Result<void> Output::print_line(const nlohmann::ordered_json& document) {
 
 Result<void> Output::print_yaml(const nlohmann::ordered_json& document) {
     return write("---\n" + yaml_text(document));
+}
+
+Result<void> Output::collect(const nlohmann::ordered_json& document) {
+    if (!document.value("kind", "").ends_with("Event")) collected_->push_back(document);
+    return {};
 }
 
 Result<void> Output::write(std::string_view text) {

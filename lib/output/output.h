@@ -20,6 +20,10 @@ class Output : public Messages {
     // Prints one document of a YAML stream.
     Result<void> print_yaml(const nlohmann::ordered_json& document);
 
+    // From now on, documents are appended to this array instead of being printed, and events are dropped. nullptr ends
+    // that.
+    void collect_into(nlohmann::ordered_json* documents) { collected_ = documents; }
+
     // Text as it is: help, scripts, schemas.
     Result<void> write(std::string_view text);
 
@@ -31,7 +35,9 @@ class Output : public Messages {
 
   private:
     Result<std::string> by_template(const nlohmann::ordered_json& document) const;
+    Result<void> collect(const nlohmann::ordered_json& document);
 
+    nlohmann::ordered_json* collected_ = nullptr;
     bool printed_ = false, closed_ = false;
 };
 

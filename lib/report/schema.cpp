@@ -74,6 +74,7 @@ Kinds library_kinds() {
               {"Status", {status_item}},
               {"UpgradeCheck", {upgrade_item}},
               {"UpgradeVerify", {upgrade_item}},
+              {"UsageError", {[] { return object({}); }}},
               {"WatchEvent", {.whole = watch_event_members}}};
     for (const auto group : {backup_kinds, changes_kinds, inspect_kinds, operate_kinds}) all.merge(group());
     return all;

@@ -84,9 +84,14 @@ Json step_status() {
 }
 
 Members event_members() {
-    return {{"operation", text()},           {"seq", integer()},       {"step", text()},
-            {"status", step_status()},       {"node", text_or_null()}, {"tookMs", number_or_null()},
-            {"error", or_null(ref("Error"))}, {"time", text()}};
+    return {{"operation", text()},
+            {"seq", integer()},
+            {"step", text()},
+            {"status", step_status()},
+            {"node", text_or_null()},
+            {"tookMs", number_or_null()},
+            {"error", or_null(ref("Error"))},
+            {"time", text()}};
 }
 
 Members result_members() {
@@ -122,6 +127,26 @@ Members result_members() {
             {"journal", text_or_null("path of the operation's journal")}};
 }
 
+Members change_result_members() {
+    Json details = array(Json{{"type", "object"}});
+    details["description"] = "the documents that --json prints, without the events";
+    return {
+        {"command", text_or_null("null if the command line is invalid")},
+        {"outcome", one_of({"done", "noop", "planned", "refused", "failed", "rolled-back", "incomplete", "unknown"})},
+        {"changed", boolean_or_null("null if unknown")},
+        {"exitCode", integer()},
+        {"namespace", text_or_null()},
+        {"instance", text_or_null()},
+        {"operation", text_or_null("the ID for resume and abort, if the command reports one")},
+        {"from", text_or_null("the previous master")},
+        {"to", text_or_null("the new master")},
+        {"writeOutageMs", integer_or_null("time from blocking writes to the first acknowledged write")},
+        {"lostBytes", integer_or_null("bytes of acknowledged writes; null if unknown or not measured")},
+        {"errors", array(ref("Error"))},
+        {"warnings", array(ref("Error"))},
+        {"details", details}};
+}
+
 Json history_item() {
     return object({{"operation", text()},
                    {"started", text_or_null()},
@@ -139,13 +164,15 @@ Json history_item() {
                    {"goesOnBy", text_or_null("the command that continues the operation, if redisctl resume cannot")},
                    {"running", boolean("true if the operation's process is still running on this machine")},
                    {"journal", text("empty for a change that is known only from a Kubernetes Event")},
-                   {"by", text_or_null("user@host; null for a change from this machine")}});
+                   {"by", text_or_null("user@host; null for a change from this machine")},
+                   {"user", text_or_null("the Kubernetes user; null if unknown, or for a change from this machine")}});
 }
 
 }  // namespace
 
 Kinds changes_kinds() {
-    return {{"Event", {.whole = event_members}},
+    return {{"ChangeResult", {.whole = change_result_members}},
+            {"Event", {.whole = event_members}},
             {"History", {history_item}},
             {"OperationResult", {.whole = result_members}},
             {"Plan", {.whole = plan_members}}};

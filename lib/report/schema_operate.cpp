@@ -12,6 +12,7 @@ Json config_change_item() {
         {{"parameter", text()},
          {"value", text("passwords are shown as \"(hidden)\"")},
          {"outcome", one_of({"planned", "done", "rolled-back", "incomplete"})},
+         {"changed", boolean("false for a plan, or if every node already had the value")},
          {"notes", array(text("a note on the persistence or side effects of the change"))},
          {"nodes", nodes_of({{"role", role()},
                              {"before", text()},

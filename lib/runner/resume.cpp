@@ -192,6 +192,17 @@ std::optional<RecordedRestore> restore_on_master(Context& context, const Result<
 
 }  // namespace
 
+bool is_operation_of_other_target(const Globals& globals, const Environment& environment,
+                                  const std::string& operation) {
+    const auto is_of_target = [&](const Recorded& one) { return matches_target(globals, one.plan); };
+    if (!operation.empty()) {
+        const Result<Recorded> named = read_damaged_journal(journal_path(environment, operation));
+        return named && !is_of_target(*named);
+    }
+    const std::vector<Recorded> unfinished = read_open_journals(environment);
+    return !unfinished.empty() && std::ranges::none_of(unfinished, is_of_target);
+}
+
 Result<Ended> forget_operation(Context& context, const std::string& operation, ChangeObserver& observer) {
     const std::string path = journal_path(context.environment(), operation);
     if (operation.empty())

@@ -17,6 +17,10 @@ namespace redisctl::changes {
 Result<Ended> end_operation(Context& context, const std::string& wanted, Continue how, bool has_consent,
                             ChangeObserver& observer);
 
+// True if the journal of `operation` belongs to another instance than the target. Without an ID: if this machine has
+// unfinished operations, but none of the target.
+bool is_operation_of_other_target(const Globals& globals, const Environment& environment, const std::string& operation);
+
 // Closes an operation that can be neither finished nor undone. heal restores its temporary settings.
 // Errors: not_found; those of the journal.
 Result<Ended> forget_operation(Context& context, const std::string& operation, ChangeObserver& observer);

@@ -5,7 +5,7 @@ import os
 import signal
 import time
 
-from changing import Changing
+from changing import SWITCHING, Changing, Running
 from cluster import NAME
 from command_coverage import changing_commands
 from contract_scenarios import SCENARIOS
@@ -30,6 +30,7 @@ class Contract(Changing):
         self.command, self.scenario = command, SCENARIOS[command](self)
         self.untouched = self.observe()
         planned = self.check_dry_run()
+        self.check_result(self.confirmed("--dry-run"), "planned")
         self.check_consent()
         if command in LONG_RUNNING:
             return
@@ -86,10 +87,21 @@ class Contract(Changing):
         plans = [document for document in documents_in(answer.out) if document["kind"] == "Plan"]
         return [step["id"] for step in plans[-1]["steps"]] if plans else None
 
+    def check_result(self, words, outcome):
+        calm = ["--override", "latency"] if self.command in SWITCHING else []
+        with Running(*self.command.split(), *calm, "-o", "result", *words, env=self.environment(self.scenario.env)) as running:
+            answer = running.finish(120)
+        result = answer.document
+        self.fits(result, "ChangeResult", answer)
+        self.assertEqual((result["command"], result["outcome"], result["exitCode"]), (self.command, outcome, answer.code), answer)
+        self.assertEqual(result["changed"], outcome not in ("planned", "refused"), answer)
+        return answer
+
     def check_consent(self):
         if self.command == "shell":  # it has no JSON output
             return self.assert_refused(redisctl("shell", *self.words("--confirm", "another")))
         self.assert_refused(self.run_to_end(self.words("--yes", "--confirm", "another")))
+        self.check_result(self.words("--yes", "--confirm", "another"), "refused")
         if self.command not in WITHOUT_CONSENT:
             self.assert_refused(self.run_to_end(self.words()))
         if self.command != "guard":
@@ -179,7 +191,7 @@ class Contract(Changing):
         return self.scenario.target if self.scenario.cluster else []
 
     def check_run(self, planned):
-        answer = self.run_to_end(self.confirmed())
+        answer = self.check_result(self.confirmed(), "rolled-back" if self.command == "abort" else "done")
         self.assertEqual(answer.code, 0, answer)
         self.assertEqual({entry["running"] for entry in self.history()}, {False})
         if self.command in CONTINUING:

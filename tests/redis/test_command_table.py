@@ -1,11 +1,13 @@
 """For every command in the table: a command line that would not be carried out as typed does not exit with 0."""
 import contextlib
 import functools
+import itertools
 import re
 import tempfile
 import unittest
+from pathlib import Path
 
-from asking import Asking
+from asking import Asking, problems, schema_of
 from command_coverage import TABLE, changing_commands, command_table
 from program import redisctl
 from servers import Server
@@ -49,7 +51,10 @@ class CommandTable(Asking):
         """A missing kubeconfig also exits with 2, so the error must name the offending word."""
         with self.subTest(command=command, words=words):
             answer = self.ask(*command.split(), *words, code=2)
-            self.assertEqual(answer.out, "")
+            if "--json" in words:
+                self.assertEqual(answer.document["kind"], "UsageError")
+            else:
+                self.assertEqual(answer.out, "")
             self.assertIn(naming, answer.err.partition("error:")[2])
 
     def test_a_bare_group_prints_its_help(self):
@@ -134,6 +139,31 @@ class CommandTable(Asking):
                     self.assertNotIn("--node cannot be used", answer.err)
                 else:
                     self.assertRegex(answer.err, "nobody|--node cannot be used")
+
+    def test_a_usage_error_is_a_document_if_one_was_requested(self):
+        formats = itertools.cycle([["--json"], ["-o", "json"], ["-ojson"], ["--output=json"]])
+        for command in [*COMMANDS, "no-such-command"]:
+            with self.subTest(command=command):
+                answer = redisctl(*command.split(), "--no-such-flag", *next(formats))
+                self.assertEqual((answer.code, problems(answer.document, schema_of("UsageError"))), (2, []), answer)
+                self.assertIn("no-such", answer.document["errors"][0]["message"])
+        self.assertEqual(redisctl("exec", "--no-such-flag", "--", "GET", "--json").out, "")
+
+    def test_flags_a_named_system_and_the_default_select_the_same_target(self):
+        """The system's password file is missing, so each command stops as soon as it uses the target."""
+        Path("named.yaml").write_text(f"systems:\n  orders: {{host: '{self.server.address}', password-file: missing-password}}\n")
+        Path("default.yaml").write_text(Path("named.yaml").read_text() + "default: orders\n")
+        targets = [[*self.host, "--instance", "orders", "--password-file", "missing-password"], ["--config", "named.yaml", "--instance", "orders"],
+                   ["--config", "named.yaml", "orders"], ["--config", "default.yaml"]]
+        valid = {"exec": ["--", "PING"], "cli": ["--", "PING"], "flush": ["--all"], "config set": ["hz", "20"], "wait": ["--for", "healthy"]}
+        have_used_it = set()
+        for command in WITH_TARGET:
+            with self.subTest(command=command):
+                answers = [redisctl(*command.split(), *target, *valid.get(command, arguments(command))) for target in targets]
+                self.assertEqual(len({(answer.code, answer.err.partition("\n")[0]) for answer in answers}), 1, "\n".join(map(str, answers)))
+                if "missing-password" in answers[-1].err:
+                    have_used_it.add(command)
+        self.assertLessEqual({"status", "failover", "heal", "resume", "abort", "backup rdb"}, have_used_it)
 
     def test_every_node_argument_is_looked_up(self):
         commands = [command for command in COMMANDS if placeholders(command) == ["[NODE...]"]]

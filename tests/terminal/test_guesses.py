@@ -10,6 +10,14 @@ GUESSES = {
     "edit-config": "redisctl config set", "dump": "redisctl backup rdb", "replicaof": "redisctl heal",
     "backup create": "redisctl backup rdb", "restore latest": "redisctl restore rdb", "scale 3": "redisctl scale replicas",
     "failover --candidate redis-1": "'--promote'", "failover --to redis-1": "'--promote'", "switchover --leader redis-0": "'--from'",
+    "ls": "redisctl status", "members": "redisctl status", "get svc": "redisctl services", "get events": "redisctl events",
+    "rollout status": "redisctl wait", "rollout undo": "redisctl upgrade rollback", "rollout history": "redisctl history",
+    "delete pod redis-0": "redisctl restart POD", "set image redis=redis:8": "redisctl upgrade run", "exec -it redis-0 -- sh": "redisctl shell",
+    "config view": "redisctl config get\n", "backup ls": "redisctl backup list", "backup restore": "redisctl restore rdb",
+    "scan 0": "redisctl keys", "--bigkeys": "redisctl bigkeys", "--rdb dump.rdb": "redisctl backup rdb", "BGREWRITEAOF": "redisctl aof-rewrite",
+    "get session:1": "redisctl exec -- GET", "-n shop hgetall cart": "redisctl exec -n shop -- HGETALL", "repair -n shop": "redisctl heal -n shop",
+    "failover abort --host 127.0.0.1:1 --yes": "redisctl abort --host 127.0.0.1:1\n", "list --host redis://:pa55@db": "--host HOST:PORT",
+    "switchover --force": "'--yes'", "restart --pending": "'--outdated'", "status --format json": "'--output'",
 }
 
 

@@ -270,7 +270,7 @@ TEST_CASE("wrong usage is told with the nearest right word and a hint to paste")
         {{"exec", "a", "b"}, "unexpected argument 'b'", "put -- before the command to run", "redisctl exec --help"},
         {{"lag", "-o", "jsn"},
          "invalid value 'jsn' for --output",
-         "allowed: table, wide, json, yaml, name, jsonpath=, custom-columns=",
+         "allowed: table, wide, json, yaml, name, result, jsonpath=, custom-columns=",
          "--output json"},
         {{"lag", "--color", "red"},
          "invalid value 'red' for --color",
@@ -342,22 +342,22 @@ TEST_CASE("durations, sizes and numbers are parsed from the last value of their 
                         {"--limit,--top", "N", "Limit", AtLeast{1, &seen->limit}},
                         {"--size", "SIZE", "Size", ByteSize{&seen->bytes}}};
     };
-    const Command scan{"scan", Group::tool, "Scan", Uses::nothing, {}, bind};
+    const Command scan{"sample", Group::tool, "Scan", Uses::nothing, {}, bind};
     const auto read = [&](std::vector<const char*> words) {
         const auto parsed = parse(words, Commands{&scan}, [](const char*) { return std::nullopt; });
         REQUIRE(parsed);
         return read_values(*parsed);
     };
 
-    REQUIRE(read({"scan", "--wait", "soon", "--wait=2s", "--top", "3", "--size", "1KiB"}));
+    REQUIRE(read({"sample", "--wait", "soon", "--wait=2s", "--top", "3", "--size", "1KiB"}));
     CHECK(seen->wait.count() == 2000);
     CHECK(seen->limit == 3);
     CHECK(seen->bytes == 1024);
 
-    REQUIRE(read({"scan", "--limit", "3", "--limit", ""}));
+    REQUIRE(read({"sample", "--limit", "3", "--limit", ""}));
     CHECK(seen->limit == 20);
 
-    const Result<void> invalid = read({"scan", "--top", "0"});
+    const Result<void> invalid = read({"sample", "--top", "0"});
     REQUIRE(!invalid);
     CHECK(invalid.error().message == "--limit: '0' must be an integer greater than or equal to 1");
     CHECK(invalid.error().hint == Hint::again("--limit", "20").text());

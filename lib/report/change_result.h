@@ -1,0 +1,21 @@
+// The document of `-o result`: what any changing command has done, in one shape.
+#pragma once
+
+#include "base/exit_code.h"
+
+#include <nlohmann/json_fwd.hpp>
+
+#include <string_view>
+
+namespace redisctl {
+
+struct FinishedCommand {
+    std::string_view name;  // empty if the command line could not be parsed
+    ExitCode exit_code = ExitCode::ok;
+    bool is_dry_run = false;
+};
+
+// `documents` is the array of what --json would have printed, without the events.
+nlohmann::ordered_json change_result(const FinishedCommand& command, const nlohmann::ordered_json& documents);
+
+}  // namespace redisctl
