@@ -8,6 +8,7 @@
 #include "model/system.h"
 #include "rules/emergency_findings.h"
 #include "rules/findings.h"
+#include "rules/starting_replicas.h"
 
 #include <fmt/core.h>
 
@@ -126,7 +127,10 @@ void find_about_master(Findings& out, const InstanceState& state, const model::G
     auto masters = claimed_masters(state, graph);
     about_count(out, state, masters);
     std::set<std::string> reported;
-    for (const model::Witness& witness : state.witnesses) reported.insert(witness.says);
+    for (const model::Witness& witness : state.witnesses) {
+        const bool names_itself = witness.source == "role" && witness.by == witness.says;
+        if (!names_itself || !awaits_operator(state, *state.node(witness.by))) reported.insert(witness.says);
+    }
     if (are_different_servers(reported, state) && state.traits().roles_by != model::RolesBy::chance) {
         const bool a_sentinel_errs =
             masters.size() == 1 && std::ranges::any_of(state.witnesses, [&](const model::Witness& witness) {
@@ -140,7 +144,12 @@ void find_about_master(Findings& out, const InstanceState& state, const model::G
         std::vector<std::string> names;
         names.reserve(circle.size());
         for (auto i : circle) names.push_back(state.nodes[i].name);
-        if (circle.size() == 1)
+        if (awaits_operator(state, state.nodes[circle.front()]))
+            out.add(Severity::warning, "SELF_FOLLOWING", names.front(),
+                    fmt::format("{} has just started, and waits for the operator to attach it to the master",
+                                names.front()),
+                    out.command("wait", "--for", "healthy"));
+        else if (circle.size() == 1)
             out.add(Severity::critical, "SELF_FOLLOWING", names.front(),
                     fmt::format("{} is configured as a replica of itself: it has no master and refuses writes",
                                 names.front()),

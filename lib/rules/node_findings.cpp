@@ -9,6 +9,7 @@
 #include "rules/capacity.h"
 #include "rules/emergency_findings.h"
 #include "rules/findings.h"
+#include "rules/starting_replicas.h"
 
 #include <fmt/core.h>
 
@@ -284,7 +285,7 @@ void find_about_nodes(Findings& out, const InstanceState& state, const model::Gr
                     out.command("role"));
         about_label(out, state, node, wrong);
         if (view.role == Role::master) about_writes(out, asked, node, state);
-        if (view.role != Role::replica) continue;
+        if (view.role != Role::replica || awaits_operator(state, node)) continue;
         // Repairing such a link would erase the last copy of the data.
         const bool may_be_last_copy = out.has("MASTER_EMPTIED") || out.has("MASTER_OUTDATED");
         if (view.link_up != true && may_be_last_copy) continue;

@@ -1,3 +1,4 @@
+#include "fleet/grouping.h"
 #include "model/addresses.h"
 #include "model/candidacy.h"
 #include "model/liveness.h"
@@ -129,11 +130,21 @@ void about_helpers(Findings& out, const InstanceState& state) {
     }
 }
 
-std::string service_hint(const Findings& out, const ServiceState& service) {
+// A pod without an IP is in no EndpointSlice, not even as unready.
+const kube::Pod* pending_pod_behind(const ServiceState& route, const InstanceState& state) {
+    const kube::Service* service = model::service_named(state, route.name);
+    if (service == nullptr || !route.ready.empty()) return nullptr;
+    for (const kube::Pod* pod : state.pods)
+        if (pod->phase == "Pending" && fleet::selects(service->selector, pod->meta.labels)) return pod;
+    return nullptr;
+}
+
+std::string service_hint(const Findings& out, const ServiceState& service, const InstanceState& state) {
     if (!service.closing.empty()) return out.kubectl("logs", service.closing.front(), "--all-containers", "--tail=20");
     if (service.ready.empty() && !service.not_ready.empty())
         return out.kubectl("describe pod", service.not_ready.front());
     if (service.type == "proxy") return out.kubectl("get deployments");
+    if (const kube::Pod* pod = pending_pod_behind(service, state)) return out.kubectl("describe pod", pod->meta.name);
     return out.kubectl("get endpointslices", "-l", "kubernetes.io/service-name=" + service.name, "-o", "wide");
 }
 
@@ -178,7 +189,7 @@ void find_about_surroundings(Findings& out, const InstanceState& state) {
             continue;
         }
         std::string hint =
-            led_astray.contains(service.name) ? out.command("label sync").text() : service_hint(out, service);
+            led_astray.contains(service.name) ? out.command("label sync").text() : service_hint(out, service, state);
         out.add(fault->severity, std::move(fault->code), "", std::move(fault->message), std::move(hint));
     }
 }

@@ -113,7 +113,8 @@ std::vector<FindingCode> instance_finding_codes() {
          critical,
          "the node is configured as a replica of itself; pods of the Spotahome operator start this way",
          "wait for the operator to fix this; without an operator, use `heal`",
-         {"redisctl heal"}},
+         {"redisctl heal"},
+         "warning in the first 90 s of such a pod, if the instance has one master"},
         {"ORPHAN",
          critical,
          "the node replicates from an address outside the instance: an old pod IP, another instance or an external "
