@@ -1,11 +1,15 @@
 #include "heal/heal.h"
 
 #include "base/text.h"
+#include "commands/change/heal_choice.h"
 #include "commands/command.h"
 #include "report/console.h"
+#include "report/plan_summary.h"
+#include "report/sentences.h"
 
 #include <fmt/core.h>
 
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -18,21 +22,49 @@ struct HealFlags {
     bool apply = false, no_probe = false;
 };
 
+// Shows a choice between masters as a table, instead of a failed check.
+class HealConsole final : public Console {
+  public:
+    using Console::Console;
+
+    void diagnosed(const InstanceState& state, const heal::Diagnosis& diagnosis) {
+        choice_ = master_choice_text(output_, state, diagnosis);
+    }
+
+    Result<void> print_next_command(const std::string& command) {
+        const bool has_consented = flags.yes || !flags.confirm.empty();
+        if (!prints_text()) {
+            if (has_consented) output_.note("nothing was changed: add --apply to repair the instance");
+            return {};
+        }
+        const char* verdict = has_consented ? "Nothing was changed: without --apply, heal only shows its plan.\n"
+                                            : "Nothing was changed.\n";
+        return output_.write(verdict + screen_lines(output_, "  hint: ", command));
+    }
+
+  protected:
+    Result<void> print_plan(const changes::ShownPlan& plan) override {
+        if (choice_.empty() || !prints_text() || is_verbose(output_)) return Console::print_plan(plan);
+        return output_.write(plan_heading(output_, plan) + choice_);
+    }
+
+  private:
+    std::string choice_;
+};
+
 Result<ExitCode> run(Context& context, const HealFlags& flags) {
     if (flags.apply && context.globals().change.dry_run)
         return fail(ErrorCode::usage, "--apply and --dry-run cannot be used together");
     heal::HealRequest request = flags.request;
     request.options.probe = !flags.no_probe;
-    output::Output& output = context.output();
-    Console console(context);
+    HealConsole console(context);
+    request.on_diagnosis = std::bind_front(&HealConsole::diagnosed, &console);
     TRY_ASSIGN(const heal::Healed healed, heal::heal(context, request, console));
     if (healed.change) {
         TRY_ASSIGN(const ExitCode code, console.ended(healed.change));
         return healed.has_faults ? ExitCode::bad_answer : code;
     }
-    const output::Format format = output.settings().format;
-    if (!output::is_document(format) && format != output::Format::name)
-        TRY(output.write(fmt::format("nothing was changed\n  hint: {}\n", healed.next_command)));
+    TRY(console.print_next_command(healed.next_command));
     return ExitCode::bad_answer;
 }
 

@@ -1,4 +1,6 @@
+#include "base/text.h"
 #include "commands/command.h"
+#include "commands/status/status_screen.h"
 #include "commands/status/status_tables.h"
 #include "doctor/examine.h"
 #include "migrate/explanation.h"
@@ -7,6 +9,7 @@
 #include "report/answer.h"
 #include "report/fields.h"
 #include "report/node_columns.h"
+#include "report/sentences.h"
 #include "rules/codes/finding_codes.h"
 #include "rules/disabled_commands.h"
 #include "rules/findings.h"
@@ -94,12 +97,50 @@ void doctor_fields(Fields& out, const InstanceState& state, const std::vector<Ar
     out.list("areas", area_fields, areas);
 }
 
-void add_item(output::Document& document, const InstanceState& state) {
+void add_item(output::Document& document, const InstanceState& state, std::string_view context) {
     const std::vector<Area> areas = areas_of(state);
-    document.add_verdict(verdict_line(state));
+    document.add_verdict(verdict_line(state, context));
     document.add_item(fields_of(doctor_fields, state, areas).json);
     document.add_table(tabulate(heading(state), area_fields, areas));
     document.add_name(state.full_name());
+}
+
+// A note that something could not be read qualifies the verdict, so it is always shown.
+bool is_minor_note(const Finding& finding) {
+    return finding.severity == Severity::info && !finding.code.ends_with("_UNKNOWN");
+}
+
+// "1 warning, 4 notes (shown with -v)"
+std::string finding_totals(const std::vector<Finding>& findings) {
+    const auto critical = std::ranges::count(findings, Severity::critical, &Finding::severity);
+    const auto warnings = std::ranges::count(findings, Severity::warning, &Finding::severity);
+    const auto notes = std::ranges::count_if(findings, is_minor_note);
+    std::vector<std::string> parts;
+    if (critical > 0) parts.push_back(counted(critical, "critical problem"));
+    if (warnings > 0) parts.push_back(counted(warnings, "warning"));
+    if (parts.empty()) parts.emplace_back("No problems found");
+    if (notes > 0) parts.push_back(counted(notes, "note") + " (shown with -v)");
+    return some_of(parts);
+}
+
+std::string doctor_screen(Context& context, const InstanceState& state, std::vector<Finding> findings) {
+    std::erase_if(findings, [&](const Finding& finding) {
+        return !finding.instance.empty() && finding.instance != state.full_name();
+    });
+    std::string totals = finding_totals(findings);
+    if (!std::ranges::all_of(areas_of(state), &Area::known)) totals += "; not everything could be checked";
+    std::erase_if(findings, is_minor_note);
+    return verdict_text(context.output(), state, context.kube_context(), findings) +
+           screen_lines(context.output(), "", totals + ".");
+}
+
+Result<void> print_doctor_screens(Context& context, const Observation& seen, const output::Document& document) {
+    std::string screens;
+    for (const InstanceState& state : seen.instances) {
+        if (!screens.empty()) screens += "\n";
+        screens += doctor_screen(context, state, document.summary());
+    }
+    return print_screen(context.output(), screens, most_urgent(seen.instances), context.kube_context(), document);
 }
 
 Result<ExitCode> run_doctor(Context& context) {
@@ -109,7 +150,11 @@ Result<ExitCode> run_doctor(Context& context) {
     migrate::explain_migrations(context, seen);
     for (InstanceState& state : seen.instances) rules::replace_impossible_hints(state);
     output::Document document = begin_document("Doctor", context, seen);
-    for (const InstanceState& state : seen.instances) add_item(document, state);
+    if (wants_brief_screen(context.output()) && !seen.instances.empty()) {
+        TRY(print_doctor_screens(context, seen, document));
+        return judged(count_answers(seen), document.findings(), context.globals());
+    }
+    for (const InstanceState& state : seen.instances) add_item(document, state, context.kube_context());
     return print_judged(context, document, seen);
 }
 

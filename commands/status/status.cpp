@@ -2,6 +2,7 @@
 #include "base/reasons.h"
 #include "commands/command.h"
 #include "commands/status/mermaid.h"
+#include "commands/status/status_screen.h"
 #include "commands/status/status_tables.h"
 #include "doctor/examine.h"
 #include "migrate/explanation.h"
@@ -86,6 +87,13 @@ Result<ExitCode> run_status(Context& context, NamedInstances& all, bool draw) {
     for (const output::ErrorItem& item : all.errors) {
         document.add_error(item);
         answered.count(item.error);
+    }
+    const bool is_one_instance = seen.instances.size() == 1 && all.names.empty() && !context.globals().all_namespaces;
+    if (is_one_instance && !draw && wants_brief_screen(context.output())) {
+        const std::string screen =
+            status_screen(context.output(), seen.state(), context.kube_context(), document.summary());
+        TRY(print_screen(context.output(), screen, seen.state(), context.kube_context(), document));
+        return judged(answered, document.findings(), context.globals());
     }
     if (!seen.instances.empty() && !all.names.empty()) {
         document.add_table(overview_table(seen.instances, all.names));

@@ -4,7 +4,6 @@
 #include "model/lag.h"
 #include "model/liveness.h"
 #include "model/workers.h"
-#include "redis/statistics.h"
 #include "report/node_columns.h"
 #include "rules/causes.h"
 #include "rules/pod_causes.h"
@@ -23,11 +22,16 @@ namespace redisctl {
 
 namespace {
 
+// A failed worker explains the silence better.
+bool is_every_node_silent(const InstanceState& state) {
+    return std::ranges::all_of(state.nodes, &NodeState::error) &&
+           std::ranges::none_of(state.findings, rules::is_worker_finding);
+}
+
 std::string sentence(const InstanceState& state) {
-    size_t replicas = 0, linked = 0, silent = 0;
+    size_t replicas = 0, linked = 0;
     bool has_vouched_replica = false;
     for (const NodeState& node : state.nodes) {
-        silent += !node.view;
         // An unreachable node counts as a replica unless it is the known master.
         replicas += node.view ? node.view->role == redis::Role::replica : node.name != state.masters.agreed;
         linked += node.is_replica() && node.view->link_up.value_or(false);
@@ -36,18 +40,10 @@ std::string sentence(const InstanceState& state) {
         linked++;
         has_vouched_replica = true;
     }
-    if (state.nodes.empty()) return "only Sentinels were found or selected";
-    if (silent == state.nodes.size() && std::ranges::none_of(state.findings, rules::is_worker_finding)) {
-        for (const NodeState& node : state.nodes)
-            if (const std::string cause = rules::kubernetes_cause(state, node); !cause.empty())
-                return cause + ", and no node answered";
+    if (std::string why = why_no_node_answers(state); !why.empty()) return why;
+    if (is_every_node_silent(state))
         for (const NodeState& node : state.nodes)
             if (!model::is_gone(*node.error())) return fmt::format("{}: {}", node.name, model::shown(*node.error()));
-        for (const NodeState& node : state.nodes)
-            if (model::who_vouches_for(state, node) != model::Voucher::nobody)
-                return "the Sentinels reach the nodes, but give out addresses that are unreachable from this machine";
-        return "no node answered";
-    }
     const std::vector<Finding> findings = rules::summarize_findings(state);
     const auto worst = findings.begin();
     std::string followers =
@@ -94,24 +90,11 @@ void add_tree_rows(output::Table& table, const std::vector<NodeColumn>& columns,
     for (const NodeState& node : state.nodes) draw(draw, &node, "", "");
 }
 
-// The first step for the finding that the verdict quotes, as a line of a heading.
-std::string first_hint(const InstanceState& state) {
-    const std::vector<Finding> findings = rules::summarize_findings(state);
-    if (findings.empty() || findings.front().severity == Severity::info) return {};
-    const std::string_view hint = trim(findings.front().hint);
-    return hint.empty() ? "" : fmt::format("  hint: {}\n", hint.substr(0, hint.find('\n')));
-}
-
 output::Table node_table(const InstanceState& state, std::string_view context) {
-    const std::string where = context.empty() ? "" : fmt::format("context {}, ", context);
-    static const std::vector<NodeColumn> columns =
-        node_columns({"NODE", "ROLE", "LINK", "LAG", "ACKED", "VERSION", "+LABEL", "+ADDRESS", "+K8S-NODE"});
-    output::Table table =
-        table_of(fmt::format("{} {}: {}\n{}{}system {}", upper(model::health_name(state.health)), state.full_name(),
-                             sentence(state), first_hint(state), where, state.system),
-                 columns);
+    output::Table table = replication_tree(state, {"NODE", "ROLE", "LINK", "LAG", "ACKED", "VERSION", "+LABEL",
+                                                   "+ADDRESS", "+K8S-NODE", "+KEYS", "+MEMORY"});
+    table.heading = verdict_line(state, context).text;
     table.tone = tone_of(state.health);
-    add_tree_rows(table, columns, state);
     return table;
 }
 
@@ -163,11 +146,7 @@ output::Table service_table(const InstanceState& state) {
 // The master's usage, and its maxmemory if it has one.
 output::Cell memory_cell(const InstanceState& state) {
     const NodeState* master = state.node(state.masters.agreed);
-    if (master == nullptr || !master->view) return {};
-    const std::optional<int64_t> used = redis::info_count(*master->view, "used_memory");
-    const int64_t limit = redis::info_count(*master->view, "maxmemory").value_or(0);
-    if (!used) return {};
-    return limit == 0 ? human_bytes(*used) : fmt::format("{}/{}", human_bytes(*used), human_bytes(limit));
+    return master == nullptr ? output::Cell() : node_column("MEMORY").cell(*master);
 }
 
 std::optional<int64_t> total_restarts(const InstanceState& state) {
@@ -252,12 +231,40 @@ std::string verdict(const InstanceState& state) {
     return fmt::format("{}: {}", model::health_name(state.health), sentence(state));
 }
 
-output::Cell verdict_line(const InstanceState& state) {
-    const std::vector<Finding> findings = rules::summarize_findings(state);
-    const auto problems = std::ssize(findings) - std::ranges::count(findings, Severity::info, &Finding::severity);
-    return {fmt::format("{} {}: {}", upper(model::health_name(state.health)), state.full_name(),
-                        problems == 0 ? sentence(state) : counted(problems, "problem")),
-            tone_of(state.health)};
+const InstanceState& most_urgent(const std::vector<InstanceState>& states) {
+    const auto urgency = [](const InstanceState& state) { return std::ranges::find(by_urgency, state.health); };
+    return *std::ranges::min_element(states, {}, urgency);
+}
+
+std::string why_no_node_answers(const InstanceState& state) {
+    if (state.nodes.empty()) return "only Sentinels were found or selected";
+    if (!is_every_node_silent(state)) return {};
+    for (const NodeState& node : state.nodes)
+        if (const std::string cause = rules::kubernetes_cause(state, node); !cause.empty())
+            return cause + ", and no node answered";
+    for (const NodeState& node : state.nodes)
+        if (!model::is_gone(*node.error())) return {};
+    for (const NodeState& node : state.nodes)
+        if (model::who_vouches_for(state, node) != model::Voucher::nobody)
+            return "the Sentinels reach the nodes, but give out addresses that are unreachable from this machine";
+    return "no node answered";
+}
+
+output::Cell verdict_line(const InstanceState& state, std::string_view context) {
+    const std::string health = upper(model::health_name(state.health));
+    const std::string where = context.empty() ? "" : fmt::format(", context {}", context);
+    return {fmt::format("{}  {} ({}{})", health, state.full_name(), state.system, where), tone_of(state.health)};
+}
+
+output::Table replication_tree(const InstanceState& state, const std::vector<std::string_view>& titles) {
+    const std::vector<NodeColumn> columns = node_columns(titles);
+    output::Table table = table_of("", columns);
+    for (output::Column& column : table.columns) {
+        const bool is_optional = column.title == "VERSION" || column.title == "MEMORY";
+        if (is_optional && column.show == output::Show::always) column.show = output::Show::if_room;
+    }
+    add_tree_rows(table, columns, state);
+    return table;
 }
 
 std::vector<output::Table> status_tables(const std::vector<InstanceState>& states, std::string_view context,

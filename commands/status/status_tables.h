@@ -21,7 +21,16 @@ output::Table overview_table(const std::vector<InstanceState>& states, const std
 std::vector<output::Table> status_tables(const std::vector<InstanceState>& states, std::string_view context,
                                          bool all_namespaces);
 
-// The first line of `doctor`: "DEGRADED default/redis: 2 problems".
-output::Cell verdict_line(const InstanceState& state);
+// "DEGRADED  shop/redis (spotahome, context prod)"
+output::Cell verdict_line(const InstanceState& state, std::string_view context);
+
+// Requires at least one instance.
+const InstanceState& most_urgent(const std::vector<InstanceState>& states);
+
+// Empty if a node has answered, even with an error, or if a worker has failed.
+std::string why_no_node_answers(const InstanceState& state);
+
+// The nodes, replicas below their master, with these columns of report/node_columns.h.
+output::Table replication_tree(const InstanceState& state, const std::vector<std::string_view>& titles);
 
 }  // namespace redisctl

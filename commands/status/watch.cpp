@@ -4,6 +4,7 @@
 #include "commands/command.h"
 #include "commands/inspect/raw_terminal.h"
 #include "commands/status/live_screen.h"
+#include "commands/status/status_screen.h"
 #include "commands/status/status_tables.h"
 #include "commands/status/watch_sources.h"
 #include "commands/status/watch_timeline.h"
@@ -172,14 +173,21 @@ class LiveView {
         const output::Settings& settings = context_.output().settings();
         if (!seen_) return output::error_text(seen_.error(), settings.out);
         output::Document document = begin_document("Status", context_, *seen_);
-        for (output::Table& table :
-             status_tables(seen_->instances, context_.kube_context(), context_.globals().all_namespaces))
-            document.add_table(std::move(table));
-        if (seen_->instances.size() == 1)
+        const bool is_one_instance = seen_->instances.size() == 1;
+        const bool is_brief =
+            is_one_instance && !context_.globals().all_namespaces && wants_brief_screen(context_.output());
+        if (!is_brief)
+            for (output::Table& table :
+                 status_tables(seen_->instances, context_.kube_context(), context_.globals().all_namespaces))
+                document.add_table(std::move(table));
+        if (is_one_instance)
             if (output::Table lags = lag_table(seen_->state()); !lags.rows.empty()) document.add_table(std::move(lags));
+        const std::string tables = output::render(document, settings.format, settings.headers, settings.out);
+        if (is_brief)
+            return status_screen(context_.output(), seen_->state(), context_.kube_context(), document.summary()) +
+                   (tables.empty() ? "" : "\n" + tables);
         const std::string findings = output::render_findings(document.summary(), settings.out);
-        return output::render(document, settings.format, settings.headers, settings.out) +
-               (findings.empty() ? "" : "\n" + findings);
+        return tables + (findings.empty() ? "" : "\n" + findings);
     }
 
     // The status, and below it what changed last. The alternate screen cannot scroll, so both are cut to fit.
@@ -196,9 +204,16 @@ class LiveView {
         const auto status_rows = static_cast<size_t>(std::ranges::count(status, '\n'));
         const auto all_event_rows = static_cast<size_t>(std::ranges::count(events, '\n'));
         const size_t event_rows = std::min(all_event_rows, std::max(rows / 4, rows - std::min(rows, status_rows)));
-        return context_.output().write(status.substr(0, after_lines(status, rows - event_rows)) +
-                                       output::rhythm(options_.interval, "q") +
+        return context_.output().write(cut_to(status, rows - event_rows) + output::rhythm(options_.interval, "q") +
                                        events.substr(after_lines(events, all_event_rows - event_rows)));
+    }
+
+    static std::string cut_to(const std::string& text, size_t rows) {
+        const auto lines = static_cast<size_t>(std::ranges::count(text, '\n'));
+        if (lines <= rows) return text;
+        const size_t kept = rows - 1;
+        return text.substr(0, after_lines(text, kept)) +
+               fmt::format("… {} more lines (enlarge the window)\n", lines - kept);
     }
 
     // The position after the first `count` lines.
@@ -221,7 +236,7 @@ class LiveView {
     Millis quickest_ = Millis::max();
     std::map<std::string, model::LastSeen> known_;
     std::map<std::string, std::deque<std::optional<double>>> lags_;  // bytes, by full name and node
-    std::string failed_;  // why the last look saw nothing; empty: it saw
+    std::string failed_;                                             // why the last look saw nothing; empty: it saw
     std::optional<Answered> first_;
     bool answered_ = false;
 };

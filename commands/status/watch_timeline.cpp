@@ -2,6 +2,7 @@
 
 #include "base/json_values.h"
 #include "base/text.h"
+#include "commands/status/watch_sentences.h"
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
@@ -23,10 +24,6 @@ std::string time_of(TimePoint at, std::chrono::nanoseconds from_epoch) {
                        duration_cast<microseconds>(then - floor<seconds>(then)).count());
 }
 
-std::string shown(const std::string& text) {
-    return text.empty() ? "-" : printable(text);
-}
-
 std::string seconds(Millis time) {
     return fmt::format("{:.3f} s", static_cast<double>(time.count()) / 1000);
 }
@@ -39,19 +36,11 @@ std::string phases_text(const SwitchClock::Settled& settled) {
     return fmt::format("{}", fmt::join(words, ", "));
 }
 
-// "21:04:07.512  redis  redis-1  role: replica -> master  (after 1.4 s)"
-// "21:04:07.498  redis  redis-1  sentinel-0: +switch-master  (0.812 s since the first sign)"
+// "21:04:07.512  shop/redis  redis-1 is now a master  (after 1.4 s)"
 std::string line_of(const std::string& time, const WatchNews& news, std::optional<Millis> held,
                     std::optional<Millis> since, const SwitchClock::Settled* settled) {
     std::string line = fmt::format("{}  {}  ", time.substr(11, 12), printable(news.instance));
-    if (!news.subject.empty()) line += printable(news.subject) + "  ";
-    if (!news.channel.empty()) {
-        line += fmt::format("{}: {}", printable(news.by), printable(news.channel));
-        if (news.subject.empty()) line += " " + printable(news.text);
-    } else {
-        line += news.event + ":";
-    }
-    if (news.channel.empty() || !news.to.empty()) line += fmt::format(" {} -> {}", shown(news.from), shown(news.to));
+    line += printable(event_sentence(news));
     if (settled != nullptr)
         line += fmt::format("  ({})", phases_text(*settled));
     else if (held)

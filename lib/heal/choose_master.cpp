@@ -118,6 +118,7 @@ class MasterChooser {
     }
 
     void ask_for_choice(const model::DataRanking& ranking) {
+        result_.choice = {offered_by(ranking), ranking.best.empty() ? "" : ranking.why};
         std::vector<std::string> facts;
         if (!ranking.best.empty())
             facts.push_back(fmt::format("{} has the best data: {}", ranking.best.front(), ranking.why));

@@ -20,6 +20,7 @@ struct ChosenMaster {
     std::string handed_over_by;         // the master to which `node` has a working link, if any
     std::optional<Check> obstacle;
     std::vector<DivergentWrites> left_to_resync = {};  // see Diagnosis
+    OpenChoice choice = {};
 };
 
 ChosenMaster choose_master(const InstanceState& state, const HealInput& input);

@@ -58,6 +58,7 @@ class Diagnoser {
         ChosenMaster chosen = choose_master(state_, input_);
         result_.survivor = chosen.node;
         result_.why = chosen.why;
+        result_.choice = chosen.choice;
         result_.handed_over_by = chosen.handed_over_by;
         result_.lost_writes = chosen.lost;
         result_.left_to_resync = chosen.left_to_resync;

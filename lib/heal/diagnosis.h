@@ -27,6 +27,12 @@ struct HealInput {
     bool record_is_running = false;
 };
 
+// The nodes between which only the user can choose.
+struct OpenChoice {
+    std::vector<std::string> nodes;
+    std::string why_best;  // empty unless the first node is recommended
+};
+
 struct Diagnosis {
     std::string survivor;                  // empty if none can be chosen; a check has the reason
     std::string why;                       // the survivor was chosen
@@ -45,6 +51,7 @@ struct Diagnosis {
     std::vector<std::string> notes;
     // Replicas that resync from the survivor by themselves. They show no sign of own writes, but may have some.
     std::vector<DivergentWrites> left_to_resync;
+    OpenChoice choice = {};
 
     bool healthy() const { return problems.empty(); }
     // False if only Services or labels are wrong.

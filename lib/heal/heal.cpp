@@ -12,6 +12,7 @@
 #include "observe/observe.h"
 #include "redis/history.h"
 #include "redis/info_fields.h"
+#include "rules/emergency_findings.h"
 #include "runner/continuation.h"
 #include "session/identity.h"
 #include "session/journal_directory.h"
@@ -78,6 +79,7 @@ class Heal {
         const std::vector<Error> unknown = unknown_routes(state);
         change_.result().report.warnings = unknown;
         if (diagnosis.healthy()) return without_repair(state);
+        if (request_.on_diagnosis) request_.on_diagnosis(state, diagnosis);
         Proposal proposal{.supersedes = std::move(superseded_), .sync_timeout = options_.timeout};
         if (diagnosis.loses()) proposal.consent.warning = "Recent writes can be lost. ";
         if (diagnosis.loses() && is_part_)
@@ -230,6 +232,10 @@ class Heal {
     }
 
     std::string next_command(const InstanceState& state, const Diagnosis& diagnosis) const {
+        if (diagnosis.checks.size() == 1 && !diagnosis.choice.nodes.empty())
+            return rules::choice_hint(state, diagnosis.choice.nodes, [&](const std::string& node) {
+                return context_.line_with({"--keep", node, "--apply"});
+            });
         if (!diagnosis.checks.empty()) return diagnosis.checks.front().hint;
         std::vector<std::string> more{"--apply"};
         if (diagnosis.loses()) more.insert(more.end(), {"--confirm", state.name});

@@ -9,6 +9,7 @@
 #include "runner/observer.h"
 #include "session/context.h"
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -22,6 +23,8 @@ struct HealRequest {
     std::string keep;     // the node that must be the master; empty: heal chooses
     // The state in which a program has chosen `keep`. The heal is refused if a process or a role has changed since.
     const InstanceState* decided_on = nullptr;
+    // Called before the plan is shown.
+    std::function<void(const InstanceState&, const Diagnosis&)> on_diagnosis = {};
 };
 
 struct Healed {

@@ -3,8 +3,12 @@
 #include "base/text.h"
 #include "output/ask.h"
 #include "report/consent.h"
+#include "report/plan_summary.h"
 #include "report/plan_view.h"
 #include "report/result_view.h"
+#include "report/sentences.h"
+
+#include <algorithm>
 
 namespace redisctl {
 
@@ -15,7 +19,26 @@ constexpr const char* step_needs_terminal = "--step needs a terminal";
 }  // namespace
 
 Result<void> Console::planned(const changes::ShownPlan& plan) {
-    return shows_plan ? show_plan(output_, plan, flags.dry_run) : Result<void>{};
+    progress_.expect(plan);
+    plan_question_ = plan_question(plan.plan);
+    if (!shows_plan) return {};
+    const auto failed = std::ranges::find_if(plan.plan.checks, changes::refuses);
+    first_failed_check_ = failed == plan.plan.checks.end() ? "" : failed->name;
+    loss_reason_ = plan.plan.loss_reason;
+    return print_plan(plan);
+}
+
+Result<void> Console::print_plan(const changes::ShownPlan& plan) {
+    return show_plan(output_, plan, flags.dry_run);
+}
+
+void Console::drop_shown_cause(Error& error) const {
+    if (error.cause == loss_reason_) error.cause.clear();
+    if (error.reason != "CHECK_FAILED" || first_failed_check_.empty()) return;
+    if (error.cause.starts_with(first_failed_check_)) error.cause.clear();
+    // The checks can follow another cause, which the plan has not shown.
+    if (const size_t checks = error.cause.find("; " + first_failed_check_); checks != std::string::npos)
+        error.cause.resize(checks);
 }
 
 Result<void> Console::ask(const std::string& instance, const changes::Consent& consent, const std::string& unseen_plan,
@@ -30,23 +53,32 @@ Result<void> Console::ask(const std::string& instance, const changes::Consent& c
 }
 
 Result<void> Console::agree(const std::string& instance, const changes::Consent& consent) {
-    return ask(instance, consent, "", "Continue?");
+    return ask(instance, consent, "", plan_question_);
 }
 
 Result<void> Console::may_continue(const std::string& step) {
     if (!flags.step) return {};
     // The lock renews itself only while the loop runs.
     const auto run_loop = [this] { (void)context_.loop().pause(Deadline::after(Millis(20))); };
-    TRY_ASSIGN(const bool yes, ask_yes_no(step + "\nContinue?", step_needs_terminal, run_loop));
+    const std::string id = step.substr(0, step.find(": "));
+    const bool hides_id = id != step && !is_verbose(output_);
+    const std::string text = progress_.position_of(id) + (hides_id ? step.substr(id.size()) : ": " + step);
+    TRY_ASSIGN(const bool yes, ask_yes_no(text + "\nContinue?", step_needs_terminal, run_loop));
     if (yes) return {};
-    return fail(Error{ErrorCode::refused, "interrupted before this step: " + step.substr(0, step.find(": ")), "", "",
-                      "NOT_CONFIRMED"});
+    return fail(Error{ErrorCode::refused, "interrupted before this step: " + id, "", "", "NOT_CONFIRMED"});
 }
 
 void Console::step(const std::string& operation, int seq, const changes::StepReport& report, const std::string& what) {
-    print_event(output_, operation, seq, report);
+    if (prints_text() && !is_verbose(output_)) {
+        const output::Terminal& terminal = output_.settings().out;
+        for (const output::Cell& line : progress_.lines_for(operation, report, what))
+            (void)output_.write(output::paragraph(printable(line.text), line.tone, terminal, 2));
+    } else {
+        print_event(output_, operation, seq, report);
+    }
     const bool shows_progress = !prints_documents() || !output_.settings().err.tty;
-    if (!what.empty() && shows_progress) output_.progress(what);
+    if (!what.empty() && shows_progress)
+        output_.progress(is_verbose(output_) ? what : running_step_text(report.id, what));
 }
 
 Result<void> Console::part_ended(const changes::OperationResult& part) {
@@ -56,14 +88,17 @@ Result<void> Console::part_ended(const changes::OperationResult& part) {
 Result<ExitCode> Console::ended(const Result<changes::Ended>& change) {
     TRY(change);
     if (!*change) return ExitCode::ok;
-    const ExitCode exit = changes::exit_of((*change)->report);
-    TRY(print_result(output_, **change));
+    changes::OperationResult result = **change;
+    const ExitCode exit = changes::exit_of(result.report);
+    if (prints_text() && is_one_screen(output_))
+        for (Error& error : result.report.errors) drop_shown_cause(error);
+    TRY(print_result(output_, result));
     return exit;
 }
 
-Result<void> DocumentConsole::planned(const changes::ShownPlan& plan) {
-    if (!plan_text_) return Console::planned(plan);
-    return shows_plan && !prints_documents() ? output_.write(plan_text_()) : Result<void>{};
+Result<void> DocumentConsole::print_plan(const changes::ShownPlan& plan) {
+    if (!plan_text_) return Console::print_plan(plan);
+    return prints_documents() ? Result<void>{} : output_.write(plan_text_());
 }
 
 Result<void> DocumentConsole::agree(const std::string& instance, const changes::Consent& consent) {

@@ -4,6 +4,7 @@
 #include "base/exit_code.h"
 #include "base/result.h"
 #include "output/output.h"
+#include "report/progress_view.h"
 #include "runner/change.h"
 #include "runner/observer.h"
 #include "session/context.h"
@@ -35,12 +36,21 @@ class Console : public changes::ChangeObserver {
     bool shows_plan = true;  // false: the user has seen it already
 
   protected:
+    virtual Result<void> print_plan(const changes::ShownPlan& plan);
     bool prints_documents() const { return output::is_document(output_.settings().format); }
+    bool prints_text() const { return !prints_documents() && output_.settings().format != output::Format::name; }
     Result<void> ask(const std::string& instance, const changes::Consent& consent, const std::string& unseen_plan,
                      const std::string& question);
 
     Context& context_;
     output::Output& output_;
+
+  private:
+    void drop_shown_cause(Error& error) const;
+
+    ProgressView progress_;
+    std::string plan_question_ = "Continue?";
+    std::string first_failed_check_, loss_reason_;  // of the plan on the screen
 };
 
 // For a command that prints one document of its own instead of a Plan, Events and an OperationResult.
@@ -50,12 +60,14 @@ class DocumentConsole final : public Console {
     DocumentConsole(Context& context, std::function<std::string()> plan_text, std::string question = "Continue?")
         : Console(context), plan_text_(std::move(plan_text)), question_(std::move(question)) {}
 
-    Result<void> planned(const changes::ShownPlan& plan) override;
     Result<void> agree(const std::string& instance, const changes::Consent& consent) override;
     void step(const std::string&, int, const changes::StepReport&, const std::string&) override {}
 
     // Prints the warnings. Errors: also the reason why nothing was changed.
     Result<changes::Ended> unless_refused(Result<changes::Ended> change);
+
+  protected:
+    Result<void> print_plan(const changes::ShownPlan& plan) override;
 
   private:
     std::function<std::string()> plan_text_;

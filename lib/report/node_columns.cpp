@@ -1,6 +1,8 @@
 #include "report/node_columns.h"
 
 #include "base/text.h"
+#include "redis/keyspace.h"
+#include "redis/statistics.h"
 
 #include <fmt/core.h>
 
@@ -50,6 +52,21 @@ Cell acked(Node node) {
     return fmt::format("{}s ago", *node.lag_seconds);
 }
 
+Cell key_total(Node node) {
+    if (!node.view || !node.view->data) return {};
+    std::string digits = std::to_string(redis::key_count(*node.view));
+    for (size_t end = digits.size(); end > 3; end -= 3) digits.insert(end - 3, ",");
+    return digits;
+}
+
+Cell memory_usage(Node node) {
+    if (!node.view) return {};
+    const std::optional<int64_t> used = redis::info_count(*node.view, "used_memory");
+    const int64_t limit = redis::info_count(*node.view, "maxmemory").value_or(0);
+    if (!used) return {};
+    return limit == 0 ? human_bytes(*used) : fmt::format("{}/{}", human_bytes(*used), human_bytes(limit));
+}
+
 template <auto member>
 Cell reported(Node node) {
     return node.view ? Cell((*node.view).*member) : Cell();
@@ -69,6 +86,8 @@ const std::vector<NodeColumn>& all_columns() {
         {numbers("ACKED"), acked},
         {numbers("LAST-IO"), reported<&NodeView::last_io_seconds>},
         {numbers("REPLICAS"), reported<&NodeView::connected_replicas>},
+        {numbers("KEYS"), key_total},
+        {numbers("MEMORY"), memory_usage},
         {{"VERSION"}, reported<&NodeView::version>},
         {numbers("PRIORITY"), reported<&NodeView::priority>},
         {{"REPLID"}, [](Node node) -> Cell { return node.view ? node.view->replid.substr(0, 8) : std::string(); }},

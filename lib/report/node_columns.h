@@ -20,7 +20,7 @@ struct NodeColumn {
 
 // By their titles: NODE, ROLE ("?" when it did not answer), MASTER (whom a replica follows), LINK (up, down, sync),
 // OFFSET, LAG (with a unit), LAG-BYTES, ACKED (since the master heard its acknowledgement), LAST-IO, REPLICAS, VERSION,
-// PRIORITY, REPLID, LABEL, ADDRESS, K8S-NODE.
+// PRIORITY, REPLID, LABEL, ADDRESS, K8S-NODE, KEYS, MEMORY (with maxmemory, if it is set).
 const NodeColumn& node_column(std::string_view title);
 
 // "+TITLE": only with -o wide.

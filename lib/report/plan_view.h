@@ -9,17 +9,15 @@
 
 namespace redisctl {
 
-// Text output is a summary: nodes, method, impact, checks that did not pass, and the steps, or a switch's phases. -v
-// adds all checks and candidates, and the exact commands with their undo; a dry run (`only_plan`) adds the commands,
-// except for a switch. Structured output is the Plan for a dry run, and otherwise the Events and the result. With -o
-// name nothing is shown.
+// Text output has the nodes, the impact, the checks that did not pass, and the steps or milestones. A dry run
+// (`only_plan`) adds the commands of the steps. -v shows all checks, candidates, step IDs and commands.
+// Structured output is the Plan for a dry run, and otherwise nothing. With -o name nothing is shown.
 Result<void> show_plan(output::Output& output, const changes::ShownPlan& plan, bool only_plan);
 
-// The target that heads every plan: "default/redis in context staging".
+// The target that heads every plan: "default/redis (context staging)".
 std::string place_text(const std::string& full_name, const std::string& kube_context);
 
-// Prints the number of passed checks, and a row for each other check (for all with -v or -o wide). Hints follow the
-// table, because a command does not fit in a column.
+// Prints the summary of the checks, or with -v or -o wide all of them with their hints.
 Result<void> show_checks(output::Output& output, const changes::Plan& plan);
 
 }  // namespace redisctl

@@ -3,6 +3,7 @@
 #include "base/json_values.h"
 #include "base/text.h"
 #include "output/json_text.h"
+#include "report/sentences.h"
 
 #include <fmt/core.h>
 
@@ -46,12 +47,20 @@ std::string sentence_of(const changes::OperationResult& result) {
     return {};
 }
 
-std::string resync_sentence(const std::string& node, const std::string& master, const std::string& resync) {
+std::string no_loss_sentence(const std::string& master, int64_t offset, CostDetail detail) {
+    if (detail == CostDetail::brief) return "No acknowledged write was lost.\n";
+    return fmt::format("No acknowledged write was lost: {} had reached the final offset {}.\n", master, offset);
+}
+
+std::string resync_sentence(const std::string& node, const std::string& master, const std::string& resync,
+                            CostDetail detail) {
     if (resync == changes::resync_name(changes::Resync::none))
-        return fmt::format("{} does not replicate from {}\n", node, master);
+        return fmt::format("{} does not replicate from {}.\n", node, master);
+    if (detail == CostDetail::brief)
+        return resync == changes::resync_name(changes::Resync::full) ? node + " needed a full resync.\n" : "";
     return resync == changes::resync_name(changes::Resync::unknown)
-               ? fmt::format("{} replicates from {} (resync type unknown)\n", node, master)
-               : fmt::format("{} replicates from {} ({} resync)\n", node, master, resync);
+               ? fmt::format("{} replicates from {} (resync type unknown).\n", node, master)
+               : fmt::format("{} replicates from {} ({} resync).\n", node, master, resync);
 }
 
 // Writes that only a demoted master had, and how to get back those that were saved.
@@ -65,17 +74,17 @@ std::string discarded_text(const Json& result, const std::string& reason) {
         if (file.empty()) continue;
         const std::string ns = text_at(result, "namespace");
         const bool is_dataset = file.ends_with(".rdb");
-        const char* purpose = is_dataset ? "to restore those keys, overwriting newer values" : "to replay them";
+        const char* purpose = is_dataset ? "To restore those keys, overwriting newer values" : "To replay them";
         const Hint restore = is_dataset ? Hint("restore rdb", file, "--merge") : Hint("restore aof", file, "--replay");
         ways_back += fmt::format("{}: {}\n", purpose,
                                  ns.empty() ? restore.with("--host", text_at(result, "to"))
                                             : restore.with("-n", ns, "--instance", text_at(result, "instance")));
     }
     // A change that stopped early may have saved a node's data without replacing it.
-    const char* discarded = text_at(result, "outcome") == "done" ? "discarded" : "possibly discarded";
+    const char* discarded = text_at(result, "outcome") == "done" ? "Discarded" : "Possibly discarded";
     // After an emergency failover, the reason begins with the failed master's writes, which nobody could save.
     if (text_at(result, "mode") == "emergency" && result.value("proof", Json()).is_object())
-        discarded = "data loss possible";
+        discarded = "Data loss possible";
     return fmt::format("{}: {}\n{}", all_saved ? discarded : "DATA LOST", reason, ways_back);
 }
 
@@ -95,7 +104,7 @@ void print_event(output::Output& output, const std::string& operation, int seq, 
     (void)output.write(line + "\n");
 }
 
-std::string cost_text(const Json& result) {
+std::string cost_text(const Json& result, CostDetail detail) {
     const auto member = [&](const char* name) { return result.value(name, Json()); };
     const Json proof = member("proof"), outage = member("writeOutageMs"), lost = member("lostBytes");
     const Json unshared = member("unshared"), resyncs = member("resyncs");
@@ -103,19 +112,18 @@ std::string cost_text(const Json& result) {
     const std::string to = text_at(result, "to"), reason = text_at(result, "lostReason");
     std::string text;
     if (outage.is_number())
-        text += fmt::format("writes stopped for {}{} ms\n", member("writeOutageIsBound") == true ? "at most " : "",
+        text += fmt::format("Writes stopped for {}{} ms.\n", member("writeOutageIsBound") == true ? "at most " : "",
                             outage.get<int64_t>());
-    else if (proof.is_object() && text_at(result, "mode") == "emergency")
-        text += "downtime unknown: the master was already down\n";
+    else if (proof.is_object() && text_at(result, "mode") == "emergency" && detail == CostDetail::full)
+        text += "Downtime unknown: the master was already down.\n";
     if (proof.contains("finalOffset") && lost == 0)
-        text +=
-            fmt::format("no acknowledged write was lost: {} had all {} bytes\n", to, integer_at(proof, "finalOffset"));
+        text += no_loss_sentence(to, integer_at(proof, "finalOffset"), detail);
     else if (lost.is_number_integer() && lost != 0 && !discards)
-        text += fmt::format("lost: {} bytes of acknowledged writes\n", lost.get<int64_t>());
-    if (!reason.empty() && !discards) text += fmt::format("data loss possible: {}\n", reason);
+        text += fmt::format("DATA LOST: {} bytes of acknowledged writes.\n", lost.get<int64_t>());
+    if (!reason.empty() && !discards) text += fmt::format("Data loss possible: {}.\n", reason);
     if (resyncs.is_object())
         for (const auto& [node, resync] : resyncs.items())
-            if (resync.is_string()) text += resync_sentence(node, to, resync.get<std::string>());
+            if (resync.is_string()) text += resync_sentence(node, to, resync.get<std::string>(), detail);
     if (!reason.empty() && discards) text += discarded_text(result, reason);
     return text;
 }
@@ -138,11 +146,14 @@ Result<void> print_result(output::Output& output, const changes::OperationResult
         output.note("warning: " + printable(warning.message));
         if (!warning.hint.empty()) output.note("  hint: " + printable(warning.hint));
     }
-    std::string text = "\n" + sentence_of(result) + "\n";
-    text += cost_text(document);
+    std::string text = capitalized(sentence_of(result)) + ".\n";
+    text += cost_text(document, is_verbose(output) ? CostDetail::full : CostDetail::brief);
     for (const std::string& sentence : result.achieved) text += sentence + "\n";
-    if (!result.journal.empty()) text += fmt::format("operation {}, journal {}\n", result.operation, result.journal);
-    return output.write(text);
+    const bool is_unfinished = changes::exit_of(result.report) == ExitCode::incomplete;
+    if (!result.journal.empty() && (is_verbose(output) || is_unfinished))
+        text += fmt::format("operation {}, journal {}\n", result.operation, result.journal);
+    text.pop_back();
+    return output.write(screen_lines(output, "", text));
 }
 
 Result<void> print_refusal(output::Output& output, std::string_view command, const Error& error, ExitCode code) {

@@ -6,19 +6,23 @@
 #include "output/output.h"
 #include "runner/documents.h"
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
 namespace redisctl {
 
+// brief: without offsets, and without the replicas that have simply continued.
+enum class CostDetail : uint8_t { brief, full };
+
 // The impact of a change, from an OperationResult that an older version may have written: write downtime, lost data,
 // each replica's kind of resync, and restored keys. Zero or more lines.
-std::string cost_text(const nlohmann::ordered_json& result);
+std::string cost_text(const nlohmann::ordered_json& result, CostDetail detail = CostDetail::full);
 
 // One line of NDJSON, or one document of YAML.
 Result<void> print_document(output::Output& output, const nlohmann::ordered_json& json);
 
-// Prints a step event at once: as a document, or as a text line only when the step ends.
+// Prints a step event at once: as a document, or as the line of -v when the step ends.
 void print_event(output::Output& output, const std::string& operation, int seq, const changes::StepReport& report);
 
 // Prints the errors, and the OperationResult, its summary or the master's name. Errors: those of the output.

@@ -50,7 +50,7 @@ class ThereAndBack(Chart):
         fail_back, harden = drift["hint"].splitlines()
         self.assertEqual(fail_back, f"redisctl return-home -n {self.redis.namespace} --instance my-redis")
         self.assertIn(f"redisctl harden -n {self.redis.namespace} --instance my-redis", harden)
-        self.assertIn(": my-redis-2 is the master, but not the chart's initial master pod", self.ask("status", "-n", self.redis.namespace, code=1).out)
+        self.assertIn("HOME_DRIFT", self.ask("status", "-n", self.redis.namespace, code=1).out)
         refused = self.change("failover", "--promote", "my-redis-1")
         self.check_result(refused, 6, "refused", False)
         self.assertIn("drift", refused.result["errors"][0]["message"], refused)

@@ -247,8 +247,8 @@ class Stopped(Upgrading):
                 keyboard.wait_for("interrupted before this step: switch")
                 self.assertEqual(keyboard.end(), 9)
             self.assertEqual((self.images()["plain-0"], self.redis.roles()["plain-0"], self.strategy(), self.redis.lease()["holder"]), (OLD, "master", "OnDelete", ""))
-            with Keyboard(words, environment(XDG_STATE_HOME=self.state, TERM="xterm")) as keyboard:
-                for question in "\nhold: ", "\nswitch: ", "\nreplace-plain-0: ", "return-home: ", "give-back: ", "verify: ":
+            with Keyboard([*words, "-v"], environment(XDG_STATE_HOME=self.state, TERM="xterm")) as keyboard:
+                for question in ": hold: ", ": switch: ", ": replace-plain-0: ", ": return-home: ", ": give-back: ", ": verify: ":
                     keyboard.wait_for(question, "Continue?")
                     keyboard.type("y\r")
                 self.assertEqual(keyboard.end(), 0)

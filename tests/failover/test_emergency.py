@@ -66,8 +66,8 @@ class Emergency(Changing):
         answer = self.enterContext(Running(*words, env=self.environment(None, nodes))).finish()
         self.assertEqual(answer.code, 0, answer)
         new = next(node for node in nodes[1:] if is_master(node))
-        self.assertIn(f"\ndone: {new.address} is the master\ndowntime unknown: the master was already down\n"
-                      "data loss possible: the old master is unreachable", answer.out)
+        self.assertIn(f"\nDone: {new.address} is the master.\n"
+                      "Data loss possible: the old master is unreachable", answer.out)
 
     def test_row_51_it_is_not_done_unasked(self):
         """Row 51: without --accept-data-loss, without the name, by switchover: refused, nothing is changed."""

@@ -230,7 +230,7 @@ class Leftovers(Healing):
         self.assertFalse(change.result["changed"])
         self.assertEqual(self.journals(), {})
         answer = self.text(nodes=nodes)
-        self.assertEqual((answer.code, answer.out), (0, f"\nnothing to do: {master.address} is already the master\n"))
+        self.assertEqual((answer.code, answer.out), (0, f"Nothing to do: {master.address} is already the master.\n"))
 
     def test_a_switch_that_left_two_masters_is_ended_with_them(self):
         """resume says heal, and heal ends that operation too."""

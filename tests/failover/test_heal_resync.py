@@ -44,7 +44,7 @@ class Resync(Changing):
         self.assertEqual((change.result["changed"], change.result["errors"]), (False, []))
         self.assertEqual(self.counters(master), before)
         answer = self.enterContext(Running("resync-replica", replica.address, *self.hosts(nodes), env=self.environment(None, nodes))).finish()
-        self.assertEqual((answer.code, answer.out), (0, f"\nnothing to do: {replica.address} already replicates from {master.address}\n"))
+        self.assertEqual((answer.code, answer.out), (0, f"Nothing to do: {replica.address} already replicates from {master.address}.\n"))
 
     def test_a_full_copy_where_it_is_asked_for_and_writers_go_on(self):
         for version in ("installed", "6.0", "valkey-8.1"):

@@ -44,14 +44,13 @@ class Split(Healing):
         one, other, third = nodes = self.split()
         self.lose(one)
         other.command("SET", "kept", 1)
-        answer = self.text("--keep", other.address, nodes=nodes)
+        answer = self.text("--keep", other.address, "-v", nodes=nodes)
         self.assertEqual(answer.code, 1, answer)
-        self.assertRegex(answer.out, rf"\Aheal of {one.address} \(generic\): {other.address} becomes the master\n"
-                                     rf"at most \d+ bytes of acknowledged writes are lost: {one.address} has 3 writes that {other.address} does not have\n")
+        self.assertIn(f"DISCARDED: {one.address} has 3 writes that {other.address} does not have", answer.out)
         self.assertRegex(answer.out, rf"do    {one.address}> CONFIG SET min-replicas-to-write 1000\n")
         self.assertRegex(answer.out, rf"do    {one.address}> PSYNC: save the writes that {other.address} does not have .file: .*-lost-{one.address}.resp.\n")
         self.assertIn(f"note: {one.address}, {other.address} are masters at the same time\n", answer.out)
-        self.assertTrue(answer.out.endswith(f"nothing was changed\n  hint: redisctl heal --apply --confirm {one.address} --keep {other.address} {' '.join(self.hosts(nodes))}\n"), answer)
+        self.assertTrue(answer.out.endswith(f"Nothing was changed.\n  hint: redisctl heal --apply --confirm {one.address} --keep {other.address} {' '.join(self.hosts(nodes))}\n"), answer)
 
     def test_who_has_nothing_of_his_own_follows_and_nothing_is_lost(self):
         one, other, third = nodes = self.split()
@@ -269,10 +268,10 @@ class Split(Healing):
             node.command("SET", "a", node.address)
         answer = self.text("--apply", "--keep", other.address, "--confirm", one.address, nodes=[one, other])
         self.assertEqual(answer.code, 0, answer)
-        self.assertIn(f"\ndone: {other.address} is the master\n{one.address} replicates from {other.address} (full resync)\n"
-                      f"discarded: an unknown number of writes that existed only on {one.address}, saved as part of that node's full dataset in ", answer.out)
+        self.assertIn(f"\nDone: {other.address} is the master.\n{one.address} needed a full resync.\n"
+                      f"Discarded: an unknown number of writes that existed only on {one.address}, saved as part of that node's full dataset in ", answer.out)
         self.assertRegex(answer.out, rf"to restore those keys, overwriting newer values: redisctl restore rdb \S+\.rdb --merge --host {other.address}\n")
-        self.assertNotIn("writes stopped", answer.out)
+        self.assertNotIn("Writes stopped", answer.out)
         self.assert_one_master([one, other], other)
 
 

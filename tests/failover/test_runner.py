@@ -87,7 +87,7 @@ class Runner(Changing):
         other.command("INCRBY", "one", 5)
         master.command("INCRBY", "one", 10)
         healed = redisctl("heal", *self.hosts(nodes), "--apply", "--keep", master.address, "--confirm", master.address, env=self.environment())
-        line = healed.out.partition("to replay them: redisctl ")[2].splitlines()[0]
+        line = healed.out.partition("To replay them: redisctl ")[2].splitlines()[0]
         replayed = redisctl(*shlex.split(line), "--confirm", master.address, env=self.environment())
         self.assertEqual((replayed.code, master.command("GET", "one")), (0, b"16"), replayed)
 

@@ -92,7 +92,7 @@ class Left(Changing):
         self.change("resume", "--yes", nodes=nodes)
         told = self.report(operation)
         self.assertIn(f"failover of {nodes[0].address}: {nodes[0].address} -> {nodes[1].address}", told)
-        self.assertIn("no acknowledged write was lost: ", told)
+        self.assertIn("No acknowledged write was lost: ", told)
         self.assertRegex(told, r"(?s)\d\d:\d\d:\d\d  resumed\n.*  promote, done in .*: Promote .* to master\.\n +.*REPLICAOF NO ONE")
 
     def report(self, *operation: str) -> str:

@@ -90,4 +90,4 @@ class PasswordSearch(Looking):
     def test_a_sentinel_that_accepts_none(self):
         api = self.with_sentinel(variable("OTHER", "store", "other"))
         self.assertIn("--sentinel-password-file", self.look(api, "--via", "direct", "--json", command="status", code=1).out)
-        self.assertNotRegex(self.look(api, "--via", "direct", command="doctor", code=1, verify=False).out, r"Sentinels +ok")
+        self.assertNotRegex(self.look(api, "--via", "direct", "-v", command="doctor", code=1, verify=False).out, r"Sentinels +ok")

@@ -72,7 +72,7 @@ class Snapshot(unittest.TestCase):
     def test_of_the_node_that_is_named_and_with_a_plan_before(self):
         self.system()
         answer = self.ask("create", FIRST)
-        self.assertRegex(answer.out, rf"snapshot of {FIRST}, master of default/{NAME} in context fake: as requested\n  volume    data-{FIRST} at /\S+, 2Gi; {DRIVER}\n")
+        self.assertRegex(answer.out, rf"snapshot of {FIRST}, master of default/{NAME} \(context fake\): as requested\n  volume    data-{FIRST} at /\S+, 2Gi; {DRIVER}\n")
         self.assertRegex(answer.out, rf"  undo      kubectl --kubeconfig \S+ delete volumesnapshot data-{FIRST}-\S+ -n default\n")
         self.assertRegex(answer.out, rf"data-{FIRST}-\S+ +{FIRST} +yes +1GiB +3 ")
         self.assertTrue((self.master.folder / "dump.rdb").exists())

@@ -189,6 +189,6 @@ def disagreement(workload: Workload, is_old: bool = False) -> str | None:
             return f"the row is marked as harmless, but clients got {set(system.experience.errors)}"
         return None if first_line.startswith("HEALTHY") else f"false alarm: {answer}"
     codes = [line.split()[1] for line in answer.out.splitlines() if line.startswith(("critical ", "warning "))]
-    if first_line.startswith("HEALTHY") or codes[:1] != [workload.code] or workload.word not in first_line:
+    if first_line.startswith("HEALTHY") or codes[:1] != [workload.code] or workload.word not in answer.out.splitlines()[1]:
         return f"{workload.code} with {workload.word!r} is not first: {answer}"
     return None

@@ -56,4 +56,4 @@ class UnobservedOutage(unittest.TestCase):
             lab.uplink.trigger = Trigger(lambda request: signature(request.node, request.words) == "master:FAILOVER-TO", *operator_cut(lab))
             answer = lab.start_switch("--yes").finish()
             self.assertTrue(lab.uplink.trigger.fired, answer)
-            self.assertNotRegex(answer.out + answer.err, r"writes stopped for (?!at most )\D{0,10}\d")
+            self.assertNotRegex(answer.out + answer.err, r"Writes stopped for (?!at most )\D{0,10}\d")

@@ -180,7 +180,7 @@ class Retention(Stored):
             ours, theirs = (["--sentinel", sentinel.address, "--master-name", "mymaster"] for sentinel in (first, second))
             item = self.back_up(target=ours)
             self.assertIn("none in", self.ask("upgrade", "check", *theirs, "--dir", self.folder, code=1).out)
-            self.assertRegex(self.ask("restore", "rdb", item["path"], *theirs, "--dry-run").out, r"warn +origin|origin +warn")
+            self.assertRegex(self.ask("restore", "rdb", item["path"], *theirs, "--dry-run").out, r"warning: origin")
             self.assertEqual(self.pruned("--retain", 1, target=theirs, findings={("BACKUP_OF_NAMESAKE", "info")}), [])
             self.check_restore(item["path"])
             self.server.command("FLUSHALL")
@@ -206,7 +206,7 @@ class Retention(Stored):
         for address in self.server.address, f"localhost:{self.server.port}":
             plan = self.ask("restore", "rdb", "latest", "--dir", self.folder, "--host", address, "--merge", "--dry-run").out
             self.assertIn(newest["id"], plan)
-            self.assertNotRegex(plan, r"warn +origin|origin +warn")
+            self.assertNotRegex(plan, r"warning: origin")
 
     def test_a_detached_replica_deletes_no_backup_of_its_former_master(self):
         replica = self.enterContext(Server(replica_of=self.server)).wait_linked()

@@ -128,13 +128,13 @@ class Doctor(Asking):
         self.examined("--host", self.replica.address, "--timeout", "2s", code=1)
         self.assertEqual((self.areas["Nodes"], self.areas["Condition"]), ("critical", "unknown"))
 
-    def test_people_get_a_table_and_what_to_do(self):
+    def test_people_get_the_problems_and_what_to_do(self):
         self.master.command("CONFIG", "SET", "save", "")
         answer = redisctl("doctor", "--host", self.master.address)
         self.assertEqual(answer.code, 1, answer)
-        self.assertRegex(answer.out, r"\ACRITICAL \S+: 2 problems\ncritical +MASTER_NOT_PERSISTENT ")
-        self.assertRegex(answer.out, r"(?m)^AREA +VERDICT +FINDINGS$")
-        self.assertRegex(answer.out, r"(?m)^Condition +critical +3$")
+        self.assertRegex(answer.out, r"\ACRITICAL .*\ncritical +MASTER_NOT_PERSISTENT ")
+        self.assertRegex(answer.out.splitlines()[-1], r"^1 critical problem, 1 warning, \d+ note")
+        self.assertRegex(redisctl("doctor", "--host", self.master.address, "-v").out, r"(?m)^Condition +critical +3$")
         self.assertIn("\n  hint: redisctl failover --dry-run --host ", answer.out)
 
 

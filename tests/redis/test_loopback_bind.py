@@ -14,6 +14,6 @@ class LoopbackBind(unittest.TestCase):
         with net.entered(host), Server() as master, Server(f"replicaof {address} {master.port}") as replica:
             target = ["--host", master.address, "--host", replica.address]
             text, document = redisctl("status", *target), redisctl("status", "--json", *target)
-        self.assertIn("bind 127.0.0.1", text.out.splitlines()[0], text)
+        self.assertIn("bind 127.0.0.1", text.out.splitlines()[1], text)
         self.assertEqual([line.split()[1] for line in text.out.splitlines() if line.startswith("critical ")], ["NODE_UNREACHABLE"], text)
         self.assertIn("MASTER_DISAGREEMENT", document.out)

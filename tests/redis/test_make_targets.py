@@ -60,7 +60,7 @@ class MakeArguments(Asking):
         # Nothing of make's is left where a command has no argument for it.
         self.assertRegex(self.typed("redis-info", f"POD={REPLICA.address}", ours=f"info --node {REPLICA.address} {hosts}").out, rf"(?m)^FIELD +{REPLICA.address}$")
         plan = self.typed("redis-promote-replica", f"POD={REPLICA.address}", "--dry-run", ours=f"promote-replica {REPLICA.address} --dry-run {hosts}")
-        self.assertRegex(plan.out, rf"{MASTER.address} -> {REPLICA.address}")
+        self.assertRegex(plan.out, rf"from {MASTER.address} to {REPLICA.address}")
         self.typed("redis-resync-replica", f"POD={REPLICA.address}", "--dry-run", ours=f"resync-replica {REPLICA.address} --dry-run {hosts}")
         self.assertEqual([server.command("ROLE")[0] for server in (MASTER, REPLICA)], [b"master", b"slave"])
 

@@ -106,9 +106,9 @@ class Timeline(Asking):
                 self.fail(f"never shown: {pattern}\n{shown.decode(errors='replace')[-2000:]}")
 
             until(rf"(?s)LAG-HISTORY.*{self.replica.address} +▁▁")
-            until(r"(?s)HEALTHY .* is the master, with 1 of 1 replicas connected.*press q to stop.*begin: - -> healthy")
+            until(r"(?s)HEALTHY .*replica.*up.*press q to stop.*started watching: healthy")
             self.replica.command("REPLICAOF", "NO", "ONE")
-            screen = until(rf"{self.replica.address}  role: replica -> master")
+            screen = until(rf"{self.replica.address} is now a master")
             self.assertIn("ROLE", screen)
             os.kill(pid, signal.SIGINT)
             _, status = os.waitpid(pid, 0)

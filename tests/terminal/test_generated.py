@@ -37,7 +37,8 @@ class Generated(unittest.TestCase):
         place = ROOT / folder
 
         def generated() -> list:
-            return [path for path in place.iterdir() if path != HAND_WRITTEN]
+            # The screens belong to kube/test_golden_screens.py.
+            return [path for path in place.iterdir() if path != HAND_WRITTEN and not path.name.startswith("screen-")]
 
         if UPDATE:
             for old in generated():

@@ -41,9 +41,8 @@ class Narrow(unittest.TestCase):
             with self.subTest(line), Keyboard([REDISCTL, *words], environment(TERM="dumb", **env), columns=COLUMNS) as terminal:
                 terminal.end()
                 narrow, piped = terminal.shown, redisctl(*words, env=env).out
-                piped = re.sub(r"(?m)^CHECK +VERDICT +NODE +VALUE +LIMIT$", "", piped)  # here each check is a sentence
                 if line.startswith("failover"):
-                    self.assertRegex(narrow, r"(?m)^warn +maxmemory-policy on ")
+                    self.assertRegex(narrow, r"(?m)^warning: maxmemory-policy on ")
                 self.assertNotIn("…", narrow if "…" not in piped else "")
                 for title in re.split(r"\s{3,}", "   ".join(TITLES.findall(piped)).strip()):
                     self.assertIn(title, narrow)

@@ -32,8 +32,8 @@ class Screens(Asking):
             self.assertLessEqual(len(lines), 25, "\n".join(lines))
             self.assertLessEqual(max(map(len, lines)), COLUMNS, "\n".join(lines))
             text = "\n".join(lines)
-            self.assertEqual(re.findall(r"(?m)^ +\d\. (\w+):", text), ["prepare", "switch", "redirect", "verify"])
-            self.assertIn("hand-over", text)
+            self.assertIn("- Promote ", text)
+            self.assertNotIn("hand-over", text)
             verbose = screen(*words, "-v")
             # A word that is longer than the line stays whole.
             self.assertEqual([line for line in verbose if len(line) > COLUMNS and len(line.split()) > 1], [])

@@ -146,8 +146,8 @@ class Steps(unittest.TestCase):
         words = ["--host", master.address, "--host", replica.address, "--override", "latency", "--yes"]
         code, text = on_terminal("switchover", *words, columns=160, XDG_STATE_HOME=state)
         self.assertEqual(code, 0, text)
-        self.assertIn(f"\r\x1b[Kold-follows (up to 10 s): Wait until {master.address} replicates from the new master.\r\x1b[K", text)
-        self.assertIn(f"done: {replica.address} is the master", text)
+        self.assertIn(f"\r\x1b[K(up to 10 s) Wait until {master.address} replicates from the new master.\r\x1b[K", text)
+        self.assertIn(f"Done: {replica.address} is the master", text)
 
 
 class Progress(unittest.TestCase):

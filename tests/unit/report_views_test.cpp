@@ -54,10 +54,13 @@ TEST_CASE("A planned switch says how long writes stopped, that nothing was lost,
                       {"proof", {{"finalOffset", 1234}}},
                       {"resyncs", {{"redis-0", "partial"}, {"redis-2", "unknown"}, {"redis-3", "none"}}}};
     CHECK(cost_text(result) ==
-          "writes stopped for 9 ms\nno acknowledged write was lost: redis-1 had all 1234 bytes\nredis-0 replicates "
-          "from redis-1 "
-          "(partial resync)\nredis-2 replicates from redis-1 (resync type unknown)\nredis-3 does not replicate from "
-          "redis-1\n");
+          "Writes stopped for 9 ms.\n"
+          "No acknowledged write was lost: redis-1 had reached the final offset 1234.\n"
+          "redis-0 replicates from redis-1 (partial resync).\n"
+          "redis-2 replicates from redis-1 (resync type unknown).\n"
+          "redis-3 does not replicate from redis-1.\n");
+    CHECK(cost_text(result, CostDetail::brief) ==
+          "Writes stopped for 9 ms.\nNo acknowledged write was lost.\nredis-3 does not replicate from redis-1.\n");
 }
 
 TEST_CASE("What an emergency may have lost is never called nothing") {
@@ -67,8 +70,8 @@ TEST_CASE("What an emergency may have lost is never called nothing") {
                       {"lostReason", "the old master is unreachable"},
                       {"proof", Json::object()}};
     CHECK(cost_text(result) ==
-          "downtime unknown: the master was already down\n"
-          "data loss possible: the old master is unreachable\n");
+          "Downtime unknown: the master was already down.\n"
+          "Data loss possible: the old master is unreachable.\n");
 }
 
 TEST_CASE("The unknown loss of an emergency failover is not called discarded") {
@@ -77,20 +80,20 @@ TEST_CASE("The unknown loss of an emergency failover is not called discarded") {
                       {"proof", Json::object()},
                       {"lostReason", "the old master was restarted"},
                       {"unshared", {{{"file", "/ops/all.rdb"}, {"writes", 3}}}}};
-    CHECK(cost_text(result).find("data loss possible: the old master was restarted\n") != std::string::npos);
+    CHECK(cost_text(result).find("Data loss possible: the old master was restarted\n") != std::string::npos);
 }
 
 TEST_CASE("Writes that only a loser had are lost, unless they were saved") {
     Json result{
         {"to", "db2:6379"}, {"lostReason", "3 writes"}, {"unshared", {{{"file", "/ops/lost.resp"}, {"writes", 3}}}}};
     result["outcome"] = "incomplete";
-    CHECK(cost_text(result).starts_with("possibly discarded: 3 writes\n"));
+    CHECK(cost_text(result).starts_with("Possibly discarded: 3 writes\n"));
     result["outcome"] = "done";
     CHECK(cost_text(result) ==
-          "discarded: 3 writes\nto replay them: redisctl restore aof /ops/lost.resp --replay --host db2:6379\n");
+          "Discarded: 3 writes\nTo replay them: redisctl restore aof /ops/lost.resp --replay --host db2:6379\n");
     result["unshared"][0]["file"] = "/ops/all.rdb";
     CHECK(cost_text(result) ==
-          "discarded: 3 writes\nto restore those keys, overwriting newer values: redisctl restore rdb /ops/all.rdb "
+          "Discarded: 3 writes\nTo restore those keys, overwriting newer values: redisctl restore rdb /ops/all.rdb "
           "--merge --host db2:6379\n");
     result["unshared"][0]["file"] = "";
     CHECK(cost_text(result) == "DATA LOST: 3 writes\n");
@@ -106,12 +109,12 @@ TEST_CASE("A plan counts the checks that are ok, and shows the others") {
     const auto shown = [](const changes::Plan& plan, output::Format format) {
         return written(format, [&](output::Output& output) { CHECK(show_checks(output, plan)); });
     };
-    CHECK(shown(plan_with({ok, ok}), output::Format::table) == "\n2 checks ok\n");
+    CHECK(shown(plan_with({ok, ok}), output::Format::table) == "All 2 checks passed.\n");
     const std::string some = shown(plan_with({ok, warn, ok}), output::Format::table);
-    CHECK(some.starts_with("\n2 of 3 checks ok\n"));
+    CHECK(some.starts_with("2 of 3 checks passed.\n"));
     CHECK(some.find("check-1") != std::string::npos);
     CHECK(some.find("check-0") == std::string::npos);
-    CHECK(some.ends_with("  check-1: repair it\n"));
+    CHECK(some.ends_with("  hint: repair it\n"));
     const std::string all = shown(plan_with({ok, ok}), output::Format::wide);
     CHECK(all.find("check-0") != std::string::npos);
     CHECK(all.find("check-1") != std::string::npos);

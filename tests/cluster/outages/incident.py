@@ -66,7 +66,7 @@ class Incident:
         keys_before = self.audit.keys_on(self.reachable) if replaces_data else set()
         self.pasted.append((time.monotonic(), command))
         output = self.run(command)
-        has_run_steps = re.search(r"^operation \w+, journal", output.text, re.MULTILINE)
+        has_run_steps = re.search(r"^(?:[✓✗] |Done|Rolled back|operation \w+, journal)", output.text, re.MULTILINE)
         if has_run_steps:
             self.audit.required |= keys_before
         return output
