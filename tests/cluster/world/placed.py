@@ -133,14 +133,14 @@ class Placed(Switched):
 
     def wait_until_installed(self) -> None:
         def is_linked() -> bool:
-            if self.kind is SPOTAHOME:
+            if self.kind.name == SPOTAHOME.name:
                 # Without a change, the operator reconciles only every 30 s.
                 patch = [{"op": "add", "path": "/metadata/annotations", "value": {"poll": str(time.monotonic())}}]
                 api.request(KUBECONFIG, "PATCH", f"/apis/databases.spotahome.com/v1/namespaces/{self.namespace}/redisfailovers/{self.instance}", patch)
             return self.sole_master() == self.names[0] and self.sentinels_have_met()
 
         eventually(f"all nodes and Sentinels of {self.namespace} follow {self.names[0]}", is_linked, 180, 3)
-        if self.kind is ISMASTER:
+        if self.kind.name == ISMASTER.name:
             kubectl("label", "pod", self.names[0], "-n", self.namespace, "--overwrite", "isMaster=true")
         eventually(f"the pods of {self.namespace} are ready", lambda: all(map(ready, pods(self.namespace).values())), 120, 1)
 
