@@ -63,12 +63,12 @@ std::string master_choice_text(const output::Output& output, const InstanceState
     const std::vector<NodeColumn> columns = node_columns({"NODE", "REPLICAS", "KEYS"});
     output::Table table = table_of("", columns);
     table.columns.front().title = "MASTER";
-    table.columns.push_back({"ONLY-HERE"});
+    table.columns.push_back({"WRITES-ONLY-HERE"});
     for (const std::string& master : masters) {
         table.rows.push_back(row_of(columns, *state.node(master)));
         table.rows.back().emplace_back(writes_only_here(master, diagnosis));
     }
-    std::string text = fmt::format("{} masters accept writes, and only one can stay.\n\n", masters.size());
+    std::string text = fmt::format("{} nodes are masters at the same time, and only one can stay.\n\n", masters.size());
     text += output::render_table(table, output::Detail::normal, output::Headers::shown, output.settings().out) + "\n";
     if (!choice.why_best.empty())
         text += screen_lines(output, "", fmt::format("Recommended: {} ({}).", choice.nodes.front(), choice.why_best));

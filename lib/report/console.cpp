@@ -77,8 +77,8 @@ void Console::step(const std::string& operation, int seq, const changes::StepRep
         print_event(output_, operation, seq, report);
     }
     const bool shows_progress = !prints_documents() || !output_.settings().err.tty;
-    if (!what.empty() && shows_progress)
-        output_.progress(is_verbose(output_) ? what : running_step_text(report.id, what));
+    // An empty text clears the line of a step that has ended, so that a question starts on a clean one.
+    if (shows_progress) output_.progress(is_verbose(output_) ? what : running_step_text(report.id, what));
 }
 
 Result<void> Console::part_ended(const changes::OperationResult& part) {

@@ -36,6 +36,19 @@ std::string plan_subject(const changes::ShownPlan& shown) {
     return plan.to + " becomes the master";
 }
 
+// A line for each clause of Plan::expected_outage, without the mechanics.
+std::string outage_sentences(const changes::Plan& plan) {
+    std::string text;
+    for (const std::string_view whole : split(plan.expected_outage, ';')) {
+        std::string clause(trim(whole.substr(0, whole.find(", then all clients"))));
+        if (clause.ends_with("the first of them triggers"))
+            clause = "new connections through Services can briefly get READONLY";
+        if (!text.empty()) text += "\n";
+        text += capitalized(clause) + ".";
+    }
+    return text;
+}
+
 std::string loss_sentence(const changes::Plan& plan) {
     // A change that keeps the master does not affect writes.
     if (!plan.master.empty()) return {};
@@ -83,7 +96,8 @@ std::string plan_heading(const output::Output& output, const changes::ShownPlan&
 
 std::string plan_impact(const output::Output& output, const changes::Plan& plan) {
     std::string text;
-    if (!plan.expected_outage.empty()) text += screen_lines(output, "", capitalized(plan.expected_outage) + ".");
+    const std::string outage = is_verbose(output) ? capitalized(plan.expected_outage) + "." : outage_sentences(plan);
+    if (!plan.expected_outage.empty()) text += screen_lines(output, "", outage);
     const output::Tone tone = plan.loss_bound == 0 ? output::Tone::plain : output::Tone::bad;
     if (const std::string loss = loss_sentence(plan); !loss.empty()) text += screen_lines(output, "", loss, tone);
     return text;
