@@ -101,10 +101,10 @@ class Ghosts(Resetting):
         self.kill(council, council.sentinels[3])
         answer = redisctl("sentinel", "reset", *council.flags(*council.sentinels[:3]), "--yes", env={"XDG_STATE_HOME": str(self.state)})
         self.assertEqual(answer.code, 0, answer)
-        self.assertIn("sentinel reset of ", answer.out)
+        self.assertIn("sentinel reset on ", answer.out)
         self.assertIn("and later steps cannot be undone", answer.out)
         self.assertRegex(answer.out, rf"(?m)^{council.sentinels[0].address} forgot {council.sentinels[3].address} \(no response for \d+ s\)$")
-        self.assertRegex(answer.out, r"(?m)^done$")
+        self.assertRegex(answer.out, r"(?m)^Done\.$")
 
 
 class Refused(Resetting):

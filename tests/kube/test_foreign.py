@@ -45,7 +45,7 @@ class LoneSentinels(Looking):
 
     def test_a_selector_for_them_alone_or_for_nothing(self):
         out = self.look(self.cluster, *DIRECT, "-l", "app=watch", command="status").out
-        self.assertIn("only Sentinels were found or selected", out)
+        self.assertIn("Only Sentinels were found or selected", out)
         self.assertIn("MASTER_NOT_SELECTED", out)
         self.assertIn("label selector 'app=none'", self.look(self.cluster, *DIRECT, "-l", "app=none", command="status", code=3).err)
 
