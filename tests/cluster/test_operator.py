@@ -245,7 +245,7 @@ class Operated(OperatedCase):
             if masters:
                 eventually("the operator has set its labels", self.calm, 60, 1)
             eventually("all follow it", lambda: self.redis.roles() == self.redis.settled(new), 30)
-            eventually("it is healthy", lambda: self.document_code() == 0, 60, 1)
+            eventually("it is healthy", self.has_recovered, 60, 1)
             self.assert_no_fight(new)
             written = writer.stop(f"{self.redis.ip(new)}:6379")
         self.assertGreater(written.acked, 500)
@@ -269,8 +269,10 @@ class Operated(OperatedCase):
         self.assertRegex(done.result["lostReason"], "the old master (was restarted|cannot be read|is unreachable)", done)
         return done.result["to"]
 
-    def document_code(self) -> int:
-        return redisctl("status", "-n", self.redis.namespace).code
+    def has_recovered(self) -> bool:
+        """A new pod that the operator has not attached yet is only a warning."""
+        status = redisctl("status", "-n", self.redis.namespace)
+        return status.code == 0 and "SELF_FOLLOWING" not in status.out
 
 
 class Bootstrapped(Switching):
