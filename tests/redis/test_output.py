@@ -50,7 +50,7 @@ class Output(Asking):
                 answer = self.ask("replication-info", *host, *arguments, code=2)
                 self.assertIn(first, answer.err)
                 self.assertTrue(second in answer.err or second.replace("-n", "--namespace").replace("-A", "--all-namespaces") in answer.err, answer)
-                self.assertEqual(answer.out, "")
+                self.assertEqual("kind: UsageError" in answer.out, "yaml" in arguments, answer)
 
     def test_no_kubeconfig_and_no_host_is_wrong_usage(self):
         answer = self.ask("replication-info", code=2)
