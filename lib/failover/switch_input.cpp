@@ -252,7 +252,7 @@ SwitchInput switch_input_for(const InstanceState& state, const std::string& targ
         for (const NodeState* node : {&state.nodes[*old], &state.nodes[*target]})
             if (node->latency)
                 input.round_trip_ms =
-                    std::max(input.round_trip_ms, std::chrono::floor<Millis>(node->latency->fastest).count());
+                    std::max<int64_t>(input.round_trip_ms, std::chrono::floor<Millis>(node->latency->fastest).count());
         // A proxy checks every node; applications that end with QUIT rarely do.
         if (state.nodes[*old].health_check_interval)
             input.proxy_interval_ms = state.nodes[*target].health_check_interval.value_or(Millis(0)).count();
