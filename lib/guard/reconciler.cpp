@@ -23,6 +23,7 @@ namespace {
 // A master that returns accepts writes until the guard has judged it, so the polls are faster after an outage begins.
 constexpr Millis fast_interval{200}, fast_period{60'000};
 constexpr Millis master_service_interval{200};
+constexpr Millis kube_proxy_delay_limit{5'000};
 // An observation waits for the silent master, and would delay the move of the Service to its successor.
 constexpr Millis interval_during_election{15'000};
 // A standby guard on another Kubernetes node may reach the servers.
@@ -117,10 +118,12 @@ void Reconciler::poll() {
     report_master(state, master);
 
     std::vector<Alarm> alarms;
-    if (is_beside_sentinels_)
+    if (is_beside_sentinels_) {
         point_service(state, master);
-    else
+        disconnect_deposed_masters(state, master);
+    } else {
         reconcile_roles(state, alarms);
+    }
     if (is_outdated_) return;
 
     if (service_error_) alarms.push_back({service_->name(), *service_error_});
@@ -180,6 +183,24 @@ void Reconciler::move_stranded_clients(const InstanceState& state, std::vector<A
         if (changes::close_writers(client, replica, false))
             log_.notify({"disconnect", replica, changes::StepStatus::done, {}, {}},
                         fmt::format("disconnected the clients that write to the replica {}", replica));
+}
+
+// Sentinels demote a running master about 10 s after they have replaced it, which discards the writes of that time.
+void Reconciler::disconnect_deposed_masters(const InstanceState& state, const std::string& master) {
+    const NodeState* elected = state.node(master);
+    if (!service_ || elected == nullptr || !elected->is_master() || !service_->points_at(*elected)) return;
+    const std::set<std::string> known = std::exchange(deposed_, {});
+    for (const NodeState& node : state.nodes) {
+        if (&node == elected || !node.is_master() || repairs_.is_locked_by_another(state)) continue;
+        changes::LiveInstanceClient client(context_.loop(), context_.fleet(), state, context_.client());
+        if (!changes::close_writers(client, node.name, true)) continue;
+        deposed_.insert(node.name);
+        if (known.contains(node.name)) continue;
+        // A late kube-proxy sends the clients back.
+        fast_until_ = Deadline::after(kube_proxy_delay_limit);
+        log_.notify({"disconnect", node.name, changes::StepStatus::done, {}, {}},
+                    fmt::format("disconnected the clients of the former master {}", node.name));
+    }
 }
 
 // Returns whether it has moved the Service.

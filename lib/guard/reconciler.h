@@ -14,6 +14,7 @@
 #include "session/context.h"
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -38,6 +39,7 @@ class Reconciler {
     void reconcile_roles(const InstanceState& state, std::vector<Alarm>& alarms);
     bool point_service(const InstanceState& state, const std::string& master);
     void move_stranded_clients(const InstanceState& state, std::vector<Alarm>& alarms);
+    void disconnect_deposed_masters(const InstanceState& state, const std::string& master);
     void follow_sentinels();
     void report_master(const InstanceState& state, const std::string& master);
     void report_fencing(const InstanceState& state, const NodeState& master);
@@ -55,6 +57,7 @@ class Reconciler {
     SavedWritesKeeper saved_writes_{context_, options_.save_directory};
     StrandedClients stranded_clients_;
     std::optional<DrainWatch> drains_;
+    std::set<std::string> deposed_;  // whose disconnection has been logged
     std::optional<MasterService> service_;
     std::optional<Error> service_error_;
     std::optional<Observation> latest_;

@@ -120,17 +120,19 @@ bool MasterService::is_ready_for(const InstanceState& state, const fleet::Node& 
     return !lock || lock->holder.empty() || lock->note.empty();
 }
 
+bool MasterService::points_at(const fleet::Node& node) const {
+    const bool selects_one_pod = selector_ && selector_->contains(std::string(kube::pod_name_label));
+    return selects_one_pod && fleet::selects(*selector_, node.labels);
+}
+
 Result<bool> MasterService::point_at(const InstanceState& state, const fleet::Node& master) {
     const std::string pod_name_key(kube::pod_name_label);
-    const auto is_pointed = [&] {
-        return selector_ && selector_->contains(pod_name_key) && fleet::selects(*selector_, master.labels);
-    };
-    if (is_pointed() || !is_ready_for(state, master)) return false;
+    if (points_at(master) || !is_ready_for(state, master)) return false;
     if (!master.labels.contains(pod_name_key))
         return fail(ErrorCode::refused, fmt::format("Service {} cannot select {}", name_, master.pod),
                     "the pod does not belong to a StatefulSet");
     TRY(read(state));
-    if (is_pointed()) return false;
+    if (points_at(master)) return false;
 
     TRY(context_.fleet().check_authority());
     kube::Client& client = *context_.client();

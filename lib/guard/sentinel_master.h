@@ -27,6 +27,9 @@ class MasterService {
 
     const std::string& name() const { return name_; }
 
+    // As last read or written.
+    bool points_at(const fleet::Node& node) const;
+
     // Reads the Service, which need not exist. Errors: refused, if it has another purpose; those of the API.
     Result<void> read(const InstanceState& state);
 

@@ -275,6 +275,18 @@ class BesideSentinels(Changing):
         self.assertEqual(self.journals(), {}, "the guard promoted nothing")
         eventually("both moves have an Event", lambda: sum("guard service" in event["message"] for event in self.cluster.all("events")) >= 2)
 
+    def test_the_clients_of_a_deposed_master_are_disconnected(self):
+        guard = self.start("guard", "--master-service", "writes", *self.target)
+        guard.until_event("service", "done", FIRST)
+        # The Sentinels would disconnect the clients too, when they demote the master.
+        self.group.master.command("ACL", "SETUSER", "default", "-slaveof", "-replicaof")
+        pooled = self.enterContext(self.group.master.client())
+        pooled.command("SET", "order", 1)
+        self.group.sentinels[0].command("SENTINEL", "FAILOVER", MASTER_NAME)
+        guard.until_event("disconnect", "done", FIRST, seconds=40)
+        self.assertNotEqual(self.cluster.get("services", "writes")["spec"]["selector"][POD_NAME], FIRST)
+        self.assertRaises((OSError, EOFError), pooled.command, "SET", "order", 2)
+
 
 class History(Draining):
     def history(self, *arguments):
