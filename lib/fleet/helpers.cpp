@@ -59,6 +59,13 @@ int affinity(const kube::Pod& pod, const kube::Pod& server, bool is_proxy) {
     return (same_release(pod.meta, server.meta) ? 2 : 0) + (shares ? 1 : 0);
 }
 
+// Whether these are the labels, or the selector, that `haproxy generate --manifests` gives the instance's proxy.
+bool is_generated_proxy(const kube::Labels& labels, const Instance& instance) {
+    const kube::Labels generated{{"app.kubernetes.io/name", "haproxy"},
+                                 {"app.kubernetes.io/instance", instance.name + "-haproxy"}};
+    return selects(generated, labels);
+}
+
 Instance* instance_served_by(const kube::Pod& pod, std::vector<Instance>& instances, const Listed& listed) {
     const bool is_proxy = std::ranges::any_of(listed.services, [&](const kube::Service& service) {
         return service.meta.ns == pod.meta.ns &&
@@ -68,6 +75,7 @@ Instance* instance_served_by(const kube::Pod& pod, std::vector<Instance>& instan
     int highest = 0;
     for (Instance& instance : instances) {
         if (instance.ns != pod.meta.ns || instance.nodes.empty()) continue;
+        if (is_generated_proxy(pod.meta.labels, instance)) return &instance;
         const int score = affinity(pod, *kube::pod_named(instance.pods, instance.nodes.front().pod), is_proxy);
         if (score >= highest) best = score > highest ? &instance : nullptr;
         highest = std::max(highest, score);
@@ -102,8 +110,9 @@ void add_proxies(Instance& instance, const kube::Service& service, const Listed&
                     break;
                 }
     const auto name_of = [](const kube::Service& one) { return one.meta.name; };
-    if (instance.proxies.size() == before || std::ranges::count(instance.services, service.meta.name, name_of) > 0)
-        return;
+    // A proxy that is scaled to zero has no pod by which its Service could be found.
+    const bool is_proxy = instance.proxies.size() > before || is_generated_proxy(service.selector, instance);
+    if (!is_proxy || std::ranges::count(instance.services, service.meta.name, name_of) > 0) return;
     instance.services.push_back(service);
     for (const kube::EndpointSlice& slice : listed.slices)
         if (slice.meta.ns == instance.ns && slice.service == service.meta.name) instance.slices.push_back(slice);

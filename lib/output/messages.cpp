@@ -17,11 +17,25 @@ void append_lines(std::string& out, std::string_view label, std::string_view tex
     }
 }
 
+// A refusal's message ends with the names of the failed checks, and its cause joins them (changes::refused_by).
+std::string cause_lines(const Error& error) {
+    std::string cause = printable(error.cause);
+    if (error.reason != "CHECK_FAILED") return cause;
+    const std::string names = error.message.substr(error.message.rfind(':') + 1);
+    for (const std::string_view name : split(names, ','))
+        for (const char* after_name : {": ", " of "}) {
+            const std::string joint = "; " + std::string(trim(name)) + after_name;
+            for (size_t at = cause.find(joint); at != std::string::npos; at = cause.find(joint, at))
+                cause.replace(at, 2, "\n         ");
+        }
+    return cause;
+}
+
 }  // namespace
 
 std::string error_text(const Error& error, const Terminal& terminal) {
     std::string out = "redisctl: " + paint("error:", Tone::bad, terminal) + ' ' + printable(error.message) + '\n';
-    if (!error.cause.empty()) out += "  cause: " + printable(error.cause) + '\n';
+    if (!error.cause.empty()) out += "  cause: " + cause_lines(error) + '\n';
     if (!error.hint.empty()) append_lines(out, "  hint:  ", error.hint);
     return out;
 }

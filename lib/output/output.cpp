@@ -9,7 +9,9 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <map>
 #include <set>
+#include <tuple>
 
 namespace redisctl::output {
 
@@ -21,6 +23,26 @@ bool is_reported_by(const std::vector<Finding>& findings, const ErrorItem& item)
         const bool is_about_error = finding.code.starts_with("NODE_") || finding.code == "LOADING";
         return is_about_error && !item.node.empty() && finding.node == item.node;
     });
+}
+
+// The errors that no finding reports. One that several nodes share is listed once, with their names.
+std::vector<Error> distinct_errors(const Document& document) {
+    std::vector<Error> errors;
+    std::map<std::tuple<std::string, std::string, std::string, std::string>, size_t> index_of;
+    std::map<size_t, std::vector<std::string>> other_nodes;
+    for (const ErrorItem& item : document.errors()) {
+        if (document.tells_errors_once() && is_reported_by(document.findings(), item)) continue;
+        std::string message = item.error.message;
+        if (message.starts_with(item.node)) message.erase(0, item.node.size());
+        const auto [entry, is_new] =
+            index_of.try_emplace({item.instance, message, item.error.cause, item.error.hint}, errors.size());
+        if (is_new || item.node.empty())
+            errors.push_back(item.error);
+        else
+            other_nodes[entry->second].push_back(item.node);
+    }
+    for (const auto& [index, nodes] : other_nodes) errors[index].message += " (same on " + some_of(nodes) + ")";
+    return errors;
 }
 
 }  // namespace
@@ -48,9 +70,7 @@ Result<void> Output::print(Document& document) {
     TRY(write(text));
     if (!beside) say(findings);
     std::set<std::string> hints;
-    for (const ErrorItem& item : document.errors()) {
-        if (document.tells_errors_once() && is_reported_by(document.findings(), item)) continue;
-        Error shown = item.error;
+    for (Error& shown : distinct_errors(document)) {
         if (!hints.insert(shown.hint).second) shown.hint.clear();
         error(shown);
     }

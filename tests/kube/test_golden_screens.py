@@ -12,7 +12,7 @@ from changing import PASSWORD
 from five_systems import WITH_SENTINELS, SystemCluster
 from instance import Instance
 from keyboard import Keyboard
-from program import REDISCTL, environment
+from program import REDISCTL, environment, redisctl
 from servers import eventually
 from walking import NAME, YES
 
@@ -185,3 +185,35 @@ class Verdicts(ScreenTest):
             self.cluster.store("endpointslices", endpoints | {"endpoints": []})
         screen = self.screen("status", 4)
         self.assertRegex(screen.partition("hint: ")[2], r"\Akubectl describe pod .*redis-master-0", screen)
+
+    def test_the_generated_proxy_is_listed_also_without_pods(self) -> None:
+        self.install("spotahome")
+        name = "redisfailover-haproxy"
+        labels = {"app.kubernetes.io/name": "haproxy", "app.kubernetes.io/instance": name}
+        self.cluster.add_service(name, labels, ports=[{"name": "write", "port": 6379, "targetPort": self.instance.master.port}])
+        self.cluster.reconcile()
+        self.assertIn("PROXY_DOWN", self.screen("status", 1))
+        self.cluster.add_pod(f"{name}-x", 0, labels, {"kind": "ReplicaSet", "name": name}, [{"name": "haproxy", "image": "haproxy:3"}])
+        self.cluster.reconcile()
+        self.assertIn(f"Service {name} routes to the master", self.screen("status"))
+
+
+class Errors(ScreenTest):
+    def test_a_wrong_password_is_reported_once(self) -> None:
+        self.install("sb")
+        file = Path(self.state) / "password"
+        file.write_text("wrong")
+        for command in "status", "doctor", "ping", "failover":
+            with self.subTest(command):
+                screen = self.screen(f"{command} --password-file {file}", 5).partition("\n")[2]
+                self.assertEqual(screen.count("rejected the password"), 1, screen)
+                self.assertNotIn("--password-file", screen)
+
+    def test_each_failed_check_has_its_own_line_in_a_log(self) -> None:
+        self.install("sb")
+        for server in self.instance.servers:
+            server.command("CONFIG", "SET", "replica-read-only", "no")
+        answer = redisctl("failover", "--yes", env=self.env)
+        causes = [line for line in answer.err.splitlines() if "required: " in line]
+        self.assertGreater(len(causes), 1, answer)
+        self.assertEqual(len(causes), answer.err.count("required: "), answer)
