@@ -203,7 +203,9 @@ class Switch {
         for (changes::Recorded& recorded : changes::read_open_journals(context_.environment())) {
             if (!changes::concerns(recorded, system)) continue;
             // While the old master is still detached, only the journal shows which node had become the master.
-            if (state.masters.current.empty() && has_promoted_silent_node(recorded, state)) {
+            const bool names_old_master = state.masters.lost_role && state.masters.current == recorded.plan.from;
+            if ((state.masters.current.empty() || names_old_master) && has_promoted_silent_node(recorded, state)) {
+                state.masters.lost_role = false;
                 state.masters.current = result_.from = recorded.plan.to;
                 result_.mode = Mode::emergency;
             }

@@ -163,10 +163,11 @@ class ByAllHosts(ByOneHost):
 class NewMasterDies(Walking):
     """Right behind the switch that has made it the master: what was left to do can never be done, and must not be in the way."""
 
-    def dies_at(self, step: str, *options: str) -> None:
+    def dies_at(self, step: str, *options: str, meanwhile=lambda nodes: None) -> None:
         nodes = self.filled(self.system())
         running = self.start("failover", *options, "--promote", nodes[1].address, "--yes", nodes=nodes, env=dying.at_intent(step)).until_stopped()
         nodes[1].stop()
+        meanwhile(nodes)
         change = self.finished(running.go_on(), code=9, outcome="incomplete")
         self.assertIn(f"{nodes[1].address} failed right after it became the master", [error["message"] for error in change.result["errors"]], change)
         self.walk(nodes, *self.hosts(nodes), meanwhile=lambda: nodes[1].process.poll() is not None and nodes[1].start())
@@ -185,6 +186,18 @@ class NewMasterDiesUnderSentinels(Watched, NewMasterDies):
 
     def test_behind_their_failover(self):
         self.dies_at("demote", "--engine", "sentinel")
+
+    def test_before_they_have_seen_the_promotion(self):
+        def undo_what_they_did(nodes):
+            for sentinel in self.sentinels:
+                sentinel.command("SENTINEL", "REMOVE", NAME)
+            nodes[2].command("REPLICAOF", "127.0.0.1", nodes[0].port)
+            await_link(nodes[2], "up")
+            for sentinel in self.sentinels:
+                sentinel.command("SENTINEL", "MONITOR", NAME, "127.0.0.1", nodes[0].port, 2)
+            eventually("they know each other", lambda: all(len(one.command("SENTINEL", "SENTINELS", NAME)) == 2 for one in self.sentinels))
+
+        self.dies_at("demote", "--engine", "sentinel", meanwhile=undo_what_they_did)
 
 
 class BesideAnotherSystem(Walking):
