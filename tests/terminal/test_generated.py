@@ -130,7 +130,7 @@ class Scripts(unittest.TestCase):
     def test_bash_offers_what_fits(self):
         for line, expected in {"redisctl repl": ["replica-lag", "replication-info"],
                                "redisctl -n x statu": ["status"],
-                               "redisctl -o ": ["table", "wide", "json", "yaml", "name", "jsonpath=", "custom-columns="],
+                               "redisctl -o ": ["table", "wide", "json", "yaml", "name", "result", "jsonpath=", "custom-columns="],
                                "redisctl status -o j": ["json", "jsonpath="],
                                "redisctl status --output=y": ["yaml"],
                                "redisctl --via=": ["auto", "port-forward", "direct"],

@@ -153,11 +153,11 @@ TEST_CASE("with JSON an error comes in a valid envelope, once") {
     CHECK(late.err == "redisctl: error: too late\n");
 }
 
-TEST_CASE("wrong usage prints no document") {
+TEST_CASE("A usage error is a document if JSON was requested") {
     for (auto words : {std::vector<const char*>{"wrong", "--json"}, {"good", "--json", "--bogus"}}) {
         Ended ended = run_words(words);
         CHECK(ended.code == 2);
-        CHECK(ended.out == "");
+        CHECK(Json::parse(ended.out)["kind"] == "UsageError");
     }
 }
 
