@@ -30,6 +30,10 @@ bool is_foreign_manager(std::string_view name) {
     return !name.starts_with("kubectl") && std::ranges::find(known, name) == known.end();
 }
 
+bool may_have_owner(const Meta& meta) {
+    return !meta.owners.empty() || gitops_owner(meta) || std::ranges::any_of(meta.field_managers, is_foreign_manager);
+}
+
 Owner referenced_owner(const OwnerReference& reference, std::string owned, const std::string& ns) {
     return {printable(reference.kind + " " + reference.name), std::move(owned), ns, reference};
 }
@@ -106,9 +110,11 @@ std::vector<std::string> Ownership::notes(std::string_view effect) const {
     return sentences;
 }
 
-Ownership read_ownership(Client& client, const std::vector<const Pod*>& pods) {
+Ownership read_ownership(Client& client, const std::vector<const Pod*>& pods, const std::vector<StatefulSet>& known) {
     Ownership found;
     std::set<std::string> asked;
+    for (const StatefulSet& set : known)
+        if (!may_have_owner(set.meta)) asked.insert("StatefulSet/" + set.meta.name);
     for (const Pod* pod : pods) {
         const OwnerReference reference = workload_of(*pod);
         if (!asked.insert(reference.kind + "/" + reference.name).second) continue;

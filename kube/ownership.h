@@ -50,7 +50,9 @@ struct Ownership {
     std::vector<std::string> notes(std::string_view effect) const;
 };
 // The owners of these pods' templates.
-Ownership read_ownership(Client& client, const std::vector<const Pod*>& pods);
+// A StatefulSet in `known` is read again only if its metadata shows that it may have one.
+Ownership read_ownership(Client& client, const std::vector<const Pod*>& pods,
+                         const std::vector<StatefulSet>& known = {});
 
 // The names of the HorizontalPodAutoscalers that target this workload. Errors: those of Request.
 Result<std::vector<std::string>> autoscalers_of(Client& client, const std::string& ns, const OwnerReference& workload);

@@ -18,8 +18,9 @@
 #include "rules/pod_scripts.h"
 
 #include <algorithm>
-#include <functional>
 #include <map>
+#include <memory>
+#include <optional>
 
 namespace redisctl {
 
@@ -29,26 +30,46 @@ using rules::Surroundings;
 
 constexpr Millis examination_timeout{15'000};
 
-// Reads the pods and the NetworkPolicies concurrently. In Kubernetes, `meanwhile` runs in the same round trip.
-Surroundings read_surroundings(Context& context, const InstanceState& state, const std::function<void()>& meanwhile) {
-    Surroundings around;
-    if (context.client() == nullptr || state.ns.empty()) return around;
-    const Deadline deadline = Deadline::after(examination_timeout);
-    kube::Client& client = *context.client();
-    std::map<std::string, kube::Reading<kube::PodCondition>> readings;
-    for (const kube::Pod* pod : state.pods)
-        readings.emplace(pod->meta.name, kube::read_pod_condition(client, pod->meta.ns, pod->meta.name, deadline));
-    const auto policies = kube::list_network_policies(client, state.ns);
-    std::optional<kube::Reading<kube::FailoverWishes>> spec;
-    if (const std::string name = observe::failover_name(state); !name.empty() && state.traits().has_operator())
-        spec = kube::read_failover_wishes(client, state.ns, name, deadline);
-    meanwhile();
-    for (auto& [name, reading] : readings) around.pods.emplace(name, kube::await(client, reading, deadline));
-    around.policies = kube::await(client, *policies, deadline);
-    if (spec)
-        if (auto read = kube::await(client, *spec, deadline)) around.wishes = std::move(*read);
-    return around;
-}
+// The Kubernetes objects that only `doctor` needs. They are requested at once, and arrive while the servers are read.
+class PendingSurroundings {
+  public:
+    PendingSurroundings(kube::Client& client, const InstanceState& state)
+        : client_(client),
+          policies_(kube::list_network_policies(client, state.ns)),
+          guard_lease_(kube::read_lease(
+              client, state.ns, changes::LeaseLock::lease_name(observe::guard_lock_name(state.name)), deadline_)) {
+        for (const kube::Pod* pod : state.pods)
+            pods_.emplace(pod->meta.name, kube::read_pod_condition(client, pod->meta.ns, pod->meta.name, deadline_));
+        if (const std::string name = observe::failover_name(state); !name.empty() && state.traits().has_operator())
+            spec_ = kube::read_failover_wishes(client, state.ns, name, deadline_);
+    }
+
+    Surroundings await() {
+        const Deadline deadline = Deadline::after(examination_timeout);
+        Surroundings around;
+        for (auto& [name, reading] : pods_) around.pods.emplace(name, kube::await(client_, reading, deadline));
+        around.policies = kube::await(client_, *policies_, deadline);
+        if (spec_)
+            if (auto read = kube::await(client_, *spec_, deadline)) around.wishes = std::move(*read);
+        return around;
+    }
+
+    // A Lease that exists is read again, because it may have expired since.
+    Result<observe::GuardLease> await_guard_lease(const InstanceState& state) {
+        const Result<kube::Lease> lease = kube::await(client_, guard_lease_, Deadline::after(examination_timeout));
+        if (lease) return observe::read_guard_lease(client_, state);
+        if (lease.error().code == ErrorCode::not_found) return observe::GuardLease{};
+        return fail(lease.error());
+    }
+
+  private:
+    kube::Client& client_;
+    const Deadline deadline_ = Deadline::after(examination_timeout);
+    std::unique_ptr<kube::Listing<kube::NetworkPolicy>> policies_;
+    kube::Reading<kube::Lease> guard_lease_;
+    std::map<std::string, kube::Reading<kube::PodCondition>> pods_;
+    std::optional<kube::Reading<kube::FailoverWishes>> spec_;
+};
 
 // The nodes that responded although redisctl had no credentials for them.
 std::vector<std::string> open_nodes(Context& context, const InstanceState& state) {
@@ -96,30 +117,29 @@ void explain_unfinished_upgrades(std::vector<Finding> explained, std::vector<Fin
     add_new(findings, std::move(explained));
 }
 
-void add_guard_findings(Context& context, const InstanceState& state, std::vector<Finding>& findings) {
-    if (context.client() == nullptr || state.ns.empty()) return;
-    const Result<observe::GuardLease> lease = observe::read_guard_lease(*context.client(), state);
+void add_guard_findings(const Result<observe::GuardLease>& lease, const InstanceState& state,
+                        std::vector<Finding>& findings) {
     if (!lease) return;  // the Role that only reads has no access to Leases
     add_new(findings, observe::find_about_guard(*lease, state));
     if (observe::has_working_guard(*lease))
         add_new(findings, rules::find_drain_limits(state, observe::guard_budget_name(state.name)));
 }
 
-void examine_instance(Context& context, const InstanceState& state, std::vector<Finding>& findings) {
+// `pending` is nullptr on plain hosts.
+void examine_instance(Context& context, const InstanceState& state, PendingSurroundings* pending,
+                      std::vector<Finding>& findings) {
     add_sentinel_findings(findings, state.sentinel_group.findings);
-    std::vector<Finding> upgrades;
-    const auto read_upgrades = [&] { upgrades = observe::find_unfinished_upgrades(context, state); };
-    Surroundings around = read_surroundings(context, state, read_upgrades);
+    Surroundings around = pending != nullptr ? pending->await() : Surroundings();
     around.open_nodes = open_nodes(context, state);
     const std::vector<rules::FaultyLink> faulty = rules::faulty_links(state);
     add_new(findings, rules::find_about_condition(state, around));
     replace_data_findings(findings, rules::find_about_candidates(state, faulty));
-    explain_unfinished_upgrades(std::move(upgrades), findings);
+    explain_unfinished_upgrades(observe::find_unfinished_upgrades(context, state), findings);
     rules::Findings about_scripts(state);
     rules::find_about_scripts(about_scripts, state);
     rules::find_about_hardening(about_scripts, state);
     add_new(findings, about_scripts.take());
-    add_guard_findings(context, state, findings);
+    if (pending != nullptr) add_guard_findings(pending->await_guard_lease(state), state, findings);
     rules::explain_link_findings(state, faulty, findings);
     add_new(findings, rules::find_link_faults(state, faulty, findings));
     add_new(findings, doctor::find_failover_obstacles(state, findings));
@@ -141,11 +161,17 @@ bool has_trouble_to_diagnose(const InstanceState& state) {
 Result<Observation> examine(Context& context) {
     // Keeps the connections open between the round trips.
     if (!context.wired()) context.begin_operation("doctor");
-    TRY_ASSIGN(Observation seen, observe::observe(context, {observe::Depth::measurements}));
+    std::map<std::string, std::unique_ptr<PendingSurroundings>> pending;
+    observe::Options options{observe::Depth::measurements};
+    options.on_members = [&](const InstanceState& state) {
+        if (context.client() == nullptr || state.ns.empty()) return;
+        pending[state.full_name()] = std::make_unique<PendingSurroundings>(*context.client(), state);
+    };
+    TRY_ASSIGN(Observation seen, observe::observe(context, options));
     TRY(observe::look_for_operator(context, seen.instances, observe::OperatorRights::reviewed));
     for (InstanceState& state : seen.instances) {
         observe::explain_crash_loops(context, state);
-        examine_instance(context, state, state.findings);
+        examine_instance(context, state, pending[state.full_name()].get(), state.findings);
         critical_first(state.findings);
         rules::judge(state);
     }

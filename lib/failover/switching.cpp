@@ -320,7 +320,8 @@ class Switch {
     void add_owner_notes(const InstanceState& state, Plan& plan) const {
         if (!state.kubernetes || !state.kubernetes->workloads) return;
         const auto pods = pods_running(state, state.nodes);
-        for (const kube::Owner& owner : kube::read_ownership(*context_.client(), pods).owners)
+        for (const kube::Owner& owner :
+             kube::read_ownership(*context_.client(), pods, *state.kubernetes->workloads).owners)
             if (!owner.is_gitops)
                 plan.notes.push_back(fmt::format(
                     "{}, which may also assign roles and undo part of the failover; check again in a minute: {}",

@@ -27,6 +27,7 @@ void Link::ask(std::span<const redis::Request> requests, bool identify) {
 }
 
 void Link::send(std::span<const redis::Request> requests) {
+    asks_for_id_ = !requests.empty() && requests.front() == redis::Request{"CLIENT", "ID"};
     line_.reset_on_close(changes_);
     if (auto& connection = line_.connection()) {
         started_ = SteadyClock::now();
@@ -85,9 +86,11 @@ void Link::advance() {
     if (Result<void> moved = move(); !moved) return finish(fail(std::move(moved).error()));
     if (auto& connection = line_.connection(); connection && connection->complete()) {
         std::vector<redis::Value> replies = connection->take();
+        if (asks_for_id_) {
+            identified_ = true;
+            if (replies.front().type == redis::Value::Type::integer) id_ = replies.front().integer;
+        }
         if (deferred_.empty()) return finish(std::move(replies));
-        identified_ = true;
-        if (replies.front().type == redis::Value::Type::integer) id_ = replies.front().integer;
         return send(std::exchange(deferred_, {}));
     }
     if (!connected() && line_.connect_deadline().passed()) finish(fail(line_.not_connected_in_time()));

@@ -51,11 +51,12 @@ class Link final : public net::Task {
     const Node* node_;  // nullptr after the first batch
     Dialer& dialer_;
     Line line_;
-    std::vector<redis::Request> waiting_;  // for the login
+    std::vector<redis::Request> waiting_;   // for the login
     std::vector<redis::Request> deferred_;  // until CLIENT ID is answered
     std::optional<int64_t> id_;             // stays empty where an ACL denies CLIENT ID
     bool identified_ = false;
-    bool changes_ = false;  // the batch may change something, and has no replies yet
+    bool asks_for_id_ = false;  // the batch starts with CLIENT ID, which spares the first change a round trip
+    bool changes_ = false;      // the batch may change something, and has no replies yet
     TimePoint started_ = SteadyClock::now();
     bool heard_ = false;  // a first byte came
     bool sent_ = false;

@@ -3,8 +3,8 @@
 #include "kube/pod_log.h"
 #include "model/addresses.h"
 #include "model/join.h"
+#include "observe/command_entries.h"
 #include "observe/node_requests.h"
-#include "rules/comparison.h"
 #include "rules/links/links.h"
 #include "session/node_container.h"
 
@@ -20,7 +20,6 @@ namespace {
 
 using model::AnnouncedAddress;
 using redis::Request;
-using redis::Value;
 
 constexpr Millis inspection_round_timeout{3'000}, write_rate_interval{250};
 // A replica that cannot create the file for a full resync blocks for 5 s at each attempt.
@@ -33,9 +32,6 @@ class Inspector {
 
     Result<void> run() {
         TRY(read_processes());
-        if (std::ranges::any_of(state_.nodes,
-                                [](const auto& node) { return node.view && node.view->link_up == false; }))
-            TRY(context_.loop().pause(Deadline::after(write_rate_interval)));
         TRY(read_commands());
         const std::vector<const fleet::Node*> inspected(nodes_.begin(), nodes_.end());
         const auto certificates = context_.fleet().certificates(inspected, Deadline::after(inspection_round_timeout));
@@ -77,33 +73,43 @@ class Inspector {
     }
 
     Result<void> read_commands() {
-        std::set<std::string> names = rules::commands_of_links();
-        for (const ProcessState* process : nodes_)
-            for (std::string& name : redis::commands_run(process->info)) names.insert(std::move(name));
-        for (const char* name : rules::implied_commands()) names.insert(name);
-        for (const std::string& name : std::set(names)) names.insert(name.substr(0, name.find('|')));
+        const auto is_unlinked = [](const NodeState& node) { return node.view && node.view->link_up == false; };
+        const bool has_link_down = std::ranges::any_of(state_.nodes, is_unlinked);
+        if (has_link_down) TRY(context_.loop().pause(Deadline::after(write_rate_interval)));
+
+        const std::set<std::string> names = commands_to_describe(state_);
+        const auto elapsed = std::chrono::duration_cast<Millis>(SteadyClock::now() - first_read_);
+        const auto is_described = [&](const ProcessState* process) {
+            return std::ranges::all_of(names,
+                                       [&](const std::string& name) { return process->commands.contains(name); });
+        };
+        // The last round trip of the measurements has read the commands and INFO.
+        if (!has_link_down && std::ranges::all_of(nodes_, is_described)) {
+            for (ProcessState* process : nodes_) set_write_rate(*process, elapsed);
+            return {};
+        }
+
         std::vector<fleet::Call> calls;
         calls.reserve(nodes_.size());
-        Request command_info{"COMMAND", "INFO"};
-        command_info.insert(command_info.end(), names.begin(), names.end());
+        const Request command_info = command_entries_request(names);
         for (const fleet::Node* node : nodes_) calls.push_back({node, {command_info, {"INFO", "all"}}});
-
-        const auto elapsed = std::chrono::duration_cast<Millis>(SteadyClock::now() - first_read_);
         TRY_ASSIGN(const std::vector<fleet::Outcome> outcomes, ask(calls));
         for (size_t i = 0; i < calls.size(); i++) {
             if (!outcomes[i].replies) continue;
             ProcessState& found = *nodes_[i];
-            const std::vector<Value>& entries = outcomes[i].replies->front().elements;
-            if (auto entry = entries.begin(); entries.size() == names.size())
-                for (const std::string& name : names) found.commands.emplace(name, read_command_entry(*entry++));
-            const auto before = redis::count_of(found.info_before, "master_repl_offset");
+            read_command_entries(outcomes[i].replies->front(), names, found);
             // The comparison of replicas needs a reading that is later than first_view.
             if (auto info = redis::read_info(outcomes[i].replies->back(), "server")) found.info = std::move(*info);
-            const auto after = found.counter("master_repl_offset");
-            if (before && after && elapsed >= write_rate_interval)
-                found.write_rate = (*after - *before) * 1000 / elapsed.count();
+            set_write_rate(found, elapsed);
         }
         return {};
+    }
+
+    static void set_write_rate(ProcessState& process, Millis elapsed) {
+        const auto before = redis::count_of(process.info_before, "master_repl_offset");
+        const auto after = process.counter("master_repl_offset");
+        if (before && after && elapsed >= write_rate_interval)
+            process.write_rate = (*after - *before) * 1000 / elapsed.count();
     }
 
     // Only on the node's own host: another announced host may be reachable from other places than this one.

@@ -4,6 +4,7 @@
 #include "model/join.h"
 #include "model/replication.h"
 #include "net/own_address.h"
+#include "observe/command_entries.h"
 #include "observe/details.h"
 #include "observe/node_requests.h"
 #include "redis/client_list.h"
@@ -12,6 +13,7 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -143,7 +145,8 @@ class Survey {
             const bool is_distant = i > 0 && fastest > sample_spacing / survey_pings;
             if (is_distant && std::chrono::ceil<Micros>(until - SteadyClock::now()) <= fastest) break;
             std::vector<redis::Request> requests{{"PING"}};
-            if (i == 0) requests.push_back({"INFO", "commandstats"});
+            // A change follows, whose first command would otherwise have to wait for the connection's ID.
+            if (i == 0) requests = {{"CLIENT", "ID"}, {"PING"}, {"INFO", "commandstats"}};
             TRY_ASSIGN(const auto outcomes, ask_present(requests));
             if (i == 0) count_quits(outcomes);
             for (const auto& [node, outcome] : outcomes) {
@@ -243,9 +246,18 @@ class Survey {
     }
 
     Result<void> look_again() {
-        TRY_ASSIGN(const auto outcomes, ask_present(last_questions()));
-        for (const auto& [i, outcome] : outcomes) {
+        // This spares inspect() a round trip, unless it needs one for the Sentinels anyway.
+        const bool reads_commands = state_.sentinels.empty() && state_.view_of(state_.masters.current) != nullptr;
+        const std::set<std::string> commands = commands_to_describe(state_);
+        std::vector<redis::Request> requests = last_questions();
+        if (reads_commands) requests.push_back(command_entries_request(commands));
+        TRY_ASSIGN(auto outcomes, ask_present(requests));
+        for (auto& [i, outcome] : outcomes) {
             NodeState& node = state_.nodes[i];
+            if (reads_commands && outcome.replies) {
+                read_command_entries(outcome.replies->back(), commands, node);
+                outcome.replies->pop_back();
+            }
             update_view(node, outcome.replies ? read_last(*outcome.replies, node) : fail(outcome.replies.error()));
             if (node.view) node.later = sample(*node.view, now());
         }

@@ -214,6 +214,7 @@ Result<void> deepen(Context& context, const Options& options, Observation& seen)
     for (InstanceState& state : seen.instances) {
         const bool compares_sentinels = owners && !state.sentinels.empty();
         if (compares_sentinels) add_stray_members(context, state, *owners);
+        if (options.on_members) options.on_members(state);
         TRY(read_servers_and_objects(context, options, seen.found, state));
         if (compares_sentinels) judge_sentinel_group(state, *owners);
     }

@@ -7,6 +7,7 @@
 #include "observe/roles.h"
 #include "session/context.h"
 
+#include <functional>
 #include <vector>
 
 namespace redisctl::observe {
@@ -26,6 +27,8 @@ struct Options {
     Depth depth = Depth::roles;
     Scope scope = Scope::all;
     AccessNeeded access = {};  // for Depth::preflight
+    // Called before the details of an instance are read, so that the caller's own requests can run meanwhile.
+    std::function<void(const InstanceState&)> on_members = {};
 };
 
 // Starts again if a role changes meanwhile. Errors: those of observe::roles(); not_found if the scope is empty or

@@ -40,6 +40,13 @@ void about_rollout(rules::Findings& out, const InstanceState& state, const kube:
             hint);
 }
 
+bool is_known_without_upgrade(const InstanceState& state, const std::string& name) {
+    if (!state.kubernetes || !state.kubernetes->workloads) return false;
+    return std::ranges::any_of(*state.kubernetes->workloads, [&](const kube::StatefulSet& set) {
+        return set.meta.name == name && !set.meta.annotations.contains(kube::upgrade_annotation);
+    });
+}
+
 }  // namespace
 
 std::vector<Finding> find_unfinished_upgrades(Context& context, const InstanceState& state) {
@@ -48,7 +55,8 @@ std::vector<Finding> find_unfinished_upgrades(Context& context, const InstanceSt
     std::map<std::string, kube::Reading<kube::Rollout>> readings;
     for (const kube::Pod* pod : state.pods)
         for (const kube::OwnerReference& owner : pod->meta.owners)
-            if (owner.controller && owner.kind == "StatefulSet" && !readings.contains(owner.name))
+            if (owner.controller && owner.kind == "StatefulSet" && !readings.contains(owner.name) &&
+                !is_known_without_upgrade(state, owner.name))
                 readings.emplace(owner.name, kube::read_rollout(*context.client(), pod->meta.ns, owner.name, deadline));
     rules::Findings out(state);
     for (auto& [name, reading] : readings) {

@@ -13,11 +13,12 @@ bool is_answered(const Request& request) {
 }
 
 bool may_change(const Request& request) {
-    static constexpr std::array<std::string_view, 31> harmless{"ACL DRYRUN",
+    static constexpr std::array<std::string_view, 32> harmless{"ACL DRYRUN",
                                                                "ACL LIST",
                                                                "ACL GETUSER",
                                                                "ACL USERS",
                                                                "ACL WHOAMI",
+                                                               "CLIENT ID",
                                                                "CLIENT LIST",
                                                                "COMMAND",
                                                                "CONFIG GET",
@@ -47,6 +48,7 @@ bool may_change(const Request& request) {
     if (request.empty()) return false;
     const std::string two_words = request.size() > 1 ? request[0] + ' ' + request[1].substr(0, 32) : std::string();
     if (two_words.starts_with("SET redisctl:probe:")) return false;
+    if (two_words == "ACL LOG" && request.size() == 2) return false;
     if (two_words == "CLIENT KILL" && request.size() == 4 && request[2] == "ID") return false;
     return std::ranges::none_of(harmless,
                                 [&](std::string_view name) { return name == request[0] || name == two_words; });
