@@ -84,6 +84,17 @@ def patched(thing: dict, operations: list) -> dict:
     return thing
 
 
+def merged(thing: dict, patch: dict) -> dict:
+    """RFC 7386."""
+    thing = copy.deepcopy(thing)
+    for key, value in patch.items():
+        if value is None:
+            thing.pop(key, None)
+        else:
+            thing[key] = merged(thing.get(key, {}), value) if isinstance(value, dict) else value
+    return thing
+
+
 class Cluster(Fake):
     def __init__(self, servers: list, authority=None):
         super().__init__(authority)
@@ -289,9 +300,10 @@ class Cluster(Fake):
                 if thing["kind"] == kind and (not label[0] or thing["metadata"]["labels"].get(label[0]) == label[1]):
                     request.connection.sendall(json.dumps({"type": type_, "object": thing}).encode() + b"\n")
 
-    def patch(self, kind: str, name: str, operations: list) -> Answer:
+    def patch(self, kind: str, name: str, patch: object) -> Answer:
+        apply = merged if isinstance(patch, dict) else patched
         try:
-            new = self.store(kind, patched(self.get(kind, name), operations))
+            new = self.store(kind, apply(self.get(kind, name), patch))
         except LookupError:
             return status(422, "Invalid", "the server rejected our request due to an error in our request")
         self.reconcile_later()

@@ -18,9 +18,15 @@ class Distant(Switching):
         running = self.begin("failover", "--promote", SECOND, "--settle", "0s")
         running.until_event("hand-over", "done", seconds=60)
         self.done(running)
-        self.assertLessEqual(relay.rounds, 90, relay.transcript())
+        self.assertLessEqual(relay.rounds, 60, relay.transcript())
         rerouted = relay.round_with(f"PATCH /api/v1/namespaces/default/services/{SERVICES[-1]}".encode())
         self.assertLessEqual(relay.round_with(b"FAILOVER\r\n$2\r\nTO") - rerouted, 7, relay.transcript())
+
+    def test_an_examination_asks_nothing_twice(self):
+        for command in (("doctor",), ("failover", "--dry-run")):
+            relay = self.move_away(0.5)
+            self.start(*command, "--kubeconfig", self.config, "--via", "port-forward").finish(60)
+            self.assertLessEqual(relay.rounds, 12, relay.transcript())
 
     def test_a_promotion_between_two_steps_is_seen(self):
         self.move_away(0.1)

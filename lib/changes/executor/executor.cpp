@@ -74,7 +74,7 @@ bool needs_later_steps_undone(const Step& step) {
 class PlanExecution {
   public:
     PlanExecution(InstanceClient& client, Journal& journal, Observer& observer, const Plan& plan)
-        : client_(client, plan, [this] { return !report_.readings.window_opened || report_.committed; }),
+        : client_(client, plan, [this] { return !is_before_promotion_in_outage(); }),
           journal_(journal),
           observer_(observer),
           plan_(plan),
@@ -190,6 +190,11 @@ class PlanExecution {
     }
 
   private:
+    bool is_before_promotion_in_outage() const {
+        const Readings& readings = report_.readings;
+        return readings.window_opened && !readings.promoted && !report_.committed;
+    }
+
     // While writes are refused, a silent node is awaited only until the outage limit. Then the change is undone.
     Deadline poll_deadline() const {
         const Deadline longest = Deadline::after(max_precondition_wait);

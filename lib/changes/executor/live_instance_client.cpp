@@ -3,10 +3,12 @@
 #include "base/reasons.h"
 #include "kube/changes.h"
 #include "kube/endpoints_watch.h"
+#include "kube/json_fields.h"
 #include "kube/reads.h"
 #include "kube/request.h"
 
 #include <fmt/core.h>
+#include <nlohmann/json.hpp>
 
 #include <algorithm>
 
@@ -210,25 +212,14 @@ Result<void> LiveInstanceClient::patch(ObjectKind kind, const std::string& name,
 Result<void> LiveInstanceClient::annotate(const std::string& name, const std::map<std::string, std::string>& values) {
     TRY(fleet_.check_authority());
     if (!client_) return no_kubernetes();
-    TRY_ASSIGN(const kube::Service found, service(name));
-    std::vector<kube::PatchOp> ops;
-    // The object may have annotations that are not parsed (kubectl's own), so create the map only if the patch fails.
-    const bool none_read = found.meta.annotations.empty();
-    for (const auto& [key, value] : values) {
-        const std::string path = kube::json_pointer({"metadata", "annotations", key});
-        if (!value.empty())
-            ops.push_back({"add", path, kube::json_text(value)});
-        else if (found.meta.annotations.contains(key))
-            ops.push_back({"remove", path, ""});
-    }
-    if (ops.empty()) return {};
-    const Deadline deadline = Deadline::after(api_request_timeout);
-    auto patched = kube::guarded_patch(*client_, kube::resource::services, instance_.ns, name, ops, deadline);
-    if (!patched && none_read && patched.error().reason == reasons::patch_test) {
-        ops.insert(ops.begin(), {"add", "/metadata/annotations", "{}"});
-        patched = kube::guarded_patch(*client_, kube::resource::services, instance_.ns, name, ops, deadline);
-    }
-    TRY(patched);
+    // A merge patch needs no read: it creates the map if there is none, and null removes a key if it exists.
+    nlohmann::json patch = nlohmann::json::object();
+    for (const auto& [key, value] : values)
+        patch["metadata"]["annotations"][key] = value.empty() ? nlohmann::json() : nlohmann::json(value);
+    kube::Question question =
+        kube::write_question("patch", kube::resource::services, instance_.ns, name, kube::dumped(patch));
+    question.content_type = "application/merge-patch+json";
+    TRY(kube::ask(*client_, std::move(question), Deadline::after(api_request_timeout)));
     return {};
 }
 

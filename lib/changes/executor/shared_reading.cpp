@@ -3,6 +3,7 @@
 #include "redis/node_view.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 #include <variant>
 
@@ -36,6 +37,21 @@ JointRequest joint_request_of(const Plan& plan) {
     return request;
 }
 
+// Not WAIT: it would delay one node's part of the reading, and so distort the gap between the offsets.
+bool is_repeatable_beside_reading(const Words& words) {
+    const std::string& name = words.front();
+    if (name == "INFO" || name == "ROLE") return true;
+    if (words.size() < 2) return false;
+    if (name == "CONFIG") return words[1] == "GET";
+    if (name == "CLIENT") return words[1] == "LIST" || words[1] == "KILL" || words[1] == "UNPAUSE";
+    return name == "SET" && words[1].starts_with("redisctl:probe:");
+}
+
+bool asks_for_node_state(const Ask& ask) {
+    return std::ranges::any_of(ask.requests,
+                               [](const Words& words) { return words.front() == "INFO" || words.front() == "ROLE"; });
+}
+
 }  // namespace
 
 SharedReadingClient::SharedReadingClient(InstanceClient& client, const Plan& plan, std::function<bool()> may_read_all)
@@ -56,34 +72,74 @@ bool SharedReadingClient::covers(const Ask& ask) const {
                                [&](const Words& words) { return std::ranges::count(shared->requests, words) > 0; });
 }
 
-const JointReading* SharedReadingClient::current_reading() {
-    if (!is_sharing_ || !may_read_all_()) return nullptr;
-    const Micros lifetime = client_.reading_lifetime();
-    if (lifetime == Micros(0)) return nullptr;
-    const auto age = [this] { return SteadyClock::now() - requested_at_; };
-    if (reading_ && age() < lifetime) return &*reading_;
-    if (has_paused_ && age() < shortest_joint_poll_interval) return nullptr;
+bool SharedReadingClient::may_share() const {
+    return is_sharing_ && may_read_all_() && client_.reading_lifetime() > Micros(0);
+}
 
+bool SharedReadingClient::is_fresh() const {
+    return reading_ && SteadyClock::now() - requested_at_ < client_.reading_lifetime();
+}
+
+void SharedReadingClient::read(const JointRequest& request, Deadline deadline) {
     has_paused_ = false;
     requested_at_ = SteadyClock::now();
-    reading_ = client_.read_jointly(request_, Deadline::after(joint_reading_timeout));
-    if (reading_ && age() < lifetime) {
-        late_readings_ = 0;
-        return &*reading_;
-    }
-    late_readings_++;
+    reading_ = client_.read_jointly(request, deadline);
+    late_readings_ = is_fresh() ? 0 : late_readings_ + 1;
     if (!reading_ || late_readings_ == most_late_readings) stop_sharing();
-    return nullptr;
+}
+
+const JointReading* SharedReadingClient::current_reading() {
+    if (!may_share()) return nullptr;
+    if (is_fresh()) return &*reading_;
+    if (has_paused_ && SteadyClock::now() - requested_at_ < shortest_joint_poll_interval) return nullptr;
+    read(request_, Deadline::after(joint_reading_timeout));
+    return is_fresh() ? &*reading_ : nullptr;
+}
+
+bool SharedReadingClient::can_join_reading(std::span<const Ask> asks) const {
+    if (!may_share() || has_paused_) return false;
+    std::set<std::string> nodes;
+    return std::ranges::all_of(asks, [&](const Ask& one) {
+        const bool is_read = std::ranges::count(request_.asks, one.node, &Ask::node) > 0;
+        const bool is_first_for_node = nodes.insert(one.node).second;
+        return is_read && is_first_for_node && std::ranges::all_of(one.requests, is_repeatable_beside_reading);
+    });
+}
+
+// The caller's requests go first, so that the reading shows their effect on the node.
+std::optional<std::vector<Answer>> SharedReadingClient::ask_with_reading(std::span<const Ask> asks, Deadline deadline) {
+    JointRequest request = request_;
+    for (const Ask& one : asks) {
+        std::vector<Words>& sent = std::ranges::find(request.asks, one.node, &Ask::node)->requests;
+        sent.insert(sent.begin(), one.requests.begin(), one.requests.end());
+    }
+    read(request, deadline.earlier(Deadline::after(joint_reading_timeout)));
+    if (!reading_) return std::nullopt;
+
+    std::vector<Answer> answers;
+    answers.reserve(asks.size());
+    for (const Ask& one : asks) {
+        std::vector<redis::Value>& replies = reading_->replies.at(one.node);
+        const auto own_end = replies.begin() + std::ssize(one.requests);
+        answers.emplace_back(std::vector<redis::Value>(replies.begin(), own_end));
+        replies.erase(replies.begin(), own_end);
+    }
+    // A safeguard must not act on a state that has waited for a slow bystander.
+    if (!is_fresh() && std::ranges::any_of(asks, asks_for_node_state)) return std::nullopt;
+    return answers;
 }
 
 std::vector<Answer> SharedReadingClient::ask(std::span<const Ask> asks, Deadline deadline) {
     if (asks.empty()) return client_.ask(asks, deadline);
     const Millis timeout = deadline.left();
     const bool is_covered = is_sharing_ && std::ranges::all_of(asks, [this](const Ask& one) { return covers(one); });
+    const bool joins_reading = !is_covered && can_join_reading(asks);
+    if (joins_reading)
+        if (auto answers = ask_with_reading(asks, deadline)) return std::move(*answers);
     const JointReading* reading = is_covered ? current_reading() : nullptr;
     if (reading == nullptr) {
         // A bystander that has timed out must not use up the time of the nodes that are asked.
-        if (is_covered) deadline = Deadline::after(timeout);
+        if (is_covered || joins_reading) deadline = Deadline::after(timeout);
         std::vector<Answer> answers = direct().ask(asks, deadline);
         if (std::ranges::any_of(answers, [](const Answer& one) { return !one; })) stop_sharing();
         return answers;

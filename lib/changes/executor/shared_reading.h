@@ -4,6 +4,8 @@
 // client reads the plan's nodes, Sentinels and routes in one round trip, and answers from that reading. Any other
 // request, any pause, and InstanceClient::reading_lifetime() end the reading. After the first failure, every request
 // is passed on as it is.
+//
+// A request that changes no role or route, and that can be repeated, is sent together with the next reading.
 #pragma once
 
 #include "changes/executor/instance_client.h"
@@ -78,6 +80,12 @@ class SharedReadingClient final : public InstanceClient {
     bool covers(const Ask& ask) const;
     // nullptr: the caller must ask by itself.
     const JointReading* current_reading();
+    bool may_share() const;
+    bool is_fresh() const;
+    void read(const JointRequest& request, Deadline deadline);
+    bool can_join_reading(std::span<const Ask> asks) const;
+    // nullopt: the caller must ask by itself.
+    std::optional<std::vector<Answer>> ask_with_reading(std::span<const Ask> asks, Deadline deadline);
 
     InstanceClient& client_;
     std::function<bool()> may_read_all_;
