@@ -141,8 +141,8 @@ void bind_migrate_start(Spec& spec) {
     spec.options.push_back(
         {"--link", "LINK", "Replication route: direct, or through `migrate relay`", &flags->link, {"direct", "relay"}});
     spec.options.push_back(override_option(flags->options.of_switch.overrides));
-    spec.options.push_back(
-        {"--wait", "DURATION", "Time to wait for the full resync (default: 24h)", &flags->options.copied_in});
+    spec.options.push_back({"--wait", "DURATION", "Time to wait for the full resync (default: while it advances)",
+                            &flags->options.copied_in});
     spec.examples = {"redisctl migrate start --host old:6379 --to-host new:6379 --dry-run",
                      "redisctl migrate start --host old:6379 --to-host new:6379"};
     spec.run = [flags](Context& context) { return run(context, *flags, Verb::start); };

@@ -2,6 +2,7 @@
 
 #include "base/interrupt.h"
 #include "drill/subject.h"
+#include "runner/wait.h"
 
 #include <fmt/core.h>
 
@@ -15,7 +16,9 @@ namespace redisctl::drill {
 
 namespace {
 
-constexpr Millis as_before_in{60'000}, look_once_more_in{500};
+constexpr Millis look_once_more_in{500};
+// The drill's keys are counted after the recovery, and must not have expired by then.
+constexpr Millis longest_drill_recovery{20 * 60'000};
 constexpr int64_t keys_at_once = 500;
 
 // The problems that remain after the drill, with the hints that `status` would print.
@@ -35,12 +38,16 @@ std::vector<Error> troubles(const FaultRecord& drill, const Result<Observation>&
 }
 
 Result<Observation> await_as_before(Context& context, const FaultRecord& drill) {
-    for (const Deadline end = Deadline::after(as_before_in);;) {
+    changes::SyncWatch watch(changes::idle_link_timeout, Deadline::after(longest_drill_recovery));
+    for (;;) {
         if (interrupt::wanted()) return fail(ErrorCode::interrupted, "the drill was interrupted twice");
         Result<Observation> now = observe::roles_of_one(context);
         const std::vector<Error> left = troubles(drill, now);
-        if (left.empty() || end.passed()) return now;
-        context.messages().progress("waiting for the instance to recover: " + left.front().message);
+        if (now)
+            for (const NodeState& node : now->state().nodes) changes::record_sync(now->state(), node.name, watch);
+        if (left.empty() || watch.has_expired() || watch.failure()) return now;
+        const std::string pending = watch.is_syncing() ? watch.describe() : left.front().message;
+        context.messages().progress("waiting for the instance to recover: " + pending);
         if (!context.loop().pause(Deadline::after(look_once_more_in))) return now;
     }
 }

@@ -2,6 +2,7 @@
 
 #include "changes/executor/actions.h"
 #include "changes/executor/live_instance_client.h"
+#include "changes/executor/sync/sync_watch.h"
 #include "changes/plan/steps.h"
 #include "failover/master_address.h"
 #include "kube/changes.h"
@@ -12,6 +13,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <map>
 
 namespace redisctl::failover {
 
@@ -19,6 +21,7 @@ namespace {
 
 constexpr Millis recovery_request_timeout{5'000};
 // Bitnami's pods are Ready after about 30 s each, and are created one after the other.
+// The timeout counts from the last progress of a load or a resync.
 constexpr Millis recovery_timeout{90'000};
 
 // Passes the dry run and the questions on to the user. The recovery needs no final observation, because the failover
@@ -40,8 +43,8 @@ class RecoveryObserver final : public PartObserver {
 
 class RecoveryTasks {
   public:
-    RecoveryTasks(Context& context, const InstanceState& state, const ReplicaRecovery& recovery)
-        : context_(context), state_(state), recovery_(recovery), awaited_(recovery.awaited) {}
+    RecoveryTasks(Context& context, const InstanceState& state, const ReplicaRecovery& recovery, bool is_guard)
+        : context_(context), state_(state), recovery_(recovery), is_guard_(is_guard), awaited_(recovery.awaited) {}
 
     std::vector<Task> tasks() {
         std::vector<Task> all;
@@ -122,6 +125,9 @@ class RecoveryTasks {
         const auto outcomes = context_.fleet().exec({&call, 1}, Deadline::after(recovery_request_timeout));
         const Result<redis::NodeView> view = outcomes.front().replies.and_then(redis::parse_node_view);
         if (!view) return view.error().message;
+        redis::InfoFields info;
+        for (const redis::Value& section : *outcomes.front().replies) info.merge(redis::parse_info(section.text));
+        progress_[name] = read_sync_progress(info, {});
         if (view->loading == true) return fmt::format("{} is loading its data", name);
         if (!state_.has_master()) return {};
         const bool follows_ip = view->master_host == state_.node(state_.masters.current)->address.host;
@@ -130,22 +136,33 @@ class RecoveryTasks {
     }
 
     // Asks only the replicas, because each question to a dead master costs a timeout.
-    std::string what_is_missing() {
+    std::string what_is_missing(SyncWatch& watch) {
         const Result<fleet::Found> found = context_.find();
         if (!found) return found.error().message;
         const std::vector<fleet::Instance>& instances = found->inventory.instances;
         const auto instance = std::ranges::find(instances, state_.full_name(), &fleet::Instance::full_name);
         if (instance == instances.end()) return "no pod is recreated yet";
-        for (const std::string& name : awaited_)
-            if (std::string missing = what_is_missing(*instance, name); !missing.empty()) return missing;
+        progress_.clear();
+        std::string missing;
+        for (const std::string& name : awaited_) {
+            std::string own = what_is_missing(*instance, name);
+            if (missing.empty()) missing = std::move(own);
+        }
+        // A slow replica must not prolong an outage that another replica can end.
+        const auto is_loading = [](const auto& entry) { return entry.second.phase == SyncPhase::load; };
+        if (state_.has_master() || std::ranges::all_of(progress_, is_loading))
+            for (const auto& [name, progress] : progress_) watch.record(name, progress);
+        if (!missing.empty()) return missing;
         return probes_settle_.passed() ? "" : "a probe that pings the master may still be running";
     }
 
     // A replica that stays away does not stop the failover, whose checks decide.
     Result<void> await_replicas(TaskRun& run) {
+        // A guard must get back to watching the instance.
+        SyncWatch watch(recovery_timeout, is_guard_ ? Deadline::after(recovery_timeout) : Deadline::never());
         Result<void> waited =
-            run.wait_until("not all replicas have recovered", recovery_timeout, [this] { return what_is_missing(); });
-        if (waited || waited.error().code != ErrorCode::timeout) return waited;
+            run.wait_until("not all replicas have recovered", watch, [&] { return what_is_missing(watch); });
+        if (waited || (waited.error().code != ErrorCode::timeout && !watch.failure())) return waited;
         context_.messages().note(fmt::format("{}: {}", waited.error().message, waited.error().cause));
         return {};
     }
@@ -153,7 +170,9 @@ class RecoveryTasks {
     Context& context_;
     const InstanceState& state_;
     const ReplicaRecovery& recovery_;
+    const bool is_guard_;
     std::vector<std::string> awaited_;
+    std::map<std::string, SyncProgress> progress_;  // of the replicas that answered the latest poll
     Deadline probes_settle_ = Deadline::after(Millis(0));
 };
 
@@ -166,7 +185,7 @@ Result<Ended> recover_replicas(Context& context, const Change& failover, ChangeO
     // The open connections have the failover's name.
     if (!change.is_dry_run()) context.begin_operation(failover.id());
     change.examined(state);
-    RecoveryTasks tasks(context, state, recovery);
+    RecoveryTasks tasks(context, state, recovery, observer.keeps_watching());
     // Replicas that stop and start are what this change is for, and each task checks what it depends on.
     const Proposal proposal{.about = "recover the replicas first", .rechecks_state = false};
     return change.run(change.empty_plan(), proposal, tasks.tasks());

@@ -15,15 +15,14 @@ namespace {
 constexpr Millis look_every{50}, report_interval{500};
 // A full resync is retried after a transient failure. Repeated failures indicate a permanent cause.
 constexpr int64_t most_copies = 3;
-// A server may not respond while it writes or loads the RDB.
-constexpr Millis silent_at_most{60'000};
 
 }  // namespace
 
 Result<Copy> await_copy(Context& context, const fleet::Node& source, const fleet::Node& target, const Sides& sides,
-                        int64_t followers, Deadline deadline) {
+                        int64_t followers, std::optional<Millis> timeout) {
     std::optional<int64_t> copies_before;
-    Deadline report_at = Deadline::after(report_interval), silent_until = Deadline::after(silent_at_most);
+    Deadline report_at = Deadline::after(report_interval);
+    auto watch = changes::SyncWatch::with_timeout(timeout, changes::idle_link_timeout);
     std::optional<Error> silence;  // the error of the last poll
     const auto report = [&](const std::string& text) {
         if (!report_at.passed()) return;
@@ -41,12 +40,11 @@ Result<Copy> await_copy(Context& context, const fleet::Node& source, const fleet
                 Error{error.code,
                       fmt::format("{} stopped responding during the full resync", (!there ? target : source).name),
                       error.message, "when it responds again: " + sides.line("start"), std::string(error.name())};
-            if (silent_until.passed() || deadline.passed()) break;
+            if (watch.has_expired()) break;
             report(silence->message + " (Ctrl-C stops waiting)");
             continue;
         }
         silence.reset();
-        silent_until = Deadline::after(silent_at_most);
         // The target may reject INFO while it loads the RDB.
         const auto replication = redis::read_info(there->front(), "replication");
         TRY_ASSIGN(const redis::InfoFields stats, redis::read_info(here->front(), "stats"));
@@ -59,13 +57,14 @@ Result<Copy> await_copy(Context& context, const fleet::Node& source, const fleet
         if (copies - *copies_before >= most_copies * followers)
             return fail(Error{ErrorCode::refused, fmt::format("the full resync of {} keeps failing", target.name),
                               "see that server's log for the reason", sides.line("cancel"), "COPY_FAILS"});
-        if (deadline.passed())
-            return fail(ErrorCode::timeout, fmt::format("{} has not received all the data yet", target.name),
-                        "the full resync continues", sides.line("status"));
-        if (!replication) continue;
-        std::string progress = changes::read_sync_progress(*replication, stats).text;
-        if (progress.empty()) progress = "is connecting";
-        report(fmt::format("full resync: {} {} (Ctrl-C stops waiting; the resync continues)", target.name, progress));
+        if (replication) watch.record(target.name, changes::read_sync_progress(*replication, stats));
+        if (watch.has_expired()) {
+            const char* cause = timeout ? "the full resync continues" : "the full resync has stopped advancing";
+            return fail(ErrorCode::timeout, fmt::format("{} has not received all the data yet", target.name), cause,
+                        sides.line("status"));
+        }
+        const std::string progress = watch.is_syncing() ? watch.describe() : target.name + " is connecting";
+        report(fmt::format("full resync: {} (Ctrl-C stops waiting; the resync continues)", progress));
     } while (context.loop().pause(Deadline::after(look_every)));
     if (silence) return fail(*silence);
     return Copy::left_alone;

@@ -6,6 +6,8 @@
 #include "migrate/sides.h"
 #include "session/context.h"
 
+#include <optional>
+
 namespace redisctl::migrate {
 
 // await_copy() reports progress until the target is in sync, or until Ctrl-C, which leaves the resync running.
@@ -13,6 +15,6 @@ namespace redisctl::migrate {
 // restarting; conflict, if the target is a master again; those of a node that stops responding.
 enum class Copy { complete, left_alone };
 Result<Copy> await_copy(Context& context, const fleet::Node& source, const fleet::Node& target, const Sides& sides,
-                        int64_t followers, Deadline deadline);
+                        int64_t followers, std::optional<Millis> timeout);
 
 }  // namespace redisctl::migrate

@@ -179,8 +179,8 @@ class Migration {
         changes::Report& report = started->report;
         if (report.outcome != done && report.outcome != noop) return started;
         const int64_t followers = is_led(state_, sides_.target) ? std::ssize(side_of(state_, sides_.target)) : 1;
-        const Result<Copy> copy = await_copy(context_, node(sides_.source), node(sides_.target), sides_, followers,
-                                             Deadline::after(options_.copied_in));
+        const Result<Copy> copy =
+            await_copy(context_, node(sides_.source), node(sides_.target), sides_, followers, options_.copied_in);
         if (!copy) {
             report.outcome = incomplete;
             report.errors.push_back(copy.error());

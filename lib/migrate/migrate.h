@@ -8,12 +8,14 @@
 #include "runner/observer.h"
 #include "session/context.h"
 
+#include <optional>
+
 namespace redisctl::migrate {
 
 struct Options {
     fleet::OtherSystem target;
     failover::SwitchOptions of_switch;               // its overrides also apply to the other commands
-    Millis copied_in{24 * 3'600'000};                // timeout for the full resync
+    std::optional<Millis> copied_in;                 // timeout for the full resync
     bool replace_all = false;                        // the new instance's keys may be deleted
     bool copy_users = false, copy_settings = false;  // inherited.h
     bool relayed = false;  // replicate through redisctl, if there is no direct route (relay_ports.h)

@@ -97,6 +97,11 @@ class There(Migrating):
         self.assertEqual(error["message"], f"{target.address} stopped responding during the full resync")
         self.assertRegex(error["hint"], "^when it responds again: redisctl migrate start ")
 
+    def test_a_copy_that_does_not_advance_is_not_awaited_for_ever(self):
+        pair = self.pair(options=("repl-diskless-sync yes", "repl-diskless-sync-delay 3600"))
+        answer = self.start("migrate start", *self.places(pair), "--yes").finish(180)
+        self.assertEqual((answer.code, "redisctl migrate status" in answer.said), (9, True), answer)
+
     def test_there_back_and_finished(self):
         source, target = pair = self.pair()
         self.assertEqual(self.status(pair)["stage"], "apart")
