@@ -5,6 +5,7 @@
 #include "failover/checks/pre_checks.h"
 #include "failover/checks/pre_checks_parts.h"
 #include "model/data_difference.h"
+#include "model/liveness.h"
 #include "model/replication.h"
 #include "redis/keyspace.h"
 #include "rules/comparison.h"
@@ -294,6 +295,11 @@ Result<void> know(const InstanceState& state, const std::string& name, std::stri
 // What to do if no replica is eligible.
 std::string way_to_a_candidate(const InstanceState& state, const SwitchOptions& options,
                                const std::vector<Score>& scores, Mode mode) {
+    const auto lacks_route = [&](const NodeState& node) {
+        return model::who_vouches_for(state, node) == model::Voucher::master;
+    };
+    if (mode != Mode::emergency && std::ranges::any_of(state.nodes, lacks_route))
+        return "repeat the command with --host HOST:PORT for each server, at addresses that this machine can reach";
     if (mode != Mode::emergency) return model::better_than_master(state) != nullptr ? Hint("heal").text() : "";
     const bool only_priority = std::ranges::any_of(scores, [&](const Score& score) {
         const NodeView* view = state.view_of(score.node);

@@ -36,6 +36,13 @@ class Addresses(Changing):
         rows, _ = self.status([master, last], inside=net.inside(TOOL))
         self.assertEqual(rows, {master.address, middle.address, last.address})
 
+    def test_a_failover_asks_for_the_address_of_an_unreachable_replica(self):
+        net = self.enterContext(ServerNetwork())
+        master, replica = self.system(net=net, replicas=1)
+        net.ip(TOOL, f"route add unreachable {replica.host}/32")
+        change = self.change("failover", "--yes", nodes=[master], inside=net.inside(TOOL), code=6, outcome="refused")
+        self.assertIn("--host HOST:PORT", change.result["errors"][0]["hint"])
+
     def test_a_replica_in_its_first_sync_has_a_row(self):
         master = self.enterContext(Server("repl-diskless-sync yes", "repl-diskless-sync-delay 600"))
         replica = self.enterContext(Server(replica_of=master))
