@@ -203,7 +203,7 @@ class RestoreAof {
         const int64_t there = sum_of(now->keys);
         if (there == 0) return {};
         return fail(Error{ErrorCode::refused, fmt::format("{} is not empty", place.master.name),
-                          fmt::format("it has {} keys", there), restore_modes_hint, "NOT_EMPTY"});
+                          fmt::format("it has {} keys", there), restore_modes_hint(restore_.selection), "NOT_EMPTY"});
     }
 
     // Needs twice the AOF's size: for a copy of it, and for the resulting RDB, which is rarely larger.

@@ -100,6 +100,12 @@ Result<ExitCode> print(Context& context, const FlushPlan& plan, const Flushed& f
     for (const FlushedNode& node : plan.nodes) {
         std::optional<Error> error;
         item["nodes"].push_back(node_json(node, &node == &plan.nodes.front(), flushed, error));
+        if (done && !unknown && node.stays_disconnected()) {
+            context.messages().note(
+                fmt::format("warning: {} was already disconnected, and keeps its keys until it has resynced; see: {}",
+                            printable(node.node->name), Hint("status")));
+            error.reset();
+        }
         answered.count(error);
         if (error) document.add_error({state.full_name(), node.node->name, *error});
         table.rows.push_back(

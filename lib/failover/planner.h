@@ -56,6 +56,7 @@ struct SwitchInput {
     bool config_stays = true;        // InstanceState::config_stays()
     std::vector<SwitchNode> others;  // those that answered, except `broken`
     std::vector<BrokenReplica> broken;
+    std::set<std::string> locked_out;  // those of `others` that cannot log in to the target, in an emergency
     std::vector<MovedService> services;
     std::vector<MovedLabel> labels;
     std::vector<MovedService> pins;  // Services that select by those labels; `to` selects the old master's pod by name

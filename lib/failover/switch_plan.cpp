@@ -17,6 +17,7 @@
 #include "redis/history.h"
 #include "redis/keyspace.h"
 #include "rules/broken_replicas.h"
+#include "rules/links/link_layers.h"
 #include "runner/other_choice.h"
 
 #include <fmt/core.h>
@@ -125,8 +126,31 @@ void report_broken_replicas(const InstanceState& state, Plan& plan) {
     }
     const auto promotion = std::ranges::find_if(plan.steps, &Step::commits);
     if (names.empty() || promotion == plan.steps.end()) return;
-    promotion->achieved = fmt::format("{} may not replicate from {} yet, because of an earlier fault; see: {}",
-                                      join_or(names, ""), plan.to, Hint("status"));
+    promotion->achieved = fmt::format("{} had a fault before the failover; to see whether it remains: {}",
+                                      join_or(names, ""), Hint("status"));
+}
+
+// Without a master every link is down, so only the settings show which replica will not be able to follow.
+std::optional<rules::LinkFault> login_fault_at_target(const InstanceState& state, const std::string& replica,
+                                                      const std::string& target) {
+    const NodeState* from = state.node(replica);
+    const NodeState* to = state.node(target);
+    if (mode_of(state) != Mode::emergency || !to->users) return std::nullopt;
+    const rules::Link link{{from, from, from}, {to, to, to}, rules::LinkState::standby, "", 0};
+    const rules::Findings hints(state);
+    return rules::login_fault({state, link, *from, *to, hints});
+}
+
+void report_locked_out_replicas(const InstanceState& state, Plan& plan) {
+    const auto promotion = std::ranges::find_if(plan.steps, &Step::commits);
+    for (const std::string& replica : plan.others) {
+        const std::optional<rules::LinkFault> fault = login_fault_at_target(state, replica, plan.to);
+        if (!fault) continue;
+        plan.notes.push_back(fmt::format("the failover does not wait for {}: {}", replica, fault->why));
+        if (promotion == plan.steps.end()) continue;
+        promotion->achieved =
+            fmt::format("{} cannot log in: {}; for the repair: {}", replica, fault->why, Hint("doctor"));
+    }
 }
 
 void report_many_clients(const InstanceState& state, Plan& plan) {
@@ -145,6 +169,8 @@ SwitchInput requested_input(const InstanceState& state, const SwitchRequest& req
     keep_chains(state, input);
     skip_rewrite_without_config(state, input);
     if (mode_of(state) == Mode::planned) set_broken_replicas_aside(state, input);
+    for (const SwitchNode& other : input.others)
+        if (login_fault_at_target(state, other.name, target)) input.locked_out.insert(other.name);
     if (!request.options.move_services) {
         input.services.clear();
         input.labels.clear();
@@ -248,6 +274,7 @@ void add_alternatives(const InstanceState& state, const SwitchRequest& request, 
         if (plan.mode == Mode::emergency) {
             alternatives.push_back(plan_emergency_by_sentinel(input, request.options));
             save_newer_replicas(state, request.file_prefix, alternatives.back());
+            report_locked_out_replicas(state, alternatives.back());
         } else {
             alternatives.push_back(plan_with_engine(plan.engine, input, request.options));
         }
@@ -271,6 +298,8 @@ void add_return_to_service(const InstanceState& state, const SwitchRequest& requ
     // A guard does this itself, once the master can spare a replica.
     if (!request.options.move_services || request.options.emergency_only) return;
     std::vector<std::string> replicas = plan.others;
+    std::erase_if(replicas,
+                  [&](const std::string& name) { return login_fault_at_target(state, name, plan.to).has_value(); });
     if (state.view_of(plan.from) != nullptr) replicas.push_back(plan.from);
     add_service_following(state, replicas, plan);
 }
@@ -282,6 +311,7 @@ Plan plan_switch(const InstanceState& state, const SwitchRequest& request, const
     Plan plan = planner(state, request, target);
     if (plan.mode == Mode::emergency) save_newer_replicas(state, request.file_prefix, plan);
     if (plan.mode == Mode::emergency) report_stopped_replicas(state, plan);
+    report_locked_out_replicas(state, plan);
     add_return_to_service(state, request, plan);
     if (has_reconfig_script(state) && sentinel_failover_of(plan) == nullptr)
         plan.notes.emplace_back(

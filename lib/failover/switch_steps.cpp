@@ -318,7 +318,7 @@ void SwitchSteps::detach_replicas() {
 }
 
 void SwitchSteps::lower_minimum() {
-    const size_t left = input_.others.size();
+    const size_t left = input_.others.size() - input_.locked_out.size();
     if (input_.target.min_replicas.empty() || std::stoul(input_.target.min_replicas) <= left) return;
     Step& step = add_step(
         plan_, "lower-min-replicas",
@@ -439,9 +439,10 @@ void SwitchSteps::repoint_others() {
 }
 
 void SwitchSteps::await_others() {
-    if (input_.others.empty()) return;
+    if (input_.others.size() == input_.locked_out.size()) return;
     Step& step = add_step(plan_, "replicas-linked", "Wait until the other replicas are in sync.", "", Wait{});
-    for (const SwitchNode& other : input_.others) step.after.push_back(Follows{other.name, input_.target.name});
+    for (const SwitchNode& other : input_.others)
+        if (!input_.locked_out.contains(other.name)) step.after.push_back(Follows{other.name, input_.target.name});
     // The new master's name is in DNS only once its pod is ready again.
     step.timeout_ms = input_.scripts.suspend.empty() ? 30'000 : 90'000;
 }

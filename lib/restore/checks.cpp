@@ -91,7 +91,7 @@ class RestoreJudge {
         if (mode_ == RestoreMode::replace_all) limit = "any number (--replace-all deletes them)";
         if (resumed_at_) limit = "any number (resuming an interrupted restore)";
         add("target-keys", refused ? Verdict::block : Verdict::ok, fmt::format("{} keys", there), limit,
-            refused ? restore_modes_hint : "");
+            refused ? restore_modes_hint(file_.selection) : "");
     }
 
     void selection() {
@@ -343,6 +343,12 @@ class RestoreJudge {
 };
 
 }  // namespace
+
+std::string restore_modes_hint(const KeySelection& selection) {
+    std::string hint = "--only-missing keeps all current keys; --merge overwrites those that are in the backup";
+    if (!selection.is_partial()) hint += "; --replace-all deletes all current keys first";
+    return hint;
+}
 
 Result<std::vector<Check>> restore_checks(const RestoreFile& file, const RestoreTarget& target,
                                           const InstanceState& state, RestoreMode mode,

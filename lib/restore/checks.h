@@ -21,9 +21,8 @@ enum class RestoreMode {
     replace_all,   // what the file does not have is removed
     only_missing,  // all stay as they are
 };
-inline constexpr const char* restore_modes_hint =
-    "--only-missing keeps all current keys; --merge overwrites those that are in the backup; --replace-all deletes all "
-    "current keys first";
+// The modes that can be used with this selection.
+std::string restore_modes_hint(const KeySelection& selection);
 
 // resumed_at: an interrupted restore continues after so many keys of the file, and deletes nothing.
 // overrides: names of checks. Errors: usage, for a name that no check has, or that cannot be overridden.

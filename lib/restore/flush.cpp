@@ -24,10 +24,10 @@ namespace {
 using Holds = FlushedNode::Holds;
 
 constexpr Millis flush_in{30'000};
-constexpr Millis replicas_follow_in{30'000};
+constexpr Millis replicas_follow_in{30'000};  // without progress
 
 Result<Holds> read_holds(const Result<std::vector<redis::Value>>& replies) {
-    TRY_ASSIGN(const redis::InfoFields info, observe::info_of(replies, {"keyspace", "clients"}));
+    TRY_ASSIGN(const redis::InfoFields info, observe::info_of(replies, {"keyspace", "clients", "persistence"}));
     TRY_ASSIGN(const redis::InfoFields keyspace, redis::read_info(replies->at(1), "keyspace"));
     Holds holds;
     holds.keys = redis::keys_by_database(keyspace);
@@ -35,6 +35,7 @@ Result<Holds> read_holds(const Result<std::vector<redis::Value>>& replies) {
     holds.offset = redis::count_of(info, master ? "master_repl_offset" : "slave_repl_offset");
     if (!master) holds.link_up = redis::text_of(info, "master_link_status") == "up";
     holds.clients = redis::count_of(info, "connected_clients");
+    holds.info = info;
     return holds;
 }
 
@@ -42,7 +43,7 @@ std::vector<fleet::Outcome> ask_all(Context& context, const FlushPlan& plan) {
     std::vector<fleet::Call> calls;
     calls.reserve(plan.nodes.size());
     for (const FlushedNode& node : plan.nodes)
-        calls.push_back({node.node, observe::info_requests({"keyspace", "clients"})});
+        calls.push_back({node.node, observe::info_requests({"keyspace", "clients", "persistence"})});
     return context.ask(calls);
 }
 
@@ -101,7 +102,7 @@ Result<std::optional<Error>> send_unlinks(Context& context, const FlushPlan& pla
     const Result<void> deleted = unlink_keys(context, *master, {plan.database}, run, has_sent);
     if (!deleted && !has_sent) return fail(deleted.error());
     if (!deleted) return deleted.error();
-    const fleet::Call call{master, observe::info_requests({"keyspace", "clients"})};
+    const fleet::Call call{master, observe::info_requests({"keyspace", "clients", "persistence"})};
     if (const Result<Holds> holds = read_holds(context.ask({&call, 1}).front().replies)) flushed_at = holds->offset;
     return std::nullopt;
 }
@@ -130,7 +131,8 @@ Result<std::optional<Error>> send_flush(Context& context, const FlushPlan& plan,
 }
 
 // A replica is done when it reaches the master's offset after the flush. Any keys that it has then were written later.
-std::string replica_behind(Context& context, FlushPlan& plan, std::optional<int64_t> flushed_at) {
+std::string replica_behind(Context& context, FlushPlan& plan, std::optional<int64_t> flushed_at,
+                           changes::SyncWatch& watch) {
     const std::vector<fleet::Outcome> outcomes = ask_all(context, plan);
     std::string behind;
     for (size_t i = 0; i < plan.nodes.size(); i++) {
@@ -140,8 +142,10 @@ std::string replica_behind(Context& context, FlushPlan& plan, std::optional<int6
         node.followed.reset();
         if (node.after && node.after->offset && flushed_at)
             node.followed = node.after->link_up.value_or(false) && *node.after->offset >= *flushed_at;
-        if (node.after && !node.followed.value_or(false))
-            behind = node.node->name + " has not replicated the flush yet";
+        if (!node.after || node.followed == true || node.stays_disconnected()) continue;
+        if (const Result<Holds>& master = plan.nodes.front().after)
+            watch.record(node.node->name, changes::read_sync_progress(node.after->info, master->info));
+        behind = node.node->name + " has not replicated the flush yet";
     }
     return behind;
 }
@@ -188,9 +192,10 @@ std::vector<changes::Task> flush_tasks(Context& context, FlushPlan& plan, std::o
     };
     const auto verify = [&, flushed_at](changes::TaskRun& run) -> Result<void> {
         if (!plan.is_flushed) return {};
-        return run.wait_until("the replicas have not replicated the flush", replicas_follow_in, [&] {
+        changes::SyncWatch watch(replicas_follow_in);
+        return run.wait_until("the replicas have not replicated the flush", watch, [&] {
             const interrupt::Patience until_answered(2);
-            return replica_behind(context, plan, *flushed_at);
+            return replica_behind(context, plan, *flushed_at, watch);
         });
     };
     return {{.id = "flush",

@@ -4,6 +4,7 @@
 #include "base/result.h"
 #include "fleet/node.h"
 #include "observe/roles.h"
+#include "redis/info_fields.h"
 #include "redis/node_view.h"
 #include "redis/value.h"
 #include "runner/task.h"
@@ -24,11 +25,15 @@ struct FlushedNode {
         std::optional<int64_t> offset;        // a master's own, of a replica what it has applied
         std::optional<bool> link_up;
         std::optional<int64_t> clients;
+        redis::InfoFields info;
     };
     const fleet::Node* node;
     redis::Role role;
     Result<Holds> before, after = Result<Holds>(Holds{});
     std::optional<bool> followed = {};  // of a replica: it has applied the flush; nullopt: unknown
+
+    // A replica whose link was down before the flush, and still is. It gets the flush when it reconnects.
+    bool stays_disconnected() const { return before && after && before->link_up == false && after->link_up == false; }
 };
 
 struct FlushPlan {

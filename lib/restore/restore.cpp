@@ -45,11 +45,7 @@ RestoreMode RestoreOptions::mode() const {
 }
 
 Restore::Restore(Context& context, const RestoreOptions& options, changes::ChangeObserver& observer)
-    : context_(context),
-      options_(options),
-      change_(context, options.command, observer),
-      mode_(options.mode()),
-      replica_timeout_(parse_duration(options.wait).value_or(Millis(60'000))) {}
+    : context_(context), options_(options), change_(context, options.command, observer), mode_(options.mode()) {}
 
 Result<changes::Ended> Restore::run(const FetchBackup& fetch) {
     TRY_ASSIGN(const Observation seen, observe::observe(context_, {observe::Depth::members, observe::Scope::one}));
@@ -293,7 +289,7 @@ Result<void> check_restore_options(const RestoreOptions& options) {
         return fail(ErrorCode::usage, "--merge and --replace-all cannot be used together");
     if (options.only_missing && (options.merge || options.replace_all))
         return fail(ErrorCode::usage, "--only-missing cannot be used with --merge or --replace-all", {},
-                    restore_modes_hint);
+                    restore_modes_hint(options.selection));
     if (options.replace_all && options.selection.is_partial())
         return fail(ErrorCode::usage, "--replace-all cannot be used with --pattern or --db",
                     "it would also delete the keys that are not selected", "use --only-missing or --merge instead");

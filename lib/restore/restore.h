@@ -108,7 +108,6 @@ class Restore {
     const RestoreOptions& options_;
     changes::Change change_;
     RestoreMode mode_;
-    Millis replica_timeout_;
     const Observation* seen_ = nullptr;
     const fleet::Node* master_ = nullptr;
     // For a snapshot, these are known only after the tasks that fetch it have run.

@@ -102,7 +102,8 @@ class SnapshotRestore {
         keys_now_ = sum_of(holding.keys);
         if (keys_now_ == 0 || restore_options_.mode() != RestoreMode::into_empty) return {};
         return fail({ErrorCode::refused, fmt::format("{} is not empty", master_->name),
-                     fmt::format("it has {} keys", keys_now_), restore_modes_hint, "NOT_EMPTY"});
+                     fmt::format("it has {} keys", keys_now_), restore_modes_hint(restore_options_.selection),
+                     "NOT_EMPTY"});
     }
 
     // The model is the snapshot's source node, or else the node that now uses its PVC, or else the master.

@@ -3,6 +3,7 @@
 #include "backup/backup_source.h"
 #include "base/interrupt.h"
 #include "base/reasons.h"
+#include "base/text.h"
 #include "changes/lock/host_lock.h"
 #include "redis/reply_error.h"
 #include "restore/restore.h"
@@ -35,7 +36,8 @@ Result<void> Restore::begin(changes::TaskRun& run) {
                           "ROLE_CHANGED"});
     if (!resumed_at_ && mode_ == RestoreMode::into_empty && sum_of(now.keys) > 0)
         return fail(Error{ErrorCode::refused, fmt::format("{} is no longer empty", master_->name),
-                          fmt::format("it has {} keys now", sum_of(now.keys)), restore_modes_hint, "NOT_EMPTY"});
+                          fmt::format("it has {} keys now", sum_of(now.keys)), restore_modes_hint(options_.selection),
+                          "NOT_EMPTY"});
     return {};
 }
 
@@ -169,12 +171,13 @@ Result<void> Restore::send_keys(changes::TaskRun& run) {
 Result<void> Restore::compare(changes::TaskRun& run) {
     const InstanceState& state = seen_->state();
     std::vector<const fleet::Node*> replicas;
-    ReplicaWait wait{replica_timeout_};
+    ReplicaWait wait;
+    if (const Result<Millis> timeout = parse_duration(options_.wait)) wait.timeout = *timeout;
     for (const NodeState& seen : seen_->state().nodes) {
         if (seen.name == master_->name || seen.master_node != master_->name) continue;
         const auto node = std::ranges::find(state.nodes, seen.name, &fleet::Node::name);
         if (node != state.nodes.end()) replicas.push_back(&*node);
-        if (options_.wait.empty() && seen.view && is_resyncing(*seen.view)) wait.resyncing.insert(seen.name);
+        if (options_.wait.empty() && seen.view && seen.view->link_up != true) wait.unlinked.insert(seen.name);
     }
     result_.compared = compare_restored(context_, *master_, replicas, *target_, result_.replayed, mode_, wait);
     for (const Error& warning : result_.compared->warnings) run.add_warning(warning);

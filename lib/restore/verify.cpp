@@ -60,10 +60,6 @@ bool is_in_sync(const ReplicaCompared& replica) {
 
 }  // namespace
 
-bool is_resyncing(const redis::NodeView& replica) {
-    return replica.loading == true || replica.sync_in_progress == true;
-}
-
 Compared compare_restored(Context& context, const fleet::Node& master, const std::vector<const fleet::Node*>& replicas,
                           const RestoreTarget& before, const Replayed& replayed, RestoreMode mode,
                           const ReplicaWait& replica_wait) {
@@ -72,7 +68,8 @@ Compared compare_restored(Context& context, const fleet::Node& master, const std
     nodes.insert(nodes.end(), replicas.begin(), replicas.end());
     for (const fleet::Node* replica : replicas) compared.replicas[replica->name] = {};
     std::optional<redis::NodeView> when_done;
-    const changes::WaitOptions wait{"the replicas are not in sync", replica_wait.timeout, "REPLICA_BEHIND"};
+    auto watch = changes::SyncWatch::with_timeout(replica_wait.timeout, changes::idle_link_timeout);
+    const changes::WaitOptions wait{"the replicas are not in sync", {}, "REPLICA_BEHIND", {}, &watch};
     const Result<void> waited = changes::wait_until(context, wait, [&]() -> Result<std::string> {
         const std::vector<Result<Holding>> holdings = ask_holdings(context, nodes);
         if (!holdings[0]) return fail(holdings[0].error());
@@ -98,14 +95,15 @@ Compared compare_restored(Context& context, const fleet::Node& master, const std
             if (!is_in_sync(replica) && holdings[i])
                 replica = {has_applied(*holdings[i], now.view, when_done->master_offset), sum_of(holdings[i]->keys),
                            has_same_keys(*holdings[i], now)};
-            const bool was_resyncing = replica_wait.resyncing.contains(nodes[i]->name);
-            if (was_resyncing && (!holdings[i] || is_resyncing(holdings[i]->view))) continue;
+            const bool is_linked = holdings[i] && holdings[i]->view.link_up == true;
+            if (!is_linked && replica_wait.unlinked.contains(nodes[i]->name)) continue;
+            if (holdings[i]) watch.record(nodes[i]->name, changes::read_sync_progress(holdings[i]->info, now.info));
             if (!is_in_sync(replica)) pending = "waiting for " + nodes[i]->name;
         }
         return pending;
     });
     // The keys are restored, so replicas that were not waited for to the end are only a warning.
-    if (!waited && waited.error().reason != wait.reason &&
+    if (!waited && waited.error().reason != wait.reason && !watch.failure() &&
         (!when_done || waited.error().code != ErrorCode::interrupted)) {
         compared.error = waited.error();
         return compared;

@@ -32,11 +32,9 @@ struct Compared {
     std::vector<Error> warnings;  // mostly about replicas
 };
 
-bool is_resyncing(const redis::NodeView& replica);
-
 struct ReplicaWait {
-    Millis timeout;
-    std::set<std::string> resyncing = {};  // since before the restore; they are not awaited while that lasts
+    std::optional<Millis> timeout;        // without it, a resync is awaited while it advances
+    std::set<std::string> unlinked = {};  // since before the restore; they are not awaited while that lasts
 };
 
 // `before`: what the master said before the restore.

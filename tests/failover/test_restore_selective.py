@@ -38,6 +38,12 @@ class Selection(Restoring):
             self.assertEqual(counts(change), (len(expected), 9 - len(expected), 0))
         self.assertEqual(self.start("restore rdb", path, "--db", 0, "--replace-all", nodes=[target]).finish().code, 2)
 
+    def test_a_refusal_offers_only_the_modes_that_work(self):
+        server = self.server()
+        server.command("SET", "key", 1)
+        [error] = self.restore(self.back_up(server), "--db", 0, nodes=[server], code=6, outcome="refused").result["errors"]
+        self.assertEqual([mode in error["hint"] for mode in ("--only-missing", "--merge", "--replace-all")], [True, True, False])
+
     def test_the_plan_and_the_result_count_an_aof_alike(self):
         expired = [f"SET old:{i} 1 PXAT 1000" for i in range(500)]
         commands = ["SELECT 1", "SET a old", "SET b old", *expired, "SELECT 9", "SET c old", "SET d 1 PXAT 1000"]
