@@ -1,4 +1,5 @@
 """What an operator does with an instance, and the outcome that each command must have. test_conditions runs it under each condition."""
+import fcntl
 import subprocess
 from collections.abc import Callable
 from dataclasses import dataclass, field
@@ -12,6 +13,7 @@ from running import RunningProcess
 from servers import Server, eventually
 
 CONFIRMED = ("--confirm", NAME)
+BRIEFLY = ("--baseline", "2s", "--observe", "2s", *CONFIRMED)
 
 
 @dataclass
@@ -37,21 +39,26 @@ class Operator:
     password: str = PASSWORD
     commands_run: set[str] = field(default_factory=set)
 
-    def execute(self, command: str, *arguments: object, **env: str) -> Answer:
+    def start(self, command: str, *arguments: object, **env: str) -> RunningProcess:
         self.commands_run.add(command)
         words = [self.instance.address_of(word) if isinstance(word, Server) else str(word) for word in arguments]
         with self.instance.operator():
             process = subprocess.Popen([REDISCTL, *command.split(), *words, *self.instance.target(), "--instance", NAME], cwd=self.directory,
                                        env=environment(REDISCLI_AUTH=self.password, XDG_STATE_HOME=str(self.directory), **env), text=True,
                                        stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
-        return RunningProcess(process).finish(300)
+        return RunningProcess(process)
+
+    def execute(self, command: str, *arguments: object, **env: str) -> Answer:
+        return self.start(command, *arguments, **env).finish(300)
 
     def difference(self, command: str) -> Difference:
         return self.differences.get(command, Difference(""))
 
     def run(self, command: str, *arguments: object) -> None:
+        self.expect_outcome(command, self.execute(command, *arguments, *self.difference(command).flags))
+
+    def expect_outcome(self, command: str, answer: Answer) -> None:
         expected = self.difference(command)
-        answer = self.execute(command, *arguments, *expected.flags)
         assert answer.code == expected.code, answer
         assert expected.says in answer.said, answer
         if answer.code == 6:
@@ -194,6 +201,19 @@ def migration(operator: Operator, instance: Instance) -> None:
         operator.expect_master(*roles)
 
 
+@scenario("migrate relay")
+def relayed_migration(operator: Operator, instance: Instance) -> None:
+    # The relay's ports are fixed, so this shares the lock of test_migrate.
+    fcntl.flock(instance.stack.enter_context(Path(__file__).with_name("test_migrate.py").open()), fcntl.LOCK_EX)
+    old, new = instance.master, instance.start_server()
+    with operator.start("migrate relay", "--to-host", new, "--json") as relay:
+        eventually("both ports are open", lambda: len(relay.events()) >= 2)
+        operator.run("migrate start", "--to-host", new, "--link", "relay", *CONFIRMED)
+        operator.expect_master(old, follower=new)
+        operator.run("migrate switch", "--to-host", new, *CONFIRMED)
+        operator.expect_master(new, follower=old)
+
+
 @scenario("status", "doctor", "sentinel set", "sentinel sync", "sentinel reset", sentinels=3)
 def sentinels(operator: Operator, instance: Instance) -> None:
     reading(operator, instance)
@@ -219,10 +239,45 @@ def sentinel_switch(operator: Operator, instance: Instance) -> None:
 
 @scenario("drill allow", "drill hang", "drill switch")
 def drills(operator: Operator, instance: Instance) -> None:
-    briefly = ("--baseline", "2s", "--observe", "2s", *CONFIRMED)
     operator.run("drill allow", *CONFIRMED)
-    operator.run("drill hang", "--duration", "1s", *briefly)
+    operator.run("drill hang", "--duration", "1s", *BRIEFLY)
     operator.expect_master(instance.master, follower=instance.replicas[0])
-    operator.run("drill switch", *briefly)
+    operator.run("drill switch", *BRIEFLY)
     [promoted] = [server for server in instance.servers if server.info()["role"] == "master"]
     operator.expect_master(promoted)
+
+
+@scenario("drill isolate")
+def isolation(operator: Operator, instance: Instance) -> None:
+    replicas = " ".join(str(replica.process.pid) for replica in instance.replicas)
+    operator.run("drill allow", *CONFIRMED)
+    operator.run("drill isolate", "--duration", "1s", "--fault-command", f"kill -STOP {replicas}", "--undo-command", f"kill -CONT {replicas}", *BRIEFLY)
+    operator.expect_master(instance.master, follower=instance.replicas[0])
+
+
+def drill_with_restart(operator: Operator, instance: Instance, command: str, *flags: str) -> None:
+    """The fixture restarts the master when the drill asks for it, because only the fixture knows its host."""
+    server = instance.master
+    server.options.append("appendonly yes")
+    server.command("CONFIG", "SET", "appendonly", "yes")
+    eventually("the first AOF is written", lambda: server.info("persistence")["aof_rewrite_in_progress"] == "0")
+    operator.run("drill allow", *CONFIRMED)
+    request = operator.directory / "restart"
+    arguments = (*flags, *operator.difference(command).flags, *BRIEFLY)
+    with operator.start(command, "--duration", "1s", "--override", "backup", "--undo-command", f"touch {request}", *arguments) as drill:
+        eventually("the fault ends", lambda: request.exists() or drill.process.poll() is not None, 60)
+        if request.exists():
+            server.process.wait(30)
+            assert server.start()
+        operator.expect_outcome(command, drill.finish(300))
+    operator.expect_master(server, follower=instance.replicas[0])
+
+
+@scenario("drill kill")
+def crash(operator: Operator, instance: Instance) -> None:
+    drill_with_restart(operator, instance, "drill kill", "--fault-command", f"kill -KILL {instance.master.process.pid}")
+
+
+@scenario("drill stop")
+def shutdown(operator: Operator, instance: Instance) -> None:
+    drill_with_restart(operator, instance, "drill stop")

@@ -34,31 +34,37 @@ CONDITIONS = {
 }
 
 LINK_DOWN = Difference("the broken replica is reported", code=1, findings=frozenset({"REPLICA_LINK_DOWN", "REPLICA_CANNOT_LOG_IN", "MASTER_CANNOT_LOG_IN"}))
-STAYS_BEHIND = Difference("the change is made, but cannot reach the broken replica", code=9, says="link")
+LOCKED_OUT = Difference("the result names the broken replica", says="cannot log in")
 UNHEALTHY = Difference("a drill of an unhealthy instance would mislead", code=6, says="healthy")
+IN_USE = Difference("so many clients suggest production", flags=("--override", "clients"))
 # By row, then by command.
 DIFFERENCES: dict[tuple[str, str], dict[str, Difference]] = {
     ("broken", "reading"): {"status": LINK_DOWN, "doctor": LINK_DOWN},
     ("broken", "sentinels"): {"status": LINK_DOWN, "doctor": LINK_DOWN,
                               "sentinel reset": Difference("the Sentinels would forget the broken replica", code=6, says="live-nodes")},
     ("broken", "drills"): {"drill hang": UNHEALTHY},
-    ("broken", "emergency"): {"failover": STAYS_BEHIND},
-    ("broken", "emergency_without_quorum"): {"failover": STAYS_BEHIND},
-    ("broken", "flush"): {"flush": STAYS_BEHIND},
+    ("broken", "isolation"): {"drill isolate": UNHEALTHY},
+    ("broken", "crash"): {"drill kill": UNHEALTHY},
+    ("broken", "shutdown"): {"drill stop": UNHEALTHY},
+    ("broken", "emergency"): {"failover": LOCKED_OUT},
+    ("broken", "emergency_without_quorum"): {"failover": LOCKED_OUT},
+    ("broken", "flush"): {"flush": Difference("the result names the broken replica", says="already disconnected")},
     ("broken", "repairs"): {"resync-replica": Difference("it discards the only other copy", flags=CONFIRMED),
                             "heal": Difference("it reports what it cannot repair", code=9, says="redisctl doctor")},
-    ("lagging", "emergency"): {"failover": Difference("the replicas follow two dead addresses, one of them the relay", code=6, says="redisctl heal")},
+    ("many_clients", "drills"): {"drill hang": IN_USE, "drill switch": IN_USE},
+    ("many_clients", "isolation"): {"drill isolate": IN_USE},
+    ("many_clients", "crash"): {"drill kill": IN_USE},
+    ("many_clients", "shutdown"): {"drill stop": IN_USE},
 }
 
 # Rows that do not apply.
 OMITTED = {("lagging", name): "the Sentinels would point the replica past the relay that delays it"
            for name, scenario in SCENARIOS.items() if scenario.sentinels}
+OMITTED["translated", "relayed_migration"] = "the servers have no route to a relay on the operator's machine"
 
 WITHOUT_SCENARIO = {
     "it needs Kubernetes": ("return-home", "evacuate", "rebuild", "label sync", "harden", "guard", "snapshot create", "snapshot restore", "shell",
                             "scale replicas", "scale sentinels", "restart", "upgrade run", "upgrade rollback"),
-    "it is `drill hang` with a fault that the user supplies": ("drill kill", "drill stop", "drill isolate"),
-    "it only forwards bytes": ("migrate relay",),
 }
 
 

@@ -2,6 +2,7 @@
 from changing import Changing
 from crowd import crowd
 from links import DOWN, Relay
+from round_trips import CountingRelay
 from servers import Server, eventually
 from versions import INSTALLED
 
@@ -49,6 +50,19 @@ class ManyUsers(Changing):
 
     def test_users_are_read_in_batches(self):
         self.compare(INSTALLED, (*self.RULES, "on >secret %R~logs:* &news +publish (~other:* allchannels +get)"))
+
+    def test_doctor_reads_500_users_in_small_batches(self):
+        master, replica = nodes = self.written(replicas=1)
+        for node in nodes:
+            with node.client() as client:
+                for i in range(500):
+                    client.command("ACL", "SETUSER", f"user{i}", *self.RULES[0].split())
+        replica.command("ACL", "SETUSER", "user99", "resetpass", ">other")  # the last one in ACL USERS
+        relay = self.enterContext(CountingRelay(master.address, 0))
+        self.assertIn("user99", self.start("doctor", "--host", relay.address, "--host", replica.address).finish().out)
+        batches = [data.count(b"GETUSER") for _, data in relay.requests]
+        self.assertEqual((sum(batches), max(batches)), (501, 20))
+        self.assertNotIn("cmdstat_acl|list", master.info("commandstats"))
 
     def test_redis_6(self):
         self.compare("6.2", (*self.RULES, "on >secret resetchannels &news +publish"))
