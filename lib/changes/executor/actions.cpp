@@ -165,7 +165,9 @@ class Performer {
         const std::vector<std::string> nodes{catch_up.master, catch_up.replica};
         std::optional<int64_t> before, gap;
         for (bool extended = false;;) {
-            const auto views = look_at(client_, nodes, deadline);
+            // The poll that confirms equal offsets needs time for its answer.
+            const Millis shortest = before ? promotion_precheck_timeout : Millis(0);
+            const auto views = look_at(client_, nodes, Deadline::after(std::max(deadline.left(), shortest)));
             const Result<redis::NodeView>& master = views.at(catch_up.master);
             const Result<redis::NodeView>& replica = views.at(catch_up.replica);
             if (master && replica && master->replid == replica->replid && master->master_offset &&
