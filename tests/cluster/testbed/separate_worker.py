@@ -13,6 +13,8 @@ from .components import Component, await_
 from .places import NETNS_FILE, NODE_IP, WORKERS, Broken
 from .worker import Worker
 
+# `sleep` under a name of its own, because the pods run that program too.
+NETWORK_HOLDER = "hold-network"
 CONTROL_PLANE_MAC = "02:00:00:00:00:01"
 # Port 6443 is the API server's, and 10250 the kubelet's. DNS keeps working, because it would run on other workers.
 CONTROL_FILTER = """table ip {name} {{
@@ -57,11 +59,11 @@ class SeparateWorker(Worker):
 
     @property
     def is_on(self) -> bool:
-        return self.pid_of("sleep") is not None
+        return self.pid_of(NETWORK_HOLDER) is not None
 
     @property
     def network(self) -> Path:
-        if (holder := self.pid_of("sleep")) is None:
+        if (holder := self.pid_of(NETWORK_HOLDER)) is None:
             raise Broken(f"{self.name} is powered off; run `cluster recover {self.name}`")
         return Path(f"/proc/{holder}/ns/net")
 
@@ -93,7 +95,8 @@ class SeparateWorker(Worker):
 
     def boot(self) -> None:
         # A process holds the namespace. A named one is a mount, which only the test that powered the worker on would see.
-        holder = Component(f"{self.name}-network", ["unshare", "--net", "sleep", "infinity"])
+        program = shutil.copy(shutil.which("sleep"), self.home / NETWORK_HOLDER)
+        holder = Component(f"{self.name}-network", ["unshare", "--net", program, "infinity"])
         self.adopt("system", holder.pid)
         await_(30, f"the network of {self.name}", lambda: self.is_on, holder)
         shell(NETNS_FILE,
