@@ -12,12 +12,15 @@ from world.kubectl import kubectl
 from world.releases import Chart, HelmRelease, Release
 
 FAILOVER_AFTER_SECONDS = 10
+# With the chart's 180 s, Sentinels take three minutes to repoint a stray replica, and six to repeat an election.
+SENTINEL_FAILOVER_TIMEOUT_MS = 15_000
 SELF_FENCE = "min-replicas-to-write 1\nmin-replicas-max-lag 5\n"
 SENTINEL = placed.Kind("sentinel", systems.NODES, "ant", [f"ant-redis-node-{i}" for i in range(3)], "ant-redis",
                        has_sentinels=True, clients_ask_sentinels=True, sentinels_need_password=True)
 KINDS = (placed.SB, placed.BITNAMI, SENTINEL)
+SENTINEL_VALUES = {"sentinel.downAfterMilliseconds": FAILOVER_AFTER_SECONDS * 1000, "sentinel.failoverTimeout": SENTINEL_FAILOVER_TIMEOUT_MS}
 SENTINEL_CHART = Chart("bitnami-redis", replace(SENTINEL, password=real_charts.PASSWORD),
-                       real_charts.BITNAMI | real_charts.WITH_SENTINEL | {"sentinel.downAfterMilliseconds": FAILOVER_AFTER_SECONDS * 1000})
+                       real_charts.BITNAMI | real_charts.WITH_SENTINEL | SENTINEL_VALUES)
 CHARTS = {chart.kind.name: chart for chart in (releases.SB, releases.BITNAMI, SENTINEL_CHART)}
 
 
@@ -27,15 +30,26 @@ def substitute(text: str, pattern: str, replacement: str) -> str:
     return changed
 
 
+def sentinel_script(scripts: dict[str, str]) -> str:
+    """As in the chart, a starting Sentinel asks the others for the master. The fixture's would send clients to the first pod."""
+    find_master = re.search(r"master=.*\ncase .*\n", scripts["start-node.sh"])[0]
+    script = substitute(scripts["start-sentinel.sh"], r"until redis-cli -h \S+", f"until {find_master}timeout 2 redis-cli -h $master")
+    script = substitute(script, r"(?<=monitor mymaster )\S+", "$master")
+    timeouts = f"{FAILOVER_AFTER_SECONDS * 1000}\nsentinel failover-timeout mymaster {SENTINEL_FAILOVER_TIMEOUT_MS}"
+    return substitute(script, r"(?<=down-after-milliseconds mymaster )\d+", timeouts)
+
+
 class Fixture(Release):
     def objects(self) -> list[dict]:
         objects = super().objects()
         for each in objects:
             if each["kind"] == "StatefulSet":
                 each["spec"]["template"]["spec"]["affinity"] = one_per_worker({"app.kubernetes.io/instance": self.instance})
+            if each["kind"] == "StatefulSet" and self.kind.has_sentinels:
+                # Stands in for the chart's probe delays. In a faster rollout, all Sentinels can forget a node.
+                each["spec"]["minReadySeconds"] = 10
             if "start-sentinel.sh" in (scripts := each.get("data", {})):
-                delay = str(FAILOVER_AFTER_SECONDS * 1000)
-                scripts["start-sentinel.sh"] = substitute(scripts["start-sentinel.sh"], r"(?<=down-after-milliseconds mymaster )\d+", delay)
+                scripts["start-sentinel.sh"] = sentinel_script(scripts)
                 scripts["start-node.sh"] = substitute(scripts["start-node.sh"], "(?<=appendonly yes\n)", SELF_FENCE)
         return objects
 

@@ -17,6 +17,7 @@ class Outcome:
     acknowledged: int = 0
     lost: int = 0
     problems: list[str] = field(default_factory=list)
+    guard_memory_kb: int = 0
 
 
 def downtime_of(times: list[float], start: float, end: float) -> float:

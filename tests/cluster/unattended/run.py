@@ -1,4 +1,4 @@
-"""Applies each event to all systems at once, and repairs nothing."""
+"""Applies each event to all systems at once, and repairs no guarded one."""
 import hashlib
 import subprocess
 import time
@@ -105,8 +105,10 @@ class UnattendedRun(unittest.TestCase):
             self.note(f"{event} on {worker}")
             self.apply(event, worker)
             self.note("the event is over")
-            have_recovered = self.on_each(System.settle)
+            have_recovered = self.on_each(System.recover)
             self.on_each(lambda system: system.account(event, worker))
+            for system in self.systems:
+                self.note(f"the clients of {system.name}:\n{system.timeline}")
         finally:
             self.note_logs()
         report.save(self.directory, event, {system.name: system.outcome for system in self.systems})

@@ -4,10 +4,9 @@ import os
 import secrets
 import signal
 import time
-from pathlib import Path
 
 from world import workers
-from world.guards import Guards
+from world.guards import Guards, processes_of
 from world.kubectl import eventually
 from world.program import redisctl
 from world.writers import Write, Writers, keys_in
@@ -16,6 +15,7 @@ from .report import Outcome, downtime_of
 from .schedule import Event
 
 SETTLE_SECONDS = 420  # the kubelet's longest back-off is 300 s
+SENTINEL_SETTLE_SECONDS = 100
 # A client logs the time after it has read the reply.
 OVERLAP_TOLERANCE_SECONDS = 0.5
 
@@ -27,6 +27,7 @@ class System:
         self.kept: set[str] = set()  # the keys of earlier events, which must stay
         self.outcome = Outcome()
         self.master = self.redis.names[0]
+        self.timeline = ""
 
     def keys_on(self, pod: str) -> set[str]:
         return keys_in(b"".join(self.redis.ask(pod, "KEYS", "*")))
@@ -45,17 +46,30 @@ class System:
             time.sleep(3)
         assert answer.code == 0, f"{' '.join(words)} exits with {answer.code}\n{answer}"
 
-    def settle(self) -> None:
+    def settle(self, seconds: int = SETTLE_SECONDS) -> None:
         """Waits until the release has recovered. It only observes."""
         def settled_master() -> str | None:
             since = time.monotonic()
             master = self.redis.settled_master()
             if not master or not (self.guards.leader() if self.guards else self.redis.sentinels_have_met()):
                 return None
-            time.sleep(1)
+            time.sleep(0.5)
             return master if self.writers.have_written(since) and self.redis.settled_master() == master else None
 
-        self.master = eventually("one master, all links up, and every client writes", settled_master, SETTLE_SECONDS, 2)
+        self.master = eventually("one master, all links up, and every client writes", settled_master, seconds, 1)
+
+    def recover(self) -> None:
+        """What the Sentinels leave broken counts against them, and is repaired so that the run can go on."""
+        if self.guards:
+            self.settle()
+            return
+        try:
+            self.settle(SENTINEL_SETTLE_SECONDS)
+        except AssertionError:
+            status = redisctl("status", "-n", self.redis.namespace).out.partition("\n")[0]
+            self.outcome.problems.append(f"needed a repair: {status}")
+            self.run_until_accepted("heal", "--apply", "--confirm", self.redis.instance)
+            self.settle()
 
     def move_master_to(self, worker: str) -> None:
         if (pod := self.pod_on(worker)) != self.master:
@@ -89,23 +103,25 @@ class System:
         self.run_until_accepted("password", "rotate", "--finish")
 
     def kill_guard(self) -> None:
-        """Or a Sentinel. Returns when the kubelet has restarted it."""
+        """Or a Sentinel. Returns when the kubelet has restarted it, and another guard process is active."""
         pod = self.guards.wait_until_leading() if self.guards else self.redis.pod(self.master)
+        killed = self.guards and self.guards.holder()
         [status] = (each for each in pod["status"]["containerStatuses"] if each["name"] != "redis")
-        container = status["containerID"].rpartition("/")[2]
-        for process in Path("/proc").glob("[0-9]*"):
+        for process in processes_of(status):
             with contextlib.suppress(OSError):
-                if container in (process / "cgroup").read_text():
-                    os.kill(int(process.name), signal.SIGKILL)
+                os.kill(int(process.name), signal.SIGKILL)
 
         def is_restarted() -> bool:
             statuses = self.redis.pod(pod["metadata"]["name"])["status"]["containerStatuses"]
             return any(each["name"] == status["name"] and each["restartCount"] > status["restartCount"] for each in statuses)
 
         eventually("the killed container is restarted", is_restarted, SETTLE_SECONDS, 1)
+        if self.guards:
+            eventually("another guard takes over", lambda: self.guards.holder() not in ("", killed))
 
     def account(self, event: Event, worker: str) -> None:
         ended = time.monotonic()
+        self.timeline = self.writers.timeline(self.began)
         by_worker = self.writers.take_acknowledged()
         connected = [name for name in workers.NAMES if name != worker or not event.cuts_off_worker]
         self.outcome.downtime = max(downtime_of([write.at for write in by_worker[name]], self.began, ended) for name in connected)
@@ -114,6 +130,7 @@ class System:
         lost = expected - self.keys_on(self.master)
         self.kept = expected - lost
         self.outcome.acknowledged, self.outcome.lost = len(writes), len(lost)
+        self.outcome.guard_memory_kb = self.guards.peak_memory_kb() if self.guards else 0
         if event.loses_master and self.replicated is not None:
             lost -= {write.key for write in writes if write.server == self.old_run_id} - self.replicated
             self.check_one_master_at_a_time(writes)

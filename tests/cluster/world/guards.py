@@ -1,5 +1,7 @@
 """Guards in pods, from docs/kubernetes/guard.yaml and with only its permissions."""
+import contextlib
 import platform
+import re
 import shutil
 from pathlib import Path
 from typing import BinaryIO
@@ -34,6 +36,17 @@ def mount_program(pod: dict) -> None:
     for name, source, target in (("libraries", libraries, libraries), ("program", str(program), "/host/redisctl")):
         pod["volumes"].append({"name": name, "hostPath": {"path": source}})
         container["volumeMounts"].append({"name": name, "mountPath": target, "readOnly": True})
+
+
+def processes_of(container_status: dict) -> list[Path]:
+    """Their directories in /proc."""
+    container = container_status["containerID"].rpartition("/")[2]
+    found = []
+    for process in Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(OSError):
+            if container in (process / "cgroup").read_text():
+                found.append(process)
+    return found
 
 
 class Guards:
@@ -75,16 +88,29 @@ class Guards:
         own = [each for each in self.objects if each["kind"] != "ClusterRole"]
         kubectl("delete", "-n", self.redis.namespace, "--ignore-not-found", "--wait=false", "-f", "-", text_in=systems.items(own))
 
+    def holder(self) -> str:
+        lease = api.read(KUBECONFIG, "lease", f"{DEPLOYMENT}-{self.redis.instance}", self.redis.namespace, "")
+        return lease["spec"].get("holderIdentity", "") if lease else ""
+
     def leader(self) -> dict | None:
         """The pod that holds the Lease, once all guards are ready."""
-        lease = api.read(KUBECONFIG, "lease", f"{DEPLOYMENT}-{self.redis.instance}", self.redis.namespace, "")
+        holder = self.holder()
         running = {name: pod for name, pod in pods(self.redis.namespace).items() if name.startswith(DEPLOYMENT) and ready(pod)}
-        if not lease or len(running) != self.count:
+        if len(running) != self.count:
             return None
-        return next((pod for name, pod in running.items() if name in lease["spec"].get("holderIdentity", "")), None)
+        return next((pod for name, pod in running.items() if name in holder), None)
 
     def wait_until_leading(self) -> dict:
         return eventually(f"a guard leads in {self.redis.namespace}", self.leader, 180, 1)
+
+    def peak_memory_kb(self) -> int:
+        """The largest resident set that the active guard has had."""
+        [container] = self.wait_until_leading()["status"]["containerStatuses"]
+        peaks = []
+        for process in processes_of(container):
+            with contextlib.suppress(OSError):
+                peaks += re.findall(r"VmHWM:\s*(\d+)", (process / "status").read_text())
+        return max(map(int, peaks), default=0)
 
     def new_log_lines(self) -> str:
         """Since the previous call. An open log stays readable when the kubelet deletes its pod."""

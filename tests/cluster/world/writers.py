@@ -115,6 +115,14 @@ class Writers:
             return False
         return True
 
+    def timeline(self, start: float) -> str:
+        """A line for each worker: when its client's replies changed, in seconds from `start`."""
+        def line_of(worker: str) -> str:
+            series = itertools.groupby(self.attempts(worker), lambda write: write.failure or f"OK from {write.server[:6]}")
+            return ", ".join(f"{next(writes).at - start:.1f} {reply}" for reply, writes in series)
+
+        return "\n".join(f"{worker}: {line_of(worker)}" for worker in workers.NAMES)
+
     def longest_gap(self, worker: str) -> float:
         return max(later.at - earlier.at for earlier, later in itertools.pairwise(self.acknowledged(worker)))
 
