@@ -1,5 +1,6 @@
 # The stop hook of `redisctl harden`. It keeps a terminating master running
-# until a guard has moved the master to another pod.
+# until a guard has moved the master to another pod, and a replica while the
+# self-fence needs it.
 #
 # Arguments: NAME=VALUE settings, then optionally -- and another hook to run.
 # shellcheck shell=dash
@@ -23,9 +24,11 @@ reply_has() {
 
 is_master() { reply_has "$host" "$port" 'info replication' '^role:master$'; }
 has_replica() { reply_has "$host" "$port" 'info replication' state=online; }
+is_linked() { reply_has "$host" "$port" 'info replication' '^master_link_status:up$'; }
+has_fence() { reply_has "$host" "$port" 'info replication' '^min_slaves_good_slaves:'; }
 has_guard() { reply_has "$host" "$port" 'client list' ' name=redisctl:guard '; }
 is_switching() { reply_has "$host" "$port" 'client list' ' name=redisctl:[0-9a-f]\{12\} '; }
-# With the self-fence, the new master refuses writes without a replica.
+# With the self-fence, the master refuses writes without a replica.
 is_last_replica() { reply_has "$service" "$service_port" 'info replication' '^min_slaves_good_slaves:1$'; }
 
 # The same drain may have evicted the guard, so its standby gets a moment.
@@ -37,8 +40,19 @@ wait_for_guard() {
   has_guard || is_switching
 }
 
+hold_replica() {
+  has_fence || return 0
+  # Bitnami's two StatefulSets each replace a pod at the same moment. One of
+  # them has to look later, or both would rely on the other.
+  case $(uname -n) in *-master-0 | *-primary-0) sleep 3 ;; esac
+  is_linked && is_last_replica || return 0
+  log "waiting for another replica, because the master needs one to accept writes"
+  while is_linked && is_last_replica; do sleep 1; done
+}
+
 hold() {
   if ! is_master; then
+    hold_replica
     log "stopping: the server is not the master, or does not respond"
     return
   fi

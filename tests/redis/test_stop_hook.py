@@ -52,6 +52,18 @@ class StopHook(unittest.TestCase):
         self.second.run()
         self.check_ends(hook)
 
+    def test_of_two_replicas_that_stop_together_one_stays_for_the_self_fence(self):
+        self.start("min-replicas-to-write 1")
+        self.first.name = "shop-redis-master-0"  # the hook's host name
+        early = self.terminate(self.second)
+        late = self.terminate(self.first)
+        self.check_ends(early)
+        self.second.shut_down()
+        eventually("the hook waits", lambda: "waiting for another replica" in self.first.log())
+        self.check_waits(late)
+        self.second.run()
+        self.check_ends(late)
+
     def test_it_holds_no_replica_and_no_master_without_a_guard(self):
         self.start()
         self.check_ends(self.terminate(self.first))
