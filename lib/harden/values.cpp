@@ -33,8 +33,15 @@ void append_flag(Flags& flags, const Flags& flag) {
     flags.insert(flags.end(), flag.begin(), flag.end());
 }
 
+// A guard starts to wait for the self-fence only when the replicas have missed a ping, by default after 12 s.
+Flags with_frequent_pings(Flags flags) {
+    const std::string flag = "--repl-ping-replica-period";
+    if (std::ranges::count(flags, flag) == 0) flags.insert(flags.end(), {flag, "1"});
+    return flags;
+}
+
 Flags server_flags(const Release& release, const Workload& workload, bool self_fence) {
-    Flags flags = self_fence ? with_self_fence(workload.flags) : workload.flags;
+    Flags flags = self_fence ? with_frequent_pings(with_self_fence(workload.flags)) : workload.flags;
     // A TLS server that connects to itself blocks while it waits for its own reply (redis src/replication.c,
     // receiveSynchronousResponse). So it starts with a closed port, and the hook attaches it.
     const std::string port = release.has_tls ? "1" : release.hook.setting("service_port");

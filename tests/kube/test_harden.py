@@ -14,7 +14,7 @@ from switching import FIRST, SECOND, THIRD, Switching
 HOOKS = Path(__file__).resolve().parents[2] / "lib" / "harden"
 SCRIPT = (HOOKS / "start_hook.sh").read_text()
 MASTER_SERVICE = f"{NAME}-master"
-FENCE = ["--min-replicas-to-write", "1", "--min-replicas-max-lag", "5"]
+FENCE = ["--min-replicas-to-write", "1", "--min-replicas-max-lag", "5", "--repl-ping-replica-period", "1"]
 
 
 class Harden(Switching):
