@@ -76,8 +76,15 @@ class Planner : SwitchSteps {
         plan_.engine = engines::emergency;
         begin_emergency();
         if (target_follows_moved_service()) detach_replicas();
-        route_services();
-        delete_old_pod();
+        // A stock chart's next pod starts as a master, and must get no client. On a hardened release the Service
+        // decides who starts as the master, so a deletion that stalls must not leave it on a replica.
+        if (input_.is_hardened) {
+            delete_old_pod();
+            route_services();
+        } else {
+            route_services();
+            delete_old_pod();
+        }
         add_promotion(plan_, input_.target, second_probe());
         persist_promotion();
         move_labels();

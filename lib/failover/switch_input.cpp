@@ -126,6 +126,20 @@ MovedLabel moved_label(const InstanceState& state, size_t old, size_t target, co
     return label;
 }
 
+// The new master also needs a role label that a Service selects and the old master has lost.
+void add_lost_labels(const InstanceState& state, size_t old, size_t target, std::vector<MovedLabel>& labels) {
+    for (const kube::Service* service : model::master_services(state)) {
+        const std::string selected = model::role_label(service->selector, model::movable_role_keys(state));
+        if (model::says_master(selected) != true) continue;
+        const std::string key = selected.substr(0, selected.find('='));
+        const std::string& value = service->selector.at(key);
+        const auto has_it = [&](size_t node) { return fleet::selects({{key, value}}, state.nodes[node].labels); };
+        if (has_it(old) || has_it(target) || std::ranges::count(labels, key, &MovedLabel::key) > 0) continue;
+        labels.push_back(moved_label(state, old, target, key, value));
+        labels.back().old_value.clear();
+    }
+}
+
 std::vector<MovedService> services_to_pin(const InstanceState& state, const NodeState& old, const SwitchInput& input) {
     std::vector<MovedService> pins;
     if (!old.labels.contains(kube::pod_name_label)) return pins;
@@ -223,6 +237,7 @@ SwitchInput switch_input_for(const InstanceState& state, const std::string& targ
     input.ns = state.ns;
     input.system = state.system;
     input.config_stays = state.config_stays();
+    input.is_hardened = model::is_hardened(state);
     const std::optional<size_t> old = state.index_of(state.masters.current), target = state.index_of(target_name);
     for (size_t i = 0; i < state.nodes.size(); i++) {
         if (i == old)
@@ -259,6 +274,7 @@ SwitchInput switch_input_for(const InstanceState& state, const std::string& targ
         if (const auto& view = state.nodes[*old].view; view && !state.masters.lost_role)
             input.baseline.replid = view->replid;
         input.labels = labels_to_move(state, *old, *target);
+        add_lost_labels(state, *old, *target, input.labels);
     }
     // Also if the old master's pod is gone, because its replacement has the same name.
     if (target) input.services = services_to_move(state, input.target.pod, input.notes);

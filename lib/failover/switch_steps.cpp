@@ -248,13 +248,15 @@ void SwitchSteps::move_label(const MovedLabel& label, const std::string& id_suff
     for (const std::string& pod : label.wrongly)
         set(fmt::format("unlabel-{}-{}", label.key, pod), "Remove the master label from a pod that is not the master.",
             pod, label.master, label.replica);
-    set("unlabel-" + label.key, "Remove the master label from the old master's pod.", input_.old.pod, label.old_value,
-        label.replica);
+    const bool old_has_label = label.old_value == label.master;
+    if (old_has_label)
+        set("unlabel-" + label.key, "Remove the master label from the old master's pod.", input_.old.pod,
+            label.old_value, label.replica);
     set("label-" + label.key, "Set the master label on the new master's pod.", input_.target.pod, label.new_value,
         label.master);
     // In a planned failover only one of the two accepts writes, so a Service had better select both than neither.
     const bool labels_target_first = plan_.mode == Mode::planned && !label.services.empty();
-    if (labels_target_first) std::iter_swap(plan_.steps.end() - 2, plan_.steps.end() - 1);
+    if (labels_target_first && old_has_label) std::iter_swap(plan_.steps.end() - 2, plan_.steps.end() - 1);
 }
 
 void SwitchSteps::begin_emergency() {
@@ -469,6 +471,8 @@ void SwitchSteps::probe_after() {
         const auto address = input_.service_addresses.find(name);
         if (address == input_.service_addresses.end()) continue;
         ServiceProbe probe{name, address->second, input_.target.name, second_probe() + ":" + name};
+        // An emergency has not waited for kube-proxy.
+        if (plan_.mode == Mode::emergency) probe.timeout_ms = 5'000;
         add_step(plan_, "write-through-" + name, "Check that clients of the Service reach the new master.", "",
                  std::move(probe))
             .essential = false;

@@ -53,6 +53,11 @@ class LabelSync(Changing):
         self.assertEqual(self.labels(), ["true", None, None])
         self.assert_led()
 
+    def test_a_switchover_sets_the_label_that_the_old_master_has_lost(self):
+        self.change("switchover", "--kubeconfig", self.config, "--via", "port-forward", "--promote", SECOND, "--override", "latency", "--yes")
+        self.assertEqual(self.labels(), [None, "true", None])
+        self.assertEqual(self.cluster.leads_to()[WRITE], [SECOND])
+
     def test_a_failover_that_comes_too_late_warns_of_the_stale_label(self):
         def warnings():
             running = self.start("failover", "--kubeconfig", self.config, "--via", "port-forward", "--accept-data-loss", "--failed", SECOND, "--confirm", NAME)

@@ -1,8 +1,8 @@
+#include "base/reasons.h"
 #include "changes/executor/executor.h"
 #include "changes/plan/steps.h"
 #include "stub_instance_client.h"
 
-#include "base/reasons.h"
 #include <doctest/doctest.h>
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
@@ -35,6 +35,7 @@ class Services : public StubInstanceClient {
     std::optional<Error> lock_lost;
     bool interrupted = false;
     Lines patched, probed_addresses;
+    Deadline probe_deadline = Deadline::never();
     Answer direct = fail(ErrorCode::unreachable, "there is no Redis here"), through = direct;
 
     std::vector<Answer> ask(std::span<const Ask> asks, Deadline) override { return {asks.size(), direct}; }
@@ -61,7 +62,8 @@ class Services : public StubInstanceClient {
         if (silent.contains(name)) return fail(silent.at(name));
         return {};
     }
-    Answer ask_through(const net::HostPort& address, const Ask&, Deadline) override {
+    Answer ask_through(const net::HostPort& address, const Ask&, Deadline deadline) override {
+        probe_deadline = deadline;
         probed_addresses.push_back(net::to_string(address));
         return through;
     }
@@ -436,6 +438,13 @@ TEST_CASE("A write through a Service is found on the new master, or the cause is
         return std::vector<redis::Value>{{type, std::move(text), number, {}}};
     };
     using Type = redis::Value::Type;
+    SUBCASE("one connection cannot use up the timeout") {
+        std::get<ServiceProbe>(bench.at("e").action).timeout_ms = 60'000;
+        bench.client.through = reply(Type::status, "OK");
+        bench.client.direct = reply(Type::integer, "", 1);
+        CHECK(bench.forward().warnings.empty());
+        CHECK(bench.client.probe_deadline.passed(SteadyClock::now() + Millis(1'000)));
+    }
     SUBCASE("it is there") {
         bench.client.through = reply(Type::status, "OK");
         bench.client.direct = reply(Type::integer, "", 1);

@@ -191,6 +191,16 @@ TEST_CASE("An emergency: the Services leave the dead master first, nobody waits 
                 "min-replicas-to-write on redis-1 is lowered from 2 to 1: revert it when the replicas are back"});
 }
 
+TEST_CASE("The Service of a hardened release moves only once the old master's pod is gone") {
+    SwitchInput input = three();
+    input.services = {{"redis", {{"pod", "redis-0"}}, {{"pod", "redis-1"}}}};
+    SwitchOptions options;
+    options.delete_old_pod = true;
+    CHECK(ids(plan_emergency(input, options)).starts_with("route-redis~ delete-old-pod old-pod-gone promote!"));
+    input.is_hardened = true;
+    CHECK(ids(plan_emergency(input, options)).starts_with("delete-old-pod old-pod-gone route-redis~ promote!"));
+}
+
 TEST_CASE("An emergency whose old pod is deleted first: promoted when its kubelet says that it is gone") {
     SwitchInput input = three();
     input.old.uid = "uid-0";

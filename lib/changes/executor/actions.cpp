@@ -276,7 +276,9 @@ class Performer {
         TRY_ASSIGN(const net::HostPort address, net::parse_host_port(probe.address, 0));
         const Deadline deadline = Deadline::after(Millis(probe.timeout_ms));
         for (;;) {
-            const Answer written = client_.ask_through(address, {probe.node, {probe_words(probe.key)}}, deadline);
+            // A connection that kube-proxy has sent to a dead machine stays there, so only a new one can succeed.
+            const Deadline attempt = deadline.earlier(Deadline::after(Millis(1'000)));
+            const Answer written = client_.ask_through(address, {probe.node, {probe_words(probe.key)}}, attempt);
             const Answer found = client_.ask_one({probe.node, {{"EXISTS", probe.key}}}, deadline);
             if (written && found && found->front().integer == 1) return {};
             if (deadline.passed())
