@@ -313,6 +313,11 @@ void find_about_nodes(Findings& out, const InstanceState& state, const model::Gr
                     fmt::format("{} replicates from {}, which belongs to another instance: {}", node.name,
                                 foreign->node.name, foreign->why),
                     out.command("heal"));
+        } else if (!followed && redis::is_parked(view) && state.masters.unselected.empty()) {
+            out.add(Severity::critical, "ORPHAN", node.name,
+                    fmt::format("{} is detached: it replicates from {}, the address that redisctl uses for no master",
+                                node.name, master_text(node)),
+                    out.cure_or("role"));
         } else if (!followed && !view.master_host.empty() && state.masters.unselected.empty()) {
             const bool meant = view.link_up == true && !has_master;
             out.add(meant ? Severity::warning : Severity::critical, "ORPHAN", node.name,
