@@ -136,8 +136,9 @@ Reconciliation reconcile_with_master(const Situation& situation, const NodeState
     // The move interrupts a link, which a master with a self-fence must be able to spare.
     const std::optional<int64_t>& good_replicas = master.view->good_replicas;
     if (good_replicas && *good_replicas <= master.number("min-replicas-to-write").value_or(1)) return out;
+    // The kube-proxy of a NotReady worker may still have the old routes.
     for (const NodeState& node : state.nodes)
-        if (failover::needs_service(state, node.name, master.name))
+        if (!node.worker.is_not_ready && failover::needs_service(state, node.name, master.name))
             out.actions.emplace_back(action::FollowService{node.name});
     return out;
 }

@@ -14,6 +14,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <csignal>
 #include <utility>
 
 namespace redisctl::guard {
@@ -238,6 +239,14 @@ void DrainWatch::note_once(const std::string& what, const Error& why) {
 
 void DrainWatch::wait_for_evacuation() {
     while (evacuation_ && context_.loop().pause(Deadline::after(Millis(50)))) collect_evacuation();
+}
+
+void DrainWatch::cancel_evacuation() {
+    // A guard that is being stopped has its own rules, and a second signal would cut the rollback short.
+    if (!evacuation_ || interrupt::count() > 0) return;
+    evacuation_->send(SIGTERM);
+    context_.messages().note("stopping the evacuation, because this guard is no longer active");
+    wait_for_evacuation();
 }
 
 // The same drain may be evicting the master, and the next guard may start too late for its stop hook.

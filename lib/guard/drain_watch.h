@@ -34,6 +34,10 @@ class DrainWatch {
     std::vector<Alarm> alarms() const;
     // Or a replica, in order to move the master.
     bool has_moved_master() const { return has_changed_; }
+    bool is_evacuating() const { return evacuation_ != nullptr; }
+
+    // For a guard without a valid Lease. Waits until the switch is rolled back, or completed if it has promoted a node.
+    void cancel_evacuation();
 
     // Waits for a running evacuation. Removes the holds, unless a drain evicts this guard and its successor needs them.
     void stop();

@@ -145,7 +145,7 @@ class GuardProcess {
 
     Result<void> reconcile_while_holding(LeaseLock& lease) {
         if (!lease.previous_holder().empty()) release_lock_of(lease.previous_holder());
-        return Reconciler(context_, options_, first_, poller_, lease, log_).run();
+        return Reconciler(context_, options_, first_, poller_, lease, log_, colocation_).run();
     }
 
     // Releases the instance lock of the previous guard, which sends nothing more now that its Lease has expired. The
@@ -183,6 +183,7 @@ class GuardProcess {
     const GuardOptions& options_;
     GuardLog log_;
     Poller poller_;
+    Colocation colocation_;
     InstanceState first_;
     std::optional<HealthServer> health_;
 };

@@ -4,6 +4,7 @@
 #include "base/reasons.h"
 #include "changes/executor/clients/late_clients.h"
 #include "changes/executor/live_instance_client.h"
+#include "guard/own_pod.h"
 #include "guard/startup.h"
 #include "observe/guard_presence.h"
 #include "observe/guard_record_format.h"
@@ -32,12 +33,13 @@ constexpr Millis longest_blindness{15'000};
 }  // namespace
 
 Reconciler::Reconciler(Context& context, const GuardOptions& options, const InstanceState& first, Poller& poller,
-                       changes::LeaseLock& lease, GuardLog& log)
+                       changes::LeaseLock& lease, GuardLog& log, Colocation& colocation)
     : context_(context),
       options_(options),
       poller_(poller),
       lease_(lease),
       log_(log),
+      colocation_(colocation),
       is_beside_sentinels_(is_beside_sentinels(first)),
       record_(observe::parse_guard_record(lease.noted()).value_or(GuardRecord())) {
     if (!options.ignores_drains)
@@ -48,6 +50,7 @@ Reconciler::Reconciler(Context& context, const GuardOptions& options, const Inst
 }
 
 Reconciler::~Reconciler() {
+    if (drains_) drains_->cancel_evacuation();
     context_.fleet().check_authority = [] { return Result<void>(); };
     log_.status.is_active = false;
     if (drains_ && drains_->has_moved_master()) log_.status.changes++;
@@ -60,6 +63,7 @@ Result<void> Reconciler::run() {
         log_.status.progressed_at = SteadyClock::now();
         is_outdated_ = false;
         const Result<void> held = lease_.check();
+        if (!held && drains_) drains_->cancel_evacuation();
         if (!held && held.error().reason == reasons::lock_lost) return fail(held.error());
         if (held)
             poll();
@@ -135,6 +139,25 @@ void Reconciler::poll() {
     if (std::optional<Alarm> alarm = saved_writes_.on_poll(state)) alarms.push_back(std::move(*alarm));
     std::ranges::move(alarms_from_findings(state), std::back_inserter(alarms));
     if (interrupt::count() == 0) log_.replace_alarms(alarms);
+    if (options_.stands_by && options_.failover_after) yield_if_colocated(state, !alarms.empty());
+}
+
+void Reconciler::yield_if_colocated(const InstanceState& state, bool has_alarm) {
+    if (!own_worker_) {
+        const auto pod = read_own_pod(*context_.client(), context_.environment(), state.ns);
+        if (!pod) return;
+        own_worker_ = pod->value_or(OwnPod()).k8s_node;
+    }
+    const NodeState* master = state.node(record_.master);
+    const bool shares_worker = master != nullptr && !own_worker_->empty() && master->k8s_node == *own_worker_;
+    const bool is_replacing_pod = state.missing_pods > 0 || std::ranges::any_of(state.nodes, &NodeState::terminating);
+    const bool is_evacuating = drains_ && drains_->is_evacuating();
+    const bool is_calm = !has_alarm && !is_replacing_pod && !is_evacuating;
+    if (!colocation_.should_offer_lease(shares_worker, is_calm, SteadyClock::now())) return;
+
+    context_.messages().note(
+        fmt::format("this guard shares {} with the master, so it lets a standby guard take over", *own_worker_));
+    yield_at_ = Deadline::after(Millis(0));
 }
 
 void Reconciler::poll_failed(const Error& error) {
@@ -240,7 +263,10 @@ void Reconciler::report_fencing(const InstanceState& state, const NodeState& mas
     if (!options_.failover_after) return;
     const Finding forecast = observe::fencing_forecast(state, master);
     const bool can_fence = forecast.severity == Severity::info;
-    if (std::exchange(log_.status.can_fence, can_fence) == can_fence) return;
+    log_.status.can_fence = can_fence;
+    // Every restart of a replica would be logged twice, and one that stays away has its own alarm.
+    if (logged_can_fence_.has_value() && std::ranges::any_of(state.nodes, &NodeState::error)) return;
+    if (std::exchange(logged_can_fence_, can_fence) == can_fence) return;
     context_.messages().note(forecast.message);
     if (!forecast.hint.empty()) context_.messages().note("to change that: " + forecast.hint);
 }

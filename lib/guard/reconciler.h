@@ -3,6 +3,7 @@
 #pragma once
 
 #include "changes/lock/lease_lock.h"
+#include "guard/colocation.h"
 #include "guard/drain_watch.h"
 #include "guard/guard_log.h"
 #include "guard/options.h"
@@ -24,12 +25,13 @@ class Reconciler {
   public:
     // `first`: any earlier state of the instance.
     Reconciler(Context& context, const GuardOptions& options, const InstanceState& first, Poller& poller,
-               changes::LeaseLock& lease, GuardLog& log);
+               changes::LeaseLock& lease, GuardLog& log, Colocation& colocation);
     Reconciler(const Reconciler&) = delete;
     Reconciler& operator=(const Reconciler&) = delete;
     ~Reconciler();
 
-    // Returns after a signal; with --standby also if another guard may see more. Errors: conflict (LOCK_LOST).
+    // Returns after a signal; with --standby also if another guard may see more, or is in a safer place.
+    // Errors: conflict (LOCK_LOST).
     Result<void> run();
 
   private:
@@ -43,6 +45,7 @@ class Reconciler {
     void follow_sentinels();
     void report_master(const InstanceState& state, const std::string& master);
     void report_fencing(const InstanceState& state, const NodeState& master);
+    void yield_if_colocated(const InstanceState& state, bool has_alarm);
     void store_record();
     void stop();
 
@@ -51,6 +54,8 @@ class Reconciler {
     Poller& poller_;
     changes::LeaseLock& lease_;
     GuardLog& log_;
+    Colocation& colocation_;
+    std::optional<std::string> own_worker_;  // nullopt: not read yet; empty outside a pod
     const bool is_beside_sentinels_;
     GuardRecord record_, stored_;
     Repairs repairs_{context_, log_, record_};
@@ -61,6 +66,7 @@ class Reconciler {
     std::optional<MasterService> service_;
     std::optional<Error> service_error_;
     std::optional<Observation> latest_;
+    std::optional<bool> logged_can_fence_;
     bool has_announced_watch_ = false;
     bool is_outdated_ = false;  // a repair has followed the latest observation
     Deadline fast_until_ = Deadline::after(Millis(0));

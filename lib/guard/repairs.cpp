@@ -257,6 +257,8 @@ Result<void> Repairs::run(const Situation& situation, const action::Heal& reques
     heal::HealRequest repair;
     repair.keep = request.keep;
     repair.decided_on = &situation.state;
+    // On a worker that has just returned, that step waits for kube-proxy. FollowService does it later.
+    repair.options.follows_service = false;
     TRY_ASSIGN(const heal::Healed healed, heal::heal(context_, repair, observer));
     TRY(take_result(situation.state, healed.change));
     record_.has_abandoned_change = false;

@@ -86,7 +86,7 @@ class HealPlanner {
     Words follow() const { return replicaof(master_.host, master_.port); }
 
     void follow_service() {
-        if (plan_.steps.empty()) return;
+        if (plan_.steps.empty() || !options_.follows_service) return;
         std::vector<std::string> replicas;
         for (const NodeState& node : state_.nodes)
             if (node.view && node.name != plan_.to) replicas.push_back(node.name);

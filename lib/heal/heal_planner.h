@@ -22,6 +22,7 @@ struct HealOptions {
     ReadLimits limits;
     std::optional<Millis> timeout = {};  // until the replicas are in sync; nullopt: while they advance
     bool probe = true;                   // write a key at the end
+    bool follows_service = true;         // finally point the replicas at the master Service, if they should follow it
 };
 
 // masters.current must be the survivor. Without a survivor the plan has no steps.

@@ -69,6 +69,8 @@ Finding fencing_forecast(const InstanceState& state, const NodeState& master) {
         return out.take().front();
     }
     std::string hint = "keep every replica on another Kubernetes node than the master, and record from a replica";
+    const bool has_silent_replica = std::ranges::any_of(state.nodes, &NodeState::error);
+    if (has_silent_replica) hint = "bring back the replica that does not respond: " + out.command("status");
     if (fence.min_replicas == 0) hint = out.command("harden", "--self-fence");
     out.add(Severity::warning, "GUARD_CANNOT_FENCE", "",
             "if the master's Kubernetes node fails, the guard only raises an alarm: " + why_not, hint);

@@ -18,8 +18,8 @@ namespace redisctl::observe {
 std::string guard_lock_name(const std::string& instance);
 std::string guard_budget_name(const std::string& instance);
 
-// Short enough for a standby guard, which reads the Lease once a second, to take over within 15 s.
-inline constexpr changes::LeaseTerms guard_lease_terms{Millis(12'000), Millis(2'000), "redisctl.io/guard"};
+// A standby guard reads the Lease once a second, and its first poll waits for a dead node. It must act within 15 s.
+inline constexpr changes::LeaseTerms guard_lease_terms{Millis(10'000), Millis(2'000), "redisctl.io/guard"};
 
 struct GuardLease {
     bool is_held = false;

@@ -3,7 +3,7 @@ import json
 import signal
 
 from changing import PASSWORD, Changing, is_master
-from cluster import NAME, POD_NAME, refused
+from cluster import NAME, POD_NAME, meanwhile, refused
 from instance import NAME as MASTER_NAME
 from program import redisctl
 from servers import eventually
@@ -136,6 +136,17 @@ class Guard(Draining):
         guard.send(signal.SIGTERM)
         self.finished(guard)
         self.assertIsNone(held_pods(self.cluster))
+
+    def test_a_guard_that_loses_its_lease_stops_its_evacuation(self):
+        def take_lease():
+            self.cluster.change("leases", BUDGET, lambda lease: lease["spec"].update(holderIdentity="another guard"))
+            eventually("the guard notices", lambda: "stopping the evacuation" in guard.stderr())
+
+        guard = self.guard()
+        self.cluster.on("PATCH", f"/services/{NAME}", meanwhile(take_lease))
+        set_node(self.cluster, "machine-0", unschedulable=True)
+        self.assertIn("LOCK_LOST", guard.finish().out)
+        self.check_state(FIRST)
 
     def test_a_blocked_drain_has_a_visible_reason(self):
         guard = self.guard()

@@ -10,6 +10,7 @@ import urllib.request
 
 from changing import PASSWORD, Changing
 from cluster import NAME, POD_NAME, SERVICES, meanwhile, refused
+from object_store import BUCKET, ObjectStore
 from servers import Server, eventually, free_port
 from switching import FIRST, SECOND, THIRD
 from workloads import Workloads
@@ -28,11 +29,12 @@ class Guarded(Changing):
         self.servers[FIRST].command("MSET", *[word for key in KEYS for word in (key, "1")])
         self.await_master(FIRST)
 
-    def start_guard(self, *flags, machine="guard"):
-        return self.start("guard", *self.target, "--yes", "--no-evacuate", "--interval", "500ms", *flags, env={"XDG_STATE_HOME": str(self.state / machine)})
+    def start_guard(self, *flags, machine="guard", **env):
+        env["XDG_STATE_HOME"] = str(self.state / machine)
+        return self.start("guard", *self.target, "--yes", "--no-evacuate", "--interval", "500ms", *flags, env=env)
 
-    def guard(self, *flags):
-        guard = self.start_guard(*flags)
+    def guard(self, *flags, **env):
+        guard = self.start_guard(*flags, **env)
         self.addCleanup(lambda: print("".join(guard.lines), guard.stderr()))  # shown if the test fails
         guard.until_event("watch", "started", seconds=SECONDS)
         return guard
@@ -184,6 +186,20 @@ class RestartedMaster(Guarded):
         self.assertEqual([b"lost-in-the-crash" in file.read_bytes() for file in self.state.rglob("*.rdb")], [True])
         eventually("status reports the file", lambda: "WRITES_SAVED" in self.findings("status"), SECONDS, 1)
 
+    def test_the_writes_of_a_second_master_are_copied_to_s3(self):
+        store = self.enterContext(ObjectStore())
+        directory = f"s3://{BUCKET}/saved"
+        self.move_master()
+        self.restart(FIRST, keeps_data=True)
+        self.servers[FIRST].command("SET", "only-here", "1")
+        self.servers[SECOND].command("SET", "newer", "1")
+        self.guard("--failover-after", "5m", "--save-dir", directory, **store.env)
+        self.await_master(SECOND)
+        finding = eventually("status reports the file", lambda: self.findings("status").get("WRITES_SAVED"), SECONDS, 1)
+        name, = store.names(directory)
+        self.assertIn(f"{directory}/{name}", finding["message"])
+        self.assertIn(b"only-here", store.get(f"{directory}/{name}"))
+
     def test_a_rollout_while_the_master_is_not_on_its_initial_pod(self):
         self.move_master()
         guard = self.guard("--failover-after", "5m")
@@ -269,6 +285,15 @@ class Standby(Guarded):
         guard = self.start_guard("--standby", *flags, machine="standby")
         guard.until_event("standby", "started", seconds=SECONDS)
         return guard
+
+    def test_it_takes_over_from_a_guard_that_shares_the_masters_worker(self):
+        self.cluster.store("pods", {"metadata": {"name": "guard", "labels": {}}, "spec": {"nodeName": "machine-1", "containers": []},
+                                    "status": {"phase": "Running", "podIP": "", "conditions": [{"type": "Ready", "status": "True"}]}})
+        first = self.guard("--failover-after", "5m", "--standby", HOSTNAME="guard", KUBERNETES_SERVICE_HOST="127.0.0.1")
+        second = self.standby("--failover-after", "5m")
+        self.move_master()
+        second.until_event("watch", "started", SECOND, SECONDS)
+        first.until_event("standby", "started", seconds=SECONDS)
 
     def test_it_ends_the_failover_of_a_killed_guard(self):
         first = self.guard("--failover-after", "2s")

@@ -1,3 +1,4 @@
+#include "guard/colocation.h"
 #include "guard/decision.h"
 #include "observe/guard_record_format.h"
 #include "tests/support/world.h"
@@ -294,6 +295,24 @@ TEST_CASE("A master on a failed Kubernetes node is replaced only behind its self
     if (loses_replica) it.lose_worker("redis-2");
     it.poll();
     CHECK(it.poll(seconds(10)).front() == expected);
+}
+
+TEST_CASE("A guard beside the master offers its Lease once an hour, and only while nothing happens") {
+    Colocation colocation;
+    const auto offers = [&](int64_t second, bool shares_worker = true, bool is_calm = true) {
+        return colocation.should_offer_lease(shares_worker, is_calm, TimePoint(seconds(second)));
+    };
+    CHECK_FALSE(offers(0));
+    CHECK_FALSE(offers(10, true, false));
+    CHECK_FALSE(offers(11));
+    CHECK(offers(14));
+    CHECK_FALSE(offers(20));
+    CHECK_FALSE(offers(3'000));
+    CHECK(offers(3'614));
+
+    CHECK_FALSE(offers(3'620, false));
+    CHECK_FALSE(offers(3'630));
+    CHECK(offers(3'633));
 }
 
 TEST_CASE("The guard stops repairing a selector that is reverted again and again") {

@@ -1,0 +1,38 @@
+// A guard on the master's Kubernetes node fails together with it, and the failover then waits for its Lease to expire.
+// So it offers the Lease to a standby guard. Pure.
+#pragma once
+
+#include "base/time.h"
+
+#include <chrono>
+#include <optional>
+
+namespace redisctl::guard {
+
+class Colocation {
+  public:
+    // Call it after each poll. `is_calm`: nothing is being changed or needs a repair.
+    bool should_offer_lease(bool shares_worker, bool is_calm, TimePoint now) {
+        if (!shares_worker) offered_at_.reset();
+        if (!shares_worker || !is_calm) {
+            calm_since_.reset();
+            return false;
+        }
+        calm_since_ = calm_since_.value_or(now);
+        const bool was_offered = offered_at_ && now - *offered_at_ < offer_interval;
+        if (was_offered || now - *calm_since_ < calm_period) return false;
+        offered_at_ = now;
+        calm_since_.reset();
+        return true;
+    }
+
+  private:
+    // Stranded clients and eviction holds need a few polls after a switch.
+    static constexpr std::chrono::seconds calm_period{3};
+    // There may be no standby guard, or none on another Kubernetes node.
+    static constexpr std::chrono::hours offer_interval{1};
+
+    std::optional<TimePoint> calm_since_, offered_at_;
+};
+
+}  // namespace redisctl::guard
