@@ -260,7 +260,8 @@ void Reconciler::report_master(const InstanceState& state, const std::string& ma
 }
 
 void Reconciler::report_fencing(const InstanceState& state, const NodeState& master) {
-    if (!options_.failover_after) return;
+    const bool stopped_during_poll = master.view->good_replicas && !master.settings;
+    if (!options_.failover_after || stopped_during_poll) return;
     const Finding forecast = observe::fencing_forecast(state, master);
     const bool can_fence = forecast.severity == Severity::info;
     log_.status.can_fence = can_fence;
