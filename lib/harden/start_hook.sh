@@ -82,6 +82,7 @@ find_how_server_stopped() {
       stop=power-loss
       [ "$boot" != "$(cat "$state/boot")" ] || stop=crash
     fi
+    [ ! -e "$state/was-replica" ] || stop=as-replica # from the stop hook
     last_write=0
     for file in "$state"/previous/*; do
       time=$(date -r "$file" +%s) || continue
@@ -92,6 +93,7 @@ find_how_server_stopped() {
     [ -z "$is_truncated" ] || last_write=-1
     echo "$stop $last_write" >"$state/stop"
   fi
+  rm -f "$state/was-replica"
   echo "$boot" >"$state/boot"
   ln -f "$pid_file" "$state/pid" || log "cannot link $pid_file, so the next start will not recognize a crash"
   log "the server's previous stop: $stop"
@@ -151,7 +153,12 @@ has_newer_data() {
     [ "$last_write" -ge 0 ] && [ "$link_end" -gt "$last_write" ]
     return
   fi
-  # An AOF has no offset, but it is complete after a shutdown.
+  # The master went on without this replica. The times are whole seconds.
+  if [ "$stop" = as-replica ]; then
+    [ $((link_end + 1)) -ge "$last_write" ]
+    return
+  fi
+  # An AOF has no offset, but a master's is complete after a shutdown.
   [ "$stop" = crash ] || [ "$stop" = power-loss ] || return 1
   [ $((link_end + 5)) -ge "$last_write" ] || return 1
   [ "$keys" -le "$own_keys" ] || return 0

@@ -40,6 +40,15 @@ wait_for_guard() {
   has_guard || is_switching
 }
 
+# Tells the start hook that the data files lack the master's later writes.
+record_role() {
+  if is_linked; then
+    true >"$dir/redisctl/was-replica"
+  elif is_master; then
+    rm -f "$dir/redisctl/was-replica"
+  fi
+}
+
 hold_replica() {
   has_fence || return 0
   # Bitnami's two StatefulSets each replace a pod at the same moment. One of
@@ -51,8 +60,10 @@ hold_replica() {
 }
 
 hold() {
+  record_role
+  is_master || hold_replica
+  record_role # a failover that had begun may have promoted it
   if ! is_master; then
-    hold_replica
     log "stopping: the server is not the master, or does not respond"
     return
   fi
@@ -67,6 +78,7 @@ hold() {
     log "stopping as the master: no replica is left"
     return
   fi
+  record_role
   while is_last_replica; do sleep 1; done
   log "stopping: the master has moved"
 }

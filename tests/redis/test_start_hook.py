@@ -77,6 +77,17 @@ class Restart(Hooked):
         self.second.run()
         self.check_master(self.first, keys)
 
+    def test_the_aof_of_a_former_replica_is_not_complete(self):
+        """A rollout has deleted the target of a failover that had already moved the Service."""
+        self.started(*AOF)
+        self.first.start_script(HOOK.with_name("stop_hook.sh")).communicate(timeout=60)
+        self.first.shut_down()
+        self.release.write(self.master, "new", replicas=1)
+        keys = self.master.keys()
+        self.release.route_to(self.first)
+        self.master.shut_down()
+        self.check_master(self.first.run(), keys, self.second)
+
     def test_a_complete_aof_wins_after_a_crash(self):
         """The replicas lack the last writes, and the stock chart would keep them."""
         self.started(*AOF)
