@@ -37,11 +37,14 @@ class System:
         return pod
 
     def run_until_accepted(self, *words: str) -> None:
-        """Repeats a command that is refused, as for a lock or for Sentinels in TILT mode."""
+        """Repeats a command that is refused, as for a lock or for Sentinels in TILT mode.
+
+        A switch is also rolled back while the controllers have not reconnected to a restarted API server.
+        """
         deadline = time.monotonic() + 180
         while True:
             answer = redisctl(*words, "--yes", "-n", self.redis.namespace, XDG_STATE_HOME=str(self.redis.folder), timeout=600)
-            if answer.code != 6 or time.monotonic() > deadline:
+            if answer.code not in (6, 8) or time.monotonic() > deadline:
                 break
             time.sleep(3)
         assert answer.code == 0, f"{' '.join(words)} exits with {answer.code}\n{answer}"
