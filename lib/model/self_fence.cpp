@@ -14,10 +14,12 @@ namespace redisctl::model {
 
 namespace {
 
-int64_t count_outside_replicas(const InstanceState& state, const NodeState& node) {
+int64_t count_outside_replicas(const InstanceState& state, const NodeState& node, int64_t max_lag) {
     const AddressBook book(state);
     const int64_t by_address = std::ranges::count_if(node.view->replicas, [&](const redis::AttachedReplica& entry) {
-        return book.find(entry.host, entry.port, node).has_value();
+        // A pod that has lost power stays listed under its old IP until repl-timeout. The fence ignores it too.
+        const bool is_dead_link = entry.state == "online" && entry.lag_seconds > max_lag;
+        return is_dead_link || book.find(entry.host, entry.port, node).has_value();
     });
     // Behind a sidecar proxy, the listed addresses identify no node.
     const int64_t by_link = std::ranges::count_if(state.nodes, [&](const NodeState& other) {
@@ -42,7 +44,7 @@ SelfFence self_fence_of(const InstanceState& state, const NodeState& node) {
     const int64_t max_lag = node.number("min-replicas-max-lag").value_or(0);
     const bool is_temporary = min_replicas == redis::fencing_minimum;
     if (min_replicas <= 0 || max_lag <= 0 || is_temporary || writes_pass_fence(node.view->version)) return {};
-    return {min_replicas, max_lag, count_outside_replicas(state, node)};
+    return {min_replicas, max_lag, count_outside_replicas(state, node, max_lag)};
 }
 
 // The master compares whole seconds, once a second (redis src/replication.c refreshGoodSlavesCount). The replica's

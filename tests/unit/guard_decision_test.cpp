@@ -286,6 +286,18 @@ TEST_CASE("A master on a failed Kubernetes node is replaced only behind its self
     SUBCASE("a recorder is attached") {
         it.world.view("redis-1").connected_replicas = 3;
     }
+    SUBCASE("the master lists an unknown address") {
+        redis::NodeView& master = it.world.view("redis-1");
+        master.replicas = {{it.world.node("redis-0").address.host, 6379, "online", 990, 0},
+                           {it.world.node("redis-2").address.host, 6379, "online", 990, 0},
+                           {"10.9.9.9", 6379, "online", 990, 5}};
+        master.connected_replicas = 3;
+        SUBCASE("it acknowledges writes") {}
+        SUBCASE("it is the former address of a pod that lost power") {
+            master.replicas.back().lag_seconds = 40;
+            expected = "promote in 6000 ms";
+        }
+    }
     SUBCASE("a replica is on the far side") {
         loses_replica = true;
     }
