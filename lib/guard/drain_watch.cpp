@@ -154,6 +154,11 @@ Result<void> DrainWatch::respond(const NodeState& master, const drain::DrainSign
         if (is_busy) return {};
     }
     if (response.action == DrainAction::move_replica) {
+        // The poll is older than the cordon. A master that was deleted since then needs its replicas for the hand-over.
+        const Deadline deadline = Deadline::after(drain_api_timeout);
+        TRY_ASSIGN(const kube::Pod pod,
+                   kube::read_now(*context_.client(), deadline, kube::read_pod, master.ns, master.pod));
+        if (pod.meta.terminating) return {};
         retry_at_ = Deadline::after(evacuation_retry_interval);
         TRY_ASSIGN(const bool is_moved, move_replica(*state_.node(response.replica), master));
         if (is_moved) return {};

@@ -178,9 +178,15 @@ class Guard(Draining):
             self.cluster.change("pods", pod, lambda one: one["spec"].update(nodeName="machine-0"))
         guard = self.guard()
         self.write()
-        self.cluster.change("pods", FIRST, lambda pod: pod["metadata"].update(deletionTimestamp="2026-01-01T00:00:00Z"))
-        set_node(self.cluster, "machine-0", unschedulable=True)
-        self.check_state(guard.until_event("evacuate", "done")["node"])
+
+        def drain():
+            self.cluster.change("pods", FIRST, lambda pod: pod["metadata"].update(deletionTimestamp="2026-01-01T00:00:00Z"))
+            set_node(self.cluster, "machine-0", unschedulable=True)
+
+        self.cluster.on("GET", "/nodes/machine-0", meanwhile(drain))  # after the poll has listed the pods
+        master = guard.until_event("evacuate", "done")["node"]
+        self.assertNotIn("move-replica", [event["step"] for event in guard.events()])
+        self.check_state(master)
 
     def test_a_live_master_leaves_a_not_ready_node(self):
         guard = self.guard()
