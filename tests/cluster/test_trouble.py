@@ -86,6 +86,8 @@ class Trouble(AskingCluster):
 
     def test_killed_while_it_is_asked(self):
         """It has taken the connection and says nothing; then it dies. That is known at once, long before the deadline."""
+        before = self.ask("replication-info", *LOOK, "--json").document
+        killed = by_name(self.only(before["items"])["nodes"])["troubled-redis-1"]["runId"]
         self.freeze("troubled-redis-1")
         since = time.monotonic()
         process = start("replication-info", *LOOK, "--json", "--timeout", "20s")
@@ -94,7 +96,10 @@ class Trouble(AskingCluster):
         kubectl("delete", "pod", *LOOK, "troubled-redis-1", "--grace-period=0", "--force", "--wait=false")
         self.frozen.clear()
         answer = finish(process, since)
-        self.check_partial(answer, "troubled-redis-1")
+        answered = by_name(self.only(answer.document["items"])["nodes"])["troubled-redis-1"]["runId"]
+        self.assertNotEqual(answered, killed)
+        if answered is None:  # otherwise the retry has reached the pod's successor
+            self.check_partial(answer, "troubled-redis-1")
         self.assertLess(answer.seconds, 20, "it waited for the timeout")
         speed.at_most(answer.seconds, 12, "replication-info while a pod is deleted")
 

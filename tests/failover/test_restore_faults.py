@@ -195,4 +195,5 @@ class InTheMiddle(Restoring):
             self.nodes[0].stop()
             self.nodes[0].start()
             self.incomplete(running, "RESTARTED")
+        self.nodes[1].wait_linked()  # a restore does not wait for a replica that had no link at its start
         self.again()

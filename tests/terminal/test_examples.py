@@ -56,7 +56,7 @@ class Examples(unittest.TestCase):
         server, api = self.enterContext(Server()), self.enterContext(Fake())
         api.on("/api/v1/namespaces/default/pods", listing("Pod", [pod("redis-0")])).forward("redis-0", bridge(server.port))
         selected = {"CONTEXT": "fake", "NAMESPACE": "default", "NAME": "redis-0"}
-        for name, expected in {"redisctl-doctor": "master redis-0", "redisctl-cli": "PONG"}.items():
+        for name, expected in {"redisctl-doctor": "redis-0 has no persistence", "redisctl-cli": "PONG"}.items():
             plugin = yaml.safe_load(PLUGINS.read_text())["plugins"][name]
             words = [plugin["command"], *(Template(word).safe_substitute(selected) for word in plugin["args"])]
             done = self.run_program(words, "PING\n", KUBECONFIG=api.kubeconfig())

@@ -57,7 +57,8 @@ TEST_CASE("every kind has a schema, and an empty envelope is valid against each 
         CAPTURE(kind);
         // What changes, and what comes line by line, stands in documents of its own.
         if (kind == "ForwardEvent" || kind == "Event" || kind == "KubernetesEvent" || kind == "LogLine" ||
-            kind == "MonitorLine" || kind == "OperationResult" || kind == "Plan" || kind == "WatchEvent")
+            kind == "MonitorLine" || kind == "OperationResult" || kind == "Plan" || kind == "WatchEvent" ||
+            kind == "ChangeResult")
             continue;
         Document document(kind, "");
         CHECK(SchemaCheck::problems(document.json(), schema::of(kinds, kind)).empty());
