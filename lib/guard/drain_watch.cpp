@@ -28,6 +28,9 @@ constexpr Millis drain_check_interval{500}, evacuation_retry_interval{3'000}, dr
 constexpr Millis drain_refresh_interval{10'000};
 // How long a moved replica may take to start and sync before the drain counts as blocked.
 constexpr Millis moved_replica_timeout{180'000};
+// After an outage of the API server, healthy nodes can be NotReady, and kube-proxy misses changes of Services. Its
+// watches retry with client-go's back-off, which reaches 30 s plus as much jitter.
+constexpr Millis cluster_settling_time{60'000};
 
 }  // namespace
 
@@ -51,6 +54,10 @@ void DrainWatch::on_poll(const InstanceState& state, const std::string& master) 
     check_at_ = Deadline::after(drain_check_interval);
     const Result<void> checked = check();
     api_error_ = checked ? std::nullopt : std::optional(checked.error());
+}
+
+void DrainWatch::on_api_outage(TimePoint until) {
+    cluster_settled_at_ = Deadline(until + cluster_settling_time);
 }
 
 Result<void> DrainWatch::check() {
@@ -142,6 +149,11 @@ Result<void> DrainWatch::respond(const NodeState& master, const drain::DrainSign
     if (response.action == DrainAction::none) {
         evacuation_error_.reset();
         replica_due_at_ = Deadline::after(Millis(0));
+        return {};
+    }
+    if (!master.terminating && !cluster_settled_at_.passed()) {
+        note_once("a master is moved only a minute after an outage of the API server",
+                  {ErrorCode::timeout, "kube-proxy may not have reconnected", {}, {}, {}});
         return {};
     }
     // A stop hook waits only for seconds.

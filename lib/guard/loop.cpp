@@ -119,6 +119,7 @@ class GuardProcess {
             log_.status.is_ready = false;
             if (done) continue;
             if (done.error().code == ErrorCode::forbidden) return ended(done);
+            if (!lease && lease.error().reason != reasons::locked) log_.status.api_down_at = SteadyClock::now();
             if (std::exchange(last_failure, done.error().message) != done.error().message)
                 context_.messages().error(done.error());
         } while (context_.loop().pause(Deadline::after(standby_retry_interval)));

@@ -65,6 +65,7 @@ Result<void> Reconciler::run() {
         const Result<void> held = lease_.check();
         if (!held && drains_) drains_->cancel_evacuation();
         if (!held && held.error().reason == reasons::lock_lost) return fail(held.error());
+        if (!held) log_.status.api_down_at = SteadyClock::now();
         if (held)
             poll();
         else
@@ -100,6 +101,7 @@ void Reconciler::poll() {
     if (!seen) return poll_failed(seen.error());
     latest_ = std::move(*seen);
     const InstanceState& state = latest_->state();
+    if (drains_ && log_.status.api_down_at) drains_->on_api_outage(*log_.status.api_down_at);
     if (const std::optional<Error> why = why_incomplete(state)) {
         yield_at_ = yield_at_.earlier(Deadline::after(longest_blindness));
         return poll_failed(*why);

@@ -198,6 +198,20 @@ class Guard(Draining):
         guard.until_event("evacuate", "done", THIRD)
         self.check_state(THIRD)
 
+    def test_the_master_stays_while_the_cluster_recovers_from_an_api_outage(self):
+        guard = self.guard()
+        self.write()
+        outage = self.cluster.on("PUT", "/leases/", refused(503, "ServiceUnavailable"), for_ever=True)
+        eventually("the Lease has run out", lambda: any(event["status"] == "failed" for event in guard.events()), 30)
+        set_node(self.cluster, "machine-0", taints=[{"key": "node.kubernetes.io/unreachable", "effect": "NoSchedule"}])
+        self.cluster.machine_not_ready(FIRST, tunnels=True)
+        withdrawn = [{"type": "Ready", "status": "False", "lastTransitionTime": "2026-01-01T00:00:00Z"}, {"type": "ContainersReady", "status": "True"}]
+        self.cluster.change("pods", FIRST, lambda pod: pod["status"].update(conditions=withdrawn))
+        outage.clear()
+        eventually("the guard has decided", lambda: "kube-proxy" in guard.stderr(), 30)
+        self.assertNotIn("evacuate", [event["step"] for event in guard.events()])
+        self.check_state(guard.until_event("evacuate", "done", seconds=120)["node"])
+
     def test_without_the_permission_it_blocks_nothing(self):
         self.cluster.on("GET", "/nodes/", refused(403, "Forbidden"), for_ever=True)
         guard = self.guard()
