@@ -80,6 +80,15 @@ TEST_CASE("The source address of a link identifies both of its ends") {
     CHECK(hosts.owner_of("inner-b").empty());
 }
 
+TEST_CASE("A linked replica is identified before its master reports it online") {
+    SamePortHosts hosts;
+    hosts.add("m", "", {"announced"});
+    hosts.views.nodes.front()->replicas.front().state = "wait_bgsave";
+    hosts.add("a", "m");
+    hosts.own["a"].host = "announced";
+    CHECK(hosts.owner_of("announced") == "a");
+}
+
 TEST_CASE("Behind source NAT a replica is identified only if one entry remains for it") {
     SamePortHosts hosts;
     hosts.add("a", "m");

@@ -64,6 +64,13 @@ class AliasSearch {
         });
     }
 
+    // After a full resync, a replica reports its link a moment before its master reports it online.
+    bool has_entry_for(size_t master, size_t replica) const {
+        return std::ranges::any_of(views_[master]->replicas, [&](const redis::AttachedReplica& line) {
+            return has_address(replica, as_we_see(line.host, line.port, nodes_[master]));
+        });
+    }
+
     // A common history is not enough: every node of a chain has it.
     std::optional<size_t> common_master(const std::vector<size_t>& followers) const {
         std::vector<size_t> masters = responding_;
@@ -81,6 +88,7 @@ class AliasSearch {
             responding_, [&](size_t node) { return known_as(nodes_[node], master_address(replica)); });
         if (master == responding_.end() || serves(*master, replica)) return own->second;
         if (views_[*master]->replid != views_[replica]->replid) return std::nullopt;
+        if (has_entry_for(*master, replica)) return own->second;
 
         // Source NAT changes the host, but the master has an entry for each linked replica, with the port that it sent.
         std::vector<net::HostPort> entries = online_replicas(*master);
