@@ -307,6 +307,20 @@ class Accident(Recorded):
         expected = dict.fromkeys(range(5000), b"old") | {2 * i: b"new" for i in written}
         self.assertEqual(self.source.command("MGET", *expected), list(expected.values()))
 
+    def test_the_hint_keeps_a_named_system(self):
+        config = self.home / "config.yaml"
+        config.write_text(f"default: orders\nsystems:\n  orders: {{host: '{self.source.address}', dir: '{self.dir}'}}\n")
+        self.record("--instance", "orders")
+        self.source.command("SET", "lost", 1)
+        self.source.command("FLUSHALL")
+        self.moment()
+        env = {"REDISCTL_CONFIG": str(config)}
+        findings = self.redisctl("backup", "list", "--json", env=env).document["findings"]
+        [hint] = [finding["hint"] for finding in findings if finding["code"] == "FLUSH_RECORDED"]
+        self.assertNotIn("--host", hint)
+        self.assertEqual(self.redisctl(*shlex.split(hint)[1:], "--confirm", "orders", env=env).code, 0)
+        self.assertEqual(self.source.command("GET", "lost"), b"1")
+
     def test_each_flush_is_restored_to_the_write_before_it(self):
         self.record()
         digests = []
