@@ -21,7 +21,7 @@ struct Synonym {
 constexpr auto command_synonyms = std::to_array<Synonym>({
     {"abort", "undo,cancel,failover abort,switchover abort"},
     {"aof-rewrite", "bgrewriteaof"},
-    {"backup list --dir DIR", "backups,backup ls,get backups,list backups"},
+    {"backup list --dir DIR", "backups,backup ls,undelete,undo flush,undo flushall,get backups,list backups"},
     {"backup rdb --dir DIR", "dump,export,cp,create backup,--rdb"},
     {"backup rdb --dir DIR --retain N", "backup delete,backup prune"},
     {"bigkeys", "--bigkeys,--memkeys"},
@@ -34,6 +34,7 @@ constexpr auto command_synonyms = std::to_array<Synonym>({
     {"evacuate K8S-NODE", "cordon,drain"},
     {"events", "get events"},
     {"exec -- COMMAND", "query"},
+    {"guard", "daemon,operator,auto-failover"},
     {"heal", "fix,repair,recover,replicaof,slaveof"},
     {"help systems", "config use-context,config get-contexts,config current-context"},
     {"history", "rollout history"},

@@ -15,7 +15,7 @@ std::vector<Option> restore_options(RestoreOptions& options) {
             {"--override", "CHECK", "Ignore this failed check (allowed: memory, stall)", &options.overrides},
             decrypt_option(options.passphrase_file),
             server_option(options.server),
-            {"--wait", "DURATION", "Timeout for replicas to catch up (default: 60s without progress)", &options.wait}};
+            {"--wait", "DURATION", "Replica sync timeout (default: 60s without progress)", &options.wait}};
 }
 
 Option server_option(std::string& server) {

@@ -85,7 +85,7 @@ void bind_guard(Spec& spec) {
          &flags->options.master_service},
         {"--no-evacuate", "", "Do not hold back evictions, or switch over before a drain",
          &flags->options.ignores_drains},
-        {"--standby", "", "While another guard runs, wait to take over from it", &flags->options.stands_by},
+        {"--standby", "", "Stand by while another guard is active", &flags->options.stands_by},
         {"--save-dir", "DIR", "Copy saved writes to this directory or s3:// URL", &flags->options.save_directory},
         {"--serve", "[ADDRESS:]PORT", "Serve /livez, /readyz and /metrics (default address: 127.0.0.1)", &flags->serve},
         override_option(flags->options.overrides)};

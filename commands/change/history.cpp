@@ -177,6 +177,19 @@ std::string timeline(const changes::Plan& plan, const std::vector<Json>& records
     return text;
 }
 
+// A guard or a colleague may have made the change that the user asks about.
+void note_newer_change(Context& context, const Recorded& shown) {
+    if (shown.plan.ns.empty()) return;
+    const auto is_newer = [&](const changes::PublishedChange& change) {
+        const Recorded& other = change.recorded;
+        const bool is_same_instance = other.plan.full_name() == shown.plan.full_name();
+        return is_same_instance && other.operation != shown.operation && other.started > shown.started;
+    };
+    const auto published = read_cluster_history(context);
+    if (published && std::ranges::any_of(*published, is_newer))
+        context.output().note("another machine has made a newer change: " + Hint("history"));
+}
+
 Result<ExitCode> run_report(Context& context, const std::vector<std::string>& operation) {
     TRY_ASSIGN(const Recorded recorded, recorded_one(context, operation));
     TRY_ASSIGN(const std::vector<Json> records, changes::read_records(recorded.path));
@@ -195,6 +208,7 @@ Result<ExitCode> run_report(Context& context, const std::vector<std::string>& op
                                   recorded.started, recorded.operation, outcome_text(recorded, result),
                                   timeline(plan, records)));
     TRY(context.output().print(document));
+    if (operation.empty()) note_newer_change(context, recorded);
     return ExitCode::ok;
 }
 

@@ -123,12 +123,26 @@ std::string finding_totals(const std::vector<Finding>& findings) {
     return some_of(parts);
 }
 
+// A guard with --failover-after always has one of these findings.
+bool shows_no_automatic_failover(const InstanceState& state) {
+    const auto is_about_guard = [](const std::string& code) {
+        return code == "GUARD_CAN_FENCE" || code == "GUARD_CANNOT_FENCE" || code == "GUARD_BLIND";
+    };
+    const bool has_guard = std::ranges::any_of(state.findings, is_about_guard, &Finding::code) ||
+                           std::ranges::any_of(state.ignored, is_about_guard);
+    const NodeState* master = state.only_master();
+    const bool could_have_guard = !state.ns.empty() && master != nullptr && master->view && state.nodes.size() > 1;
+    return could_have_guard && state.sentinels.empty() && !has_guard;
+}
+
 std::string doctor_screen(Context& context, const InstanceState& state, std::vector<Finding> findings) {
     std::erase_if(findings, [&](const Finding& finding) {
         return !finding.instance.empty() && finding.instance != state.full_name();
     });
     std::string totals = finding_totals(findings);
     if (!std::ranges::all_of(areas_of(state), &Area::known)) totals += "; not everything could be checked";
+    if (shows_no_automatic_failover(state))
+        totals += ".\nFound no Sentinel and no guard that would replace a failed master";
     std::erase_if(findings, is_minor_note);
     return verdict_text(context.output(), state, context.kube_context(), findings) +
            screen_lines(context.output(), "", totals + ".");

@@ -325,7 +325,7 @@ Error Transfer::explain_way(int code) const {
     curl_easy_getinfo(static_cast<CURL*>(easy_), CURLINFO_OS_ERRNO, &system_error);
     const char* said = error_text_[0] ? error_text_ : curl_easy_strerror(static_cast<CURLcode>(code));
     if (code == CURLE_COULDNT_CONNECT && system_error) said = std::strerror(static_cast<int>(system_error));
-    const std::string tls_hint = tls_ ? "check that it is a TLS port" : "";
+    const std::string tls_hint = tls_ ? "check that the server is running, and that it is a TLS port" : "";
     switch (code) {
         case CURLE_OPERATION_TIMEDOUT:
             return {ErrorCode::timeout, fmt::format("timed out connecting to {}", peer_), said, tls_hint, {}};

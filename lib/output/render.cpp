@@ -64,7 +64,7 @@ std::string render_findings(const std::vector<Finding>& findings, const Terminal
         code_width = std::max(code_width, display_width(printable(finding.code)));
         several = several || finding.instance != findings.front().instance;
     }
-    std::string out;
+    std::string out, previous_hint;
     // What several nodes have in common is said once, where the first of them stands.
     std::map<decltype(told_by(findings.front())), std::vector<std::string>> nodes_that;
     for (const Finding& finding : findings)
@@ -86,7 +86,8 @@ std::string render_findings(const std::vector<Finding>& findings, const Terminal
             out += printable(finding.code) + "\n  " + paragraph(text, Tone::plain, terminal, 2);
         else
             out += padded(printable(finding.code), code_width) + "  " + text + '\n';
-        if (!finding.hint.empty()) out += labelled_lines("  hint: ", finding.hint, Tone::dim, terminal);
+        const bool is_repeated = std::exchange(previous_hint, finding.hint) == finding.hint && terminal.tty;
+        if (!finding.hint.empty() && !is_repeated) out += labelled_lines("  hint: ", finding.hint, Tone::dim, terminal);
         for (const std::string& line : finding.folded) out += labelled_lines("  ", line, Tone::dim, terminal);
     }
     return out;

@@ -28,6 +28,13 @@ bool ends_in_quotes(std::string_view word) {
     return quote != 0;
 }
 
+// A flag and a short value stay on one line.
+bool is_value_of(std::string_view flag, std::string_view word) {
+    constexpr size_t longest_pair = 30;
+    const bool is_bare_flag = flag.starts_with('-') && flag.find(' ') == std::string_view::npos;
+    return is_bare_flag && !word.starts_with('-') && flag.size() + word.size() < longest_pair;
+}
+
 // A command begins a line, or follows a colon, a semicolon or "run". It ends with its clause.
 std::vector<WrappedWord> wrappable_words(std::string_view line) {
     std::vector<WrappedWord> words;
@@ -39,6 +46,10 @@ std::vector<WrappedWord> wrappable_words(std::string_view line) {
             continue;
         }
         in_command = in_command && !previous.ends_with(';');
+        if (in_command && is_value_of(previous, word)) {
+            words.back().text.append(" ").append(word);
+            continue;
+        }
         const bool may_begin =
             previous.empty() || previous.ends_with(':') || previous.ends_with(';') || previous == "run";
         const bool is_program = word == "redisctl" || word == "kubectl" || word == "helm";

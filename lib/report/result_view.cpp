@@ -55,7 +55,7 @@ std::string no_loss_sentence(const std::string& master, int64_t offset, CostDeta
 std::string resync_sentence(const std::string& node, const std::string& master, const std::string& resync,
                             CostDetail detail) {
     if (resync == changes::resync_name(changes::Resync::none))
-        return fmt::format("{} does not replicate from {}.\n", node, master);
+        return fmt::format("{} is not in sync with {}.\n", node, master);
     if (detail == CostDetail::brief)
         return resync == changes::resync_name(changes::Resync::full) ? node + " needed a full resync.\n" : "";
     return resync == changes::resync_name(changes::Resync::unknown)

@@ -14,3 +14,8 @@ TEST_CASE("Only a break inside a command gets a backslash, and quoted words stay
           "      --yes; then wait a bit\n");
     CHECK(labelled_lines("", hint, Tone::plain, {}) == std::string(hint) + "\n");
 }
+
+TEST_CASE("A flag stays with its value") {
+    CHECK(labelled_lines("", "redisctl heal --apply -n production --yes", Tone::plain, {true, false, 28}) ==
+          "redisctl heal --apply \\\n-n production --yes\n");
+}

@@ -58,9 +58,9 @@ TEST_CASE("A planned switch says how long writes stopped, that nothing was lost,
           "No acknowledged write was lost: redis-1 had reached the final offset 1234.\n"
           "redis-0 replicates from redis-1 (partial resync).\n"
           "redis-2 replicates from redis-1 (resync type unknown).\n"
-          "redis-3 does not replicate from redis-1.\n");
+          "redis-3 is not in sync with redis-1.\n");
     CHECK(cost_text(result, CostDetail::brief) ==
-          "Writes stopped for 9 ms.\nNo acknowledged write was lost.\nredis-3 does not replicate from redis-1.\n");
+          "Writes stopped for 9 ms.\nNo acknowledged write was lost.\nredis-3 is not in sync with redis-1.\n");
 }
 
 TEST_CASE("What an emergency may have lost is never called nothing") {
