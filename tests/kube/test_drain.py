@@ -1,6 +1,7 @@
 """`evacuate`, the guard during a drain, and the Event of a change. Each pod is on its own Kubernetes node, and has a real server."""
 import json
 import signal
+import time
 
 from changing import PASSWORD, Changing, is_master
 from cluster import NAME, POD_NAME, meanwhile, refused
@@ -334,6 +335,16 @@ class History(Draining):
         own = self.start("history", "--kubeconfig", self.config).finish().document["items"]
         self.assertEqual([one["by"] for one in own], [None])
         self.assertEqual(self.start("history", "-n", "other").finish().document["items"], [])
+
+    def test_a_report_points_to_a_newer_change_of_a_colleague(self):
+        def notes():
+            return redisctl("report", "--kubeconfig", self.config, env={"XDG_STATE_HOME": str(self.state)}).err
+
+        self.done(self.switch())
+        self.assertNotIn("redisctl history", notes())
+        time.sleep(1)  # start times have whole seconds
+        self.finished(self.begin("failover", "--promote", FIRST, *CALM, env={"XDG_STATE_HOME": str(self.state / "colleague")}))
+        self.assertIn("redisctl history", notes())
 
     def test_a_colleague_sees_what_the_guard_attached(self):
         self.done(self.switch())
