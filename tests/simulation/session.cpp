@@ -215,9 +215,10 @@ Recorded Session::read_operation() const {
 std::string Session::run_steps(const InstanceState& state, Plan plan, const std::optional<Recorded>& resumed,
                                Continue how, const std::optional<SwitchRecord>& abandoned) {
     // A result is true if it was so after the last step: the final observation cannot see what happens after it.
-    bool was_done = false, was_rolled_back = false;
+    bool was_done = false, was_done_without_loss = false, was_rolled_back = false;
     const auto note_truth = [&] {
-        was_done = false_claim(plan, Outcome::done, plan.mode == Mode::planned).empty();
+        was_done = false_claim(plan, Outcome::done, false).empty();
+        was_done_without_loss = false_claim(plan, Outcome::done, plan.mode == Mode::planned).empty();
         was_rolled_back = false_claim(plan, Outcome::rolled_back, true).empty();
     };
     note_truth();
@@ -237,6 +238,7 @@ std::string Session::run_steps(const InstanceState& state, Plan plan, const std:
     wants_watchdog_ = ended.needs_watchdog;
 
     // The runner's check for new findings follows these steps, and reports a second master after a heal.
+    if (claimed_no_loss_) was_done = was_done_without_loss;
     const bool was_true = last_outcome_ == Outcome::done ? was_done : was_rolled_back;
     const std::string claim = was_true ? "" : false_claim(plan, last_outcome_, result.lost_bytes == 0);
     if (!claim.empty()) client_.model.violations.insert(fmt::format("{}, but {}", outcome_name(last_outcome_), claim));
