@@ -12,6 +12,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 namespace redisctl::changes {
@@ -121,16 +122,22 @@ struct FinalRoles {
     std::optional<Error> warning = {};
 };
 
-FinalRoles observe_once(InstanceClient& client, const Plan& plan, const std::string& expected) {
+// `rivals`: the other nodes that were masters when they last responded. Silence does not show that they have stopped.
+FinalRoles observe_once(InstanceClient& client, const Plan& plan, const std::string& expected,
+                        std::set<std::string>& rivals) {
     const bool emergency = plan.mode == Mode::emergency;
     std::vector<std::string> nodes{plan.to}, masters;
     if (!plan.from.empty()) nodes.push_back(plan.from);
     nodes.insert(nodes.end(), plan.others.begin(), plan.others.end());
     const auto views = look_at_data(client, nodes, final_probe_timeout);
-    for (const auto& [node, view] : views)
+    for (const auto& [node, view] : views) {
         // A failed master that is still loading accepts no writes, and the result warns of its return.
-        if (view && view->role == redis::Role::master && !(emergency && node == plan.from && view->loading == true))
-            masters.push_back(node);
+        if (view && emergency && node == plan.from && view->loading == true) continue;
+        const bool is_master = view ? view->role == redis::Role::master : rivals.contains(node);
+        if (is_master) masters.push_back(node);
+    }
+    rivals = std::set<std::string>(masters.begin(), masters.end());
+    rivals.erase(expected);
     if (masters.size() > 1) {
         std::ranges::stable_partition(masters, [&](const std::string& node) { return node == plan.from; });
         return {Truth::no,
@@ -187,11 +194,12 @@ FinalState observe_final_state(InstanceClient& client, const Plan& plan, Report&
     const bool claimed = undone || report.outcome == Outcome::done;
     const std::string& expected = report.committed ? plan.to : plan.from;
     const TimePoint began = SteadyClock::now();
-    FinalRoles seen = observe_once(client, plan, expected);
+    std::set<std::string> rivals;
+    FinalRoles seen = observe_once(client, plan, expected, rivals);
     while (claimed && seen.truth != Truth::yes &&
            SteadyClock::now() - began < (seen.truth == Truth::no ? contradiction_timeout : silence_timeout) &&
            client.pause(final_probe_interval))
-        seen = observe_once(client, plan, expected);
+        seen = observe_once(client, plan, expected, rivals);
 
     if (seen.warning) report.warnings.push_back(*seen.warning);
     state.confirmed = seen.truth == Truth::yes;
