@@ -126,7 +126,8 @@ std::string settings_reference(const Commands&) {
         "of "
         "the [shared flags](commands.md#shared-flags), or `dir`, the default of `--dir`.\n\n{}\n"
         "    redisctl status orders\n    redisctl config get orders maxmemory\n\n"
-        "The `default` applies when a command names no target. `redisctl help systems` lists the systems, and "
+        "The `default` applies when a command names no target, except to `history` and `report`. "
+        "`redisctl help systems` lists the systems, and "
         "`redisctl status -A` shows them all. An invalid file is always an error.\n\n## Environment variables\n\n{}",
         named_systems_example, table_head({"variable", "meaning"}));
     for (const Setting& setting : environment_settings())
