@@ -358,6 +358,10 @@ Result<Invocation> parse_command(const Command& command, std::span<const char* c
     invocation.flags.globals.system_flags = named.system_flags;
     invocation.flags.globals.change = typed.change;
     const Globals& globals = invocation.flags.globals;
+    const bool has_typed_master_name =
+        !globals.master_name.empty() && std::ranges::count(named.system_flags, "--master-name") == 0;
+    invocation.flags.globals.selects_by_master_name =
+        has_typed_master_name && invocation.default_system == DefaultSystem::applied;
     const auto& has_other_target = invocation.spec.has_other_target;
     if (invocation.default_system == DefaultSystem::applied && has_other_target &&
         has_other_target(globals, environment))
@@ -409,7 +413,9 @@ Result<Invocation> parse_sentinel_spelling(const SentinelSpelling& spelling, std
     else
         args.erase(word);
     Result<Invocation> parsed = parse_named(*find_command(commands, spelling.command), args, commands, environment);
-    if (parsed && has_name) record_instance_argument(*parsed, parsed->flags.globals.master_name);
+    if (!parsed || !has_name) return parsed;
+    parsed->flags.globals.selects_by_master_name = true;
+    record_instance_argument(*parsed, parsed->flags.globals.master_name);
     return parsed;
 }
 

@@ -74,6 +74,12 @@ class Named(Asking):
         self.write(f"default: cache\nsystems: {{cache: {{host: {self.other.address}}}, orders: {{host: db1}}}}")
         self.assertIn("using the default system 'cache'; did you mean 'orders'?", self.named("keys", "ordres").err)
 
+    def test_a_master_name_never_means_another_default_system(self):
+        self.write(f"default: cache\nsystems: {{cache: {{host: {self.other.address}}}}}")
+        for line in "sentinel failover sessions --yes", "sentinel get-master-addr-by-name sessions", "flush --master-name sessions --dry-run":
+            self.named(*line.split(), code=3)
+        self.named("sentinel", "get-master-addr-by-name", "cache")
+
     def test_a_broken_file_stops_every_command(self):
         self.write(f"systems:\n  cache: {{host: {self.other.address}}}\n  orders: {{hots: db1}}\n")
         for words in (["config", "get", "cache", "maxmemory"], ["keys", "orders"], ["status"], ["ping", "--host", self.other.address]):
