@@ -356,6 +356,7 @@ Result<Invocation> parse_command(const Command& command, std::span<const char* c
     TRY_ASSIGN(invocation.flags, check(typed));
     invocation.flags.globals.system_name = named.system_name;
     invocation.flags.globals.system_flags = named.system_flags;
+    invocation.flags.globals.known_systems = invocation.named.names();
     invocation.flags.globals.change = typed.change;
     const Globals& globals = invocation.flags.globals;
     const bool has_typed_master_name =

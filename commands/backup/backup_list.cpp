@@ -27,10 +27,11 @@ std::string listed_contents(const backup::Manifest& manifest) {
 }
 
 // This command has no target flags, so the manifest supplies them.
-Hint with_recorded_target(const Hint& hint, const backup::Manifest& manifest, const std::string& named_system) {
+Hint with_recorded_target(const Hint& hint, const backup::Manifest& manifest, const Globals& globals) {
     if (manifest.ns.empty()) {
-        // Its name is added to every hint, and brings the login and the other hosts with it.
-        if (manifest.instance == named_system) return hint;
+        // The name of a system brings its login and its other hosts with it.
+        if (std::ranges::count(globals.known_systems, manifest.instance) > 0)
+            return hint.with("--instance", manifest.instance);
         const bool is_address =
             manifest.instance.find(':') != std::string::npos || net::is_socket_path(manifest.instance);
         return hint.with("--host", is_address ? manifest.instance : manifest.node);
@@ -40,7 +41,7 @@ Hint with_recorded_target(const Hint& hint, const backup::Manifest& manifest, co
     return in_cluster.with("-n", manifest.ns, "--instance", manifest.instance);
 }
 
-Finding flush_finding(const backup::Manifest& manifest, const backup::Flush& flush, const std::string& named_system) {
+Finding flush_finding(const backup::Manifest& manifest, const backup::Flush& flush, const Globals& globals) {
     Hint restore("restore aof", manifest.id, "--before-flush", flush.number, "--only-missing");
     std::string command = printable(flush.command);
     if (flush.command == "FLUSHDB") {
@@ -49,12 +50,12 @@ Finding flush_finding(const backup::Manifest& manifest, const backup::Flush& flu
     }
     if (manifest.encrypted) restore = restore.with("--passphrase-file", "FILE");
     const std::string message = fmt::format("{} was recorded at {}", command, printable(flush.time));
-    const Hint hint = with_recorded_target(restore, manifest, named_system);
+    const Hint hint = with_recorded_target(restore, manifest, globals);
     return {"FLUSH_RECORDED", Severity::info, manifest.full_name(), "", message, hint};
 }
 
 // Some applications flush a database all the time, which must not hide another flush.
-void add_flush_findings(output::Document& document, const backup::Manifest& manifest, const std::string& named_system) {
+void add_flush_findings(output::Document& document, const backup::Manifest& manifest, const Globals& globals) {
     if (!manifest.aof) return;
     constexpr int most_alike = 10;
     const std::vector<backup::Flush>& flushes = manifest.aof->flushes;
@@ -63,7 +64,7 @@ void add_flush_findings(output::Document& document, const backup::Manifest& mani
             return other.command == flush->command && other.database == flush->database;
         };
         if (std::count_if(flush, flushes.end(), is_alike) <= most_alike)
-            document.add_finding(flush_finding(manifest, *flush, named_system));
+            document.add_finding(flush_finding(manifest, *flush, globals));
     }
 }
 
@@ -92,7 +93,7 @@ Result<ExitCode> run(Context& context, const BackupListOptions& options) {
         item["state"] = state;
         document.add_item(std::move(item));
         document.add_name(backup.path);
-        add_flush_findings(document, manifest, context.globals().system_name);
+        add_flush_findings(document, manifest, context.globals());
         table.rows.push_back({manifest.full_name(),
                               manifest.time,
                               listed_contents(manifest),

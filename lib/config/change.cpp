@@ -20,6 +20,8 @@ Result<std::vector<NodeToSet>> nodes_to_set(const Context& context, const Observ
                                             const std::function<bool(const std::string& name)>& wanted) {
     TRY_ASSIGN(const NodeNames names, NodeNames::among(seen.found, {}, context.globals().nodes));
     const std::vector<NodeState>& states = seen.state().nodes;
+    if (const Error* denied = denied_everywhere(seen.state()))
+        return fail(Error{ErrorCode::refused, denied->message, denied->cause, denied->hint, reasons::node_silent});
     std::vector<NodeToSet> nodes;
     for (const fleet::Node& node : seen.state().nodes) {
         const auto known = std::ranges::find(states, node.name, &NodeState::name);

@@ -86,6 +86,7 @@ Result<changes::Ended> replay_saved_writes(Context& context, const std::string& 
     TRY_ASSIGN(const Observation seen, observe::observe(context, {observe::Depth::members, observe::Scope::one}));
     const InstanceState& state = seen.state();
     change.examined(state);
+    if (const std::optional<Error> unread = no_node_read(state)) return change.refuse(*unread);
     const auto master = std::ranges::find(state.nodes, state.masters.agreed, &fleet::Node::name);
     if (master == state.nodes.end())
         return change.refuse({ErrorCode::refused, fmt::format("the master of {} is unknown", state.full_name()), "",

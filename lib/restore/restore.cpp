@@ -88,6 +88,7 @@ Result<RestorePlace> Restore::find_master(const Observation& seen) {
         return fail(Error{ErrorCode::refused, fmt::format("{} is a Redis Cluster", state.full_name()),
                           "each master accepts only the keys of its own slots", "redis-cli --cluster import",
                           "CLUSTER_MODE"});
+    if (const std::optional<Error> unread = no_node_read(state)) return fail(*unread);
     const auto node = std::ranges::find(state.nodes, state.masters.agreed, &fleet::Node::name);
     if (state.masters.agreed.empty() || node == state.nodes.end())
         return fail(Error{ErrorCode::refused, fmt::format("the master of {} is unknown", state.full_name()),

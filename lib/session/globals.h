@@ -68,6 +68,7 @@ struct Globals {
     // The system of config.yaml that the target came from, and the flags that it supplied. Hints use the name instead.
     std::string system_name, config_file;
     std::vector<std::string> system_flags;
+    std::vector<std::string> known_systems;  // all names in config.yaml
 
     // The answer; -o, --color, -q and -v are in output::Settings.
     bool fail_on_warning = false;

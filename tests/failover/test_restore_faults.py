@@ -80,6 +80,13 @@ class Refused(Restoring):
         change = self.refused(path, "--confirm", self.nodes[1].address, nodes=self.nodes[1:], error="NO_MASTER")
         self.assert_says(change, "NO_MASTER", "the master of .* is unknown")
 
+    def test_a_missing_password_is_named(self):
+        locked = self.server(password="pa55")
+        for words in ["restore", "rdb", self.backed_up(keys=5)], ["config", "set", "maxmemory", "1gb"]:
+            answer = redisctl(*words, "--host", locked.address, "--dry-run")
+            self.assertEqual(answer.code, 6, answer)
+            self.assertIn("--password-file", answer.err)
+
     def test_nobody_agreed(self):
         path = self.backed_up(keys=5)
         change = self.refused(path, nodes=self.nodes, error="NOT_CONFIRMED")

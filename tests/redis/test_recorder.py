@@ -309,13 +309,13 @@ class Accident(Recorded):
 
     def test_the_hint_keeps_a_named_system(self):
         config = self.home / "config.yaml"
-        config.write_text(f"default: orders\nsystems:\n  orders: {{host: '{self.source.address}', dir: '{self.dir}'}}\n")
+        config.write_text(f"systems:\n  orders: {{host: '{self.source.address}', dir: '{self.dir}'}}\n")
         self.record("--instance", "orders")
         self.source.command("SET", "lost", 1)
         self.source.command("FLUSHALL")
         self.moment()
         env = {"REDISCTL_CONFIG": str(config)}
-        findings = self.redisctl("backup", "list", "--json", env=env).document["findings"]
+        findings = self.redisctl("backup", "list", "--dir", self.dir, "--json", env=env).document["findings"]
         [hint] = [finding["hint"] for finding in findings if finding["code"] == "FLUSH_RECORDED"]
         self.assertNotIn("--host", hint)
         self.assertEqual(self.redisctl(*shlex.split(hint)[1:], "--confirm", "orders", env=env).code, 0)
