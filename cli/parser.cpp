@@ -65,12 +65,13 @@ std::string corrected_line(const std::string& name, std::vector<std::string> arg
     return fmt::format("redisctl {}", fmt::join(arguments, " "));
 }
 
-tl::unexpected<Error> unknown_command(const std::string& word, const Commands& commands) {
+tl::unexpected<Error> unknown_command(const std::string& word, const Commands& commands, const Result<Words>& typed) {
     auto meant = nearest_command(word, commands);
-    return misuse(fmt::format("unknown command '{}'{}", printable(word), did_you_mean(meant)),
-                  meant                        ? corrected_line(*meant, {}, commands)
-                  : word.starts_with("redis-") ? std::string("redisctl make-targets")
-                                               : help_hint(nullptr));
+    std::string hint = word.starts_with("redis-") ? "redisctl make-targets" : help_hint(nullptr);
+    if (meant) hint = corrected_line(*meant, {}, commands);
+    const Command* command = meant ? find_command(commands, *meant) : nullptr;
+    if (command != nullptr && command->uses == Uses::target && typed) hint = with_typed_target(hint, typed->words);
+    return misuse(fmt::format("unknown command '{}'{}", printable(word), did_you_mean(meant)), hint);
 }
 
 // Without a command: one of the flags that may stand before its name was looked for.
@@ -444,7 +445,8 @@ Result<Invocation> parse_member(const Command* bare, Family family, std::vector<
             std::ranges::find(sentinel_spellings, lower(behind->words.back().name), &SentinelSpelling::word);
         if (family.name == "sentinel" && spelling != sentinel_spellings.end())
             return parse_sentinel_spelling(*spelling, std::move(args), at + behind->taken - 1, commands, environment);
-        if (!bare && nearest(behind->words.back().name, subcommands)) return unknown_command(name, commands);
+        if (!bare && nearest(behind->words.back().name, subcommands))
+            return unknown_command(name, commands, tell_apart(args, known, Until::end));
     }
     if (bare) return parse_named(*bare, args, commands, environment);
 
@@ -497,7 +499,7 @@ Result<Invocation> parse(std::span<const char* const> args, const Commands& comm
                 return parse_member(command, std::move(*family), std::move(others), before->taken - 1, shared, commands,
                                     environment);
             if (!command && !nearest_command(word.name, commands)) TRY(check_all());
-            if (!command) return unknown_command(word.name, commands);
+            if (!command) return unknown_command(word.name, commands, all);
             return parse_named(*command, others, commands, environment);
         }
         if (word.name == "--version") {

@@ -34,8 +34,12 @@ constexpr auto command_synonyms = std::to_array<Synonym>({
     {"evacuate K8S-NODE", "cordon,drain"},
     {"events", "get events"},
     {"exec -- COMMAND", "query"},
+    {"failover --promote NODE", "replicaof no,slaveof no"},
     {"guard", "daemon,operator,auto-failover"},
+    {"harden", "failover --permanent,switchover --permanent"},
     {"heal", "fix,repair,recover,replicaof,slaveof"},
+    {"helm install redisctl packaging/helm --set instance=NAME,image=IMAGE", "install,guard install"},
+    {"helm uninstall redisctl", "uninstall,guard uninstall"},
     {"help systems", "config use-context,config get-contexts,config current-context"},
     {"history", "rollout history"},
     {"keys", "scan,--scan"},
@@ -51,8 +55,8 @@ constexpr auto command_synonyms = std::to_array<Synonym>({
     {"slowlog", "slowlog get"},
     {"snapshot list", "snapshot ls"},
     {"stats", "--stat"},
-    {"status", "list,ls,ps,show,members,cluster-info,get all,get nodes,get po,get pod,get pods,get redis"},
-    {"status --host HOST:PORT", "-u"},
+    {"status", "list,ls,ps,show,members,cluster-info,describe pod,get all,get nodes,get po,get pod,get pods,get redis"},
+    {"status --host HOST:PORT", "-u,status -u"},
     {"switchover", "switch,demote,stepdown"},
     {"upgrade manifests FILE", "apply"},
     {"upgrade rollback", "rollback,rollout undo"},
@@ -88,12 +92,13 @@ std::optional<std::string> command_for_guess(const std::string& guess) {
     return std::nullopt;
 }
 
-// Without the target, the suggestion would act on another instance.
+}  // namespace
+
 std::string with_typed_target(std::string command, const std::vector<Word>& words) {
     if (command.starts_with("help") || command.starts_with("backup list")) return command;
     std::string target;
     for (const Word& word : words) {
-        if (!selects_target(word.name) && word.name != "--instance") continue;
+        if (!selects_target(word.name) && word.name != "--instance" && word.name != "--dry-run") continue;
         target += ' ' + word.name;
         if (!word.value) continue;
         const bool is_address = word.name == "--host" || word.name == "--sentinel";
@@ -102,8 +107,6 @@ std::string with_typed_target(std::string command, const std::vector<Word>& word
     }
     return command.insert(std::min(command.find(" -- "), command.size()), target);
 }
-
-}  // namespace
 
 Result<void> check_not_a_synonym(const std::vector<Word>& words, const KnownFlags& shared) {
     std::vector<std::string> guesses;  // the first two words, and then the first alone
@@ -114,8 +117,8 @@ Result<void> check_not_a_synonym(const std::vector<Word>& words, const KnownFlag
     for (const std::string& guess : guesses) {
         const std::optional<std::string> meant = command_for_guess(guess);
         if (!meant) continue;
-        return fail(ErrorCode::usage, fmt::format("unknown command '{}'; did you mean '{}'?", guess, *meant), {},
-                    "redisctl " + with_typed_target(*meant, words));
+        const std::string hint = meant->starts_with("helm ") ? *meant : "redisctl " + with_typed_target(*meant, words);
+        return fail(ErrorCode::usage, fmt::format("unknown command '{}'; did you mean '{}'?", guess, *meant), {}, hint);
     }
     return {};
 }

@@ -15,6 +15,9 @@ namespace redisctl::cli {
 // `shared`: the flags that all commands have.
 Result<void> check_not_a_synonym(const std::vector<Word>& words, const KnownFlags& shared);
 
+// Adds the typed target flags and --dry-run. Without them, a suggestion would change another instance.
+std::string with_typed_target(std::string command, const std::vector<Word>& words);
+
 // The one of the command's flags that stands for `flag`.
 std::optional<std::string> flag_for_synonym(std::string_view flag, const KnownFlags& known);
 

@@ -18,6 +18,8 @@ GUESSES = {
     "get session:1": "redisctl exec -- GET", "-n shop hgetall cart": "redisctl exec -n shop -- HGETALL", "repair -n shop": "redisctl heal -n shop",
     "failover abort --host 127.0.0.1:1 --yes": "redisctl abort --host 127.0.0.1:1\n", "list --host redis://:pa55@db": "--host HOST:PORT",
     "switchover --force": "'--yes'", "restart --pending": "'--outdated'", "status --format json": "'--output'",
+    "failovr --host 127.0.0.1:1 --dry-run": "redisctl failover --host 127.0.0.1:1 --dry-run", "failover --permanent": "redisctl harden",
+    "guard install": "helm install", "guard uninstall": "helm uninstall", "replicaof no one": "redisctl failover --promote",
 }
 
 
