@@ -13,10 +13,21 @@ Result<bool> ask_yes_no(const std::string& question, const std::string& flag, co
     return word == "y" || word == "yes";
 }
 
+namespace {
+
+Result<void> can_ask_for_name(const std::string& name) {
+    Result<void> can = output::can_ask(Hint::again("--confirm", name));
+    if (!can) can.error().cause = "this change can affect the data, so it must be confirmed with the instance's name";
+    return can;
+}
+
+}  // namespace
+
 Result<void> ask_for_name(const std::string& name, const std::string& given, const std::string& warning) {
     const std::string flag = Hint::again("--confirm", name);
     std::string typed = given;
     if (typed.empty()) {
+        TRY(can_ask_for_name(name));
         TRY_ASSIGN(typed, output::ask_line(fmt::format("{}To confirm, type the name of the instance ({}): ", warning,
                                                        printable(name)),
                                            flag));
@@ -29,7 +40,7 @@ Result<void> ask_for_name(const std::string& name, const std::string& given, con
 
 Result<void> can_be_confirmed(const std::string& name, const std::string& given) {
     if (!given.empty()) return ask_for_name(name, given, {});
-    return output::can_ask(Hint::again("--confirm", name));
+    return can_ask_for_name(name);
 }
 
 }  // namespace redisctl

@@ -47,7 +47,7 @@ Result<BacklogWrites> read_backlog_writes(InstanceClient& client, const std::str
     DivergentWrites& divergent = result.divergent = {node, versus, divergence.only_first};
     if (redis::is_emptied_copy(*views.at(versus), view)) {
         divergent.bytes.reset();
-        divergent.reason = fmt::format("{} is empty", versus);
+        divergent.reason = fmt::format("{} is empty, or almost", versus);
         return result;
     }
     if (!divergence.only_first) {
