@@ -117,3 +117,26 @@ TEST_CASE("A repair is done only if the kept node still has its history or its k
     replicas.nodes["kept"].keys = 1;
     CHECK(replicas.verified_outcome() == Outcome::incomplete);
 }
+
+TEST_CASE("A second master that falls silent still contradicts a finished switch") {
+    struct HangingOldMaster : Replicas {
+        std::vector<Answer> ask(std::span<const Ask> asks, Deadline deadline) override {
+            std::vector<Answer> answers = Replicas::ask(asks, deadline);
+            for (size_t i = 0; i < asks.size(); i++)
+                if (pauses > 0 && asks[i].node == "old") answers[i] = fail(ErrorCode::timeout, "no answer");
+            return answers;
+        }
+        Result<void> pause(Millis) override {
+            if (++pauses > 1) return fail(ErrorCode::interrupted, "two observations are enough");
+            return {};
+        }
+        int pauses = 0;
+    } client;
+    client.nodes["kept"].master = client.nodes["old"].master = "";
+    client.plan.from = "old";
+    Report report;
+    report.outcome = Outcome::done;
+    report.committed = true;
+    CHECK(observe_final_state(client, client.plan, report).two_masters);
+    CHECK(report.outcome == Outcome::incomplete);
+}
