@@ -343,7 +343,8 @@ class History(Draining):
         self.done(self.switch())
         self.assertNotIn("redisctl history", notes())
         time.sleep(1)  # start times have whole seconds
-        self.finished(self.begin("failover", "--promote", FIRST, *CALM, env={"XDG_STATE_HOME": str(self.state / "colleague")}))
+        colleague = {"XDG_STATE_HOME": str(self.state / "colleague")}
+        self.finished(self.start("return-home", "--kubeconfig", self.config, "--via", "port-forward", "--yes", *CALM, env=colleague))
         self.assertIn("redisctl history", notes())
 
     def test_a_colleague_sees_what_the_guard_attached(self):
