@@ -76,7 +76,7 @@ class Named(Asking):
 
     def test_a_master_name_never_means_another_default_system(self):
         self.write(f"default: cache\nsystems: {{cache: {{host: {self.other.address}}}}}")
-        for line in "sentinel failover sessions --yes", "sentinel get-master-addr-by-name sessions", "flush --master-name sessions --dry-run":
+        for line in "sentinel failover sessions --yes", "sentinel get-master-addr-by-name sessions", "flush --all --master-name sessions --dry-run":
             self.named(*line.split(), code=3)
         self.named("sentinel", "get-master-addr-by-name", "cache")
 
