@@ -12,7 +12,6 @@
 #include <cctype>
 #include <list>
 #include <pugixml.hpp>
-#include <sstream>
 #include <utility>
 
 namespace redisctl::storage {
@@ -29,6 +28,12 @@ std::string content_md5(std::string_view bytes) {
     EVP_Digest(bytes.data(), bytes.size(), reinterpret_cast<unsigned char*>(digest.data()), &size, EVP_md5(), nullptr);
     return base64_encode(digest.substr(0, size));
 }
+
+// Not a stream, because pugixml may have been built for another C++ standard library.
+struct XmlText final : pugi::xml_writer {
+    void write(const void* data, size_t size) override { text.append(static_cast<const char*>(data), size); }
+    std::string text;
+};
 
 // A multipart upload. Parts are sent while the next one is filled, and the object appears when it is completed.
 class S3Upload final : public Upload {
@@ -66,9 +71,9 @@ class S3Upload final : public Upload {
     }
 
     Result<void> commit() override {
-        std::ostringstream xml;
+        XmlText xml;
         completion_.save(xml, "", pugi::format_raw);
-        S3Request complete{.method = "POST", .key = key_, .query = {{"uploadId", id_}}, .body = xml.str()};
+        S3Request complete{.method = "POST", .key = key_, .query = {{"uploadId", id_}}, .body = xml.text};
         const auto completed = client_->ask(complete, "CompleteMultipartUploadResult");
         // If only the answer was lost, the retry finds no upload any more, but the object exists.
         S3Request probe{.key = key_, .headers = {"Range: bytes=0-0"}};
