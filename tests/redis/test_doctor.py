@@ -118,6 +118,7 @@ class Doctor(Asking):
         # A folder stands where the file has to go.
         (self.master.folder / "dump.rdb" / "x").mkdir(parents=True)
         self.master.command("SET", "a", 1)
+        eventually("the replica's full sync has ended", lambda: self.master.info("persistence")["rdb_bgsave_in_progress"] == "0")
         self.master.command("BGSAVE")
         eventually("the save failed", lambda: b"rdb_last_bgsave_status:err" in self.master.command("INFO", "persistence"))
         found = self.examined(code=1)
