@@ -2,12 +2,13 @@
 import json
 import os
 import subprocess
+import tempfile
 import urllib.request
 from pathlib import Path
 
 from from_image import IMAGE
 from testbed import helm
-from testbed.places import ROOT
+from testbed.places import HOME, ROOT
 from testbed.worker import Worker
 from world import charts
 from world.kubectl import KUBECONFIG, eventually, get, kubectl
@@ -43,6 +44,15 @@ class HelmChart(charts.Switching):
         kubectl("create", "quota", "ops", "-n", namespace, "--hard=limits.cpu=8,limits.memory=4Gi,requests.cpu=4,requests.memory=4Gi")
         self.addCleanup(kubectl, "delete", "quota", "ops", "-n", namespace)
 
+    def claim_volume(self, namespace: str) -> None:
+        """A local volume, because the kubelet applies no fsGroup to a hostPath."""
+        anywhere = {"nodeSelectorTerms": [{"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "Exists"}]}]}
+        spec = {"capacity": {"storage": "100Mi"}, "accessModes": ["ReadWriteOnce"], "nodeAffinity": {"required": anywhere},
+                "local": {"path": tempfile.mkdtemp(dir=HOME)}}
+        volume = {"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": "ops-files"}, "spec": spec}
+        for manifest in volume, CLAIM:
+            kubectl("apply", "-n", namespace, "-f", "-", text_in=json.dumps(manifest))
+
     def scrape(self, redis: Switched, component: str) -> list[str]:
         pods = get("pods", "-n", redis.namespace, "-l", f"{OF_RELEASE},app.kubernetes.io/component={component}")["items"]
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
@@ -59,7 +69,7 @@ class HelmChart(charts.Switching):
             self.assertEqual(sorted(active), ["0", "1"])
             self.assertEqual(kubectl("auth", "can-i", "get", "nodes", f"--as=system:serviceaccount:{redis.namespace}:ops-guard").strip(), "yes")
 
-        kubectl("apply", "-n", sb.namespace, "-f", "-", text_in=json.dumps(CLAIM))
+        self.claim_volume(sb.namespace)
         storage = [f"{component}.{setting}" for component in ("guard", "backup", "recorder") for setting in ("enabled=true", "existingClaim=ops-files")]
         self.deploy(3, sb, "my-redis", "guard.failoverAfter=30s", "exporter.enabled=true", "networkPolicy.enabled=true", *storage)
         self.assertRegex(self.scrape(sb, "exporter")[0], r'redis_up\{.*my-redis-0.*\} 1')
