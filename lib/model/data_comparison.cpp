@@ -72,6 +72,9 @@ bool has_outlived_rdb_of(const NodeState& replica, const NodeState& restarted) {
     const redis::NodeView& running = *replica.view;
     const redis::NodeView& loaded = *restarted.view;
     if (seconds_since_contact(loaded) || !seconds_since_contact(running) || is_reloaded(restarted)) return false;
+    // A master that has restarted twice continues its offset under an ID that the replica has never seen.
+    const bool may_be_newer = has_more_keys(loaded, running) && loaded.master_offset > running.master_offset;
+    if (may_be_newer) return false;
     const bool is_unrelated = redis::compare(running, loaded).replid.empty();
     return is_unrelated && followed_until_restart(replica, restarted) && !lacks_most_keys_of(running, loaded);
 }
