@@ -19,7 +19,7 @@ GUESSES = {
     "failover abort --host 127.0.0.1:1 --yes": "redisctl abort --host 127.0.0.1:1\n", "list --host redis://:pa55@db": "--host HOST:PORT",
     "switchover --force": "'--yes'", "restart --pending": "'--outdated'", "status --format json": "'--output'",
     "failovr --host 127.0.0.1:1 --dry-run": "redisctl failover --host 127.0.0.1:1 --dry-run", "failover --permanent": "redisctl harden",
-    "guard install": "helm install", "guard uninstall": "helm uninstall", "replicaof no one": "redisctl failover --promote",
+    "guard install": "helm install", "guard uninstall": "helm uninstall redisctl -n NAMESPACE", "replicaof no one": "redisctl failover --promote",
 }
 
 
