@@ -29,7 +29,7 @@ std::string listed_contents(const backup::Manifest& manifest) {
 // This command has no target flags, so the manifest supplies them.
 Hint with_recorded_target(const Hint& hint, const backup::Manifest& manifest, const Globals& globals) {
     if (manifest.ns.empty()) {
-        // The name of a system brings its login and its other hosts with it.
+        // Unlike an address, a name from config.yaml also supplies the password and the other hosts.
         if (std::ranges::count(globals.known_systems, manifest.instance) > 0)
             return hint.with("--instance", manifest.instance);
         const bool is_address =

@@ -74,7 +74,7 @@ Result<bool> scan_node(Context& context, const Scanned& scanned, const KeyScan& 
     int64_t page = usual_scan_page;
     int64_t previous_page = page;
     int64_t visited = 0;
-    // The fastest page so far.
+    // The duration of the fastest page. Fleet::round_trip() is zero outside a change.
     SteadyClock::duration round_trip = SteadyClock::duration::max();
     do {
         if (scan.most_per_second > 0) {

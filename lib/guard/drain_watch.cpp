@@ -152,7 +152,7 @@ Result<void> DrainWatch::respond(const NodeState& master, const drain::DrainSign
         return {};
     }
     if (!master.terminating && !cluster_settled_at_.passed()) {
-        note_once("a master is moved only a minute after an outage of the API server",
+        note_once("after an API outage, the guard waits a minute before it moves the master",
                   {ErrorCode::timeout, "kube-proxy may not have reconnected", {}, {}, {}});
         return {};
     }
