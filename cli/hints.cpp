@@ -118,6 +118,8 @@ void use_system_name(const Globals& globals, Hint::Words& words, std::vector<Tar
     rest.insert(rest.end(), end, words.end());
     words = std::move(rest);
     std::erase_if(flags, [&](const TargetFlag& flag) {
+        // A discovered name would make the hint fail once the Sentinels are down.
+        if (flag.name == "--master-name") return !globals.selects_by_master_name;
         return selects_target(flag.name) || flag.name == "--instance" ||
                std::ranges::count(globals.system_flags, flag.name) > 0;
     });

@@ -5,6 +5,7 @@
 #include "cli/ambiguity.h"
 #include "cli/hints.h"
 #include "cli/missing_subcommand.h"
+#include "cli/suggested_target.h"
 #include "cli/synonyms.h"
 #include "cli/words.h"
 #include "commands/flags.h"
@@ -16,6 +17,7 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
 #include <initializer_list>
 #include <iterator>
 #include <optional>
@@ -54,23 +56,28 @@ std::optional<std::string> nearest_command(const std::string& word, const Comman
     return found && found->front() == target.front() ? found : std::nullopt;
 }
 
-// The corrected command line, with a placeholder for each further required argument. What was typed for those is not
-// repeated, because it may be a password.
+// The corrected command line without the program, with a placeholder for each further required argument. What was typed
+// for those is not repeated, because it may be a password.
 std::string corrected_line(const std::string& name, std::vector<std::string> arguments, const Commands& commands) {
     Spec spec;
     if (const Command* command = find_command(commands, name)) bind_command(*command, spec);
     for (const Positional& positional : spec.positionals | std::views::drop(arguments.size()))
         if (positional.required) arguments.emplace_back(positional.name);
     arguments.insert(arguments.begin(), name);
-    return fmt::format("redisctl {}", fmt::join(arguments, " "));
+    return fmt::format("{}", fmt::join(arguments, " "));
 }
 
-tl::unexpected<Error> unknown_command(const std::string& word, const Commands& commands, const Result<Words>& typed) {
+tl::unexpected<Error> unknown_command(const std::string& word, const Commands& commands, const Result<Words>& typed,
+                                      const Environment& environment) {
     auto meant = nearest_command(word, commands);
     std::string hint = word.starts_with("redis-") ? "redisctl make-targets" : help_hint(nullptr);
-    if (meant) hint = corrected_line(*meant, {}, commands);
-    const Command* command = meant ? find_command(commands, *meant) : nullptr;
-    if (command != nullptr && command->uses == Uses::target && typed) hint = with_typed_target(hint, typed->words);
+    if (meant) {
+        std::string line = corrected_line(*meant, {}, commands);
+        const Command* command = find_command(commands, *meant);
+        if (command != nullptr && command->uses == Uses::target && typed)
+            line = with_typed_target(line, word, typed->words, commands, environment);
+        hint = "redisctl " + line;
+    }
     return misuse(fmt::format("unknown command '{}'{}", printable(word), did_you_mean(meant)), hint);
 }
 
@@ -150,9 +157,12 @@ Result<void> check_choices(const Option& option) {
                 meant ? fmt::format("{} {}", flag, *meant) : std::string());
 }
 
+// Makes the hint from a corrected command line, and the word that it replaces.
+using Suggest = std::function<std::string(std::string line, const std::string& guess)>;
+
 // What a command takes at this place: its choices, and where it has a family the second words of that.
 Result<void> check_argument(const std::string& word, const Positional& place, const Command& command,
-                            const Commands& commands) {
+                            const Commands& commands, const Suggest& suggest) {
     if (place.choices.empty() || std::find(place.choices.begin(), place.choices.end(), word) != place.choices.end())
         return {};
     std::vector<std::string> words = place.choices;
@@ -163,7 +173,9 @@ Result<void> check_argument(const std::string& word, const Positional& place, co
     if (meant) {
         const std::string name(command.name);
         const bool is_choice = std::ranges::count(place.choices, *meant) > 0;
-        hint = is_choice ? corrected_line(name, {*meant}, commands) : corrected_line(name + ' ' + *meant, {}, commands);
+        const std::string line =
+            is_choice ? corrected_line(name, {*meant}, commands) : corrected_line(name + ' ' + *meant, {}, commands);
+        hint = suggest(line, word);
     }
     return fail(ErrorCode::usage,
                 fmt::format("invalid argument '{}' for {}{}", printable(word), command.name, did_you_mean(meant)),
@@ -171,14 +183,14 @@ Result<void> check_argument(const std::string& word, const Positional& place, co
 }
 
 Result<void> place_arguments(std::vector<std::string> arguments, const Spec& spec, const Command& command,
-                             const Commands& commands) {
+                             const Commands& commands, const Suggest& suggest) {
     size_t next = 0;
     for (const Positional& place : spec.positionals) {
         if (place.required && next >= arguments.size())
             return fail(ErrorCode::usage, fmt::format("missing argument {}", place.name), place.help);
         while (next < arguments.size()) {
             if (arguments[next].empty() && place.name != "VALUE") return empty_argument(place.name);
-            TRY(check_argument(arguments[next], place, command, commands));
+            TRY(check_argument(arguments[next], place, command, commands, suggest));
             place.target->push_back(std::move(arguments[next++]));
             if (!place.repeatable) break;
         }
@@ -293,6 +305,9 @@ Result<TypedFlags> fill(Invocation& invocation, std::span<const char* const> arg
     for (Word& word : words.words)
         if (const Option* option = option_named(options, word.name); option && word.name.starts_with("--"))
             word.name = shown_flag_names(*option).back();
+    const Suggest suggest = [&, as_typed = words.words](std::string line, const std::string& guess) {
+        return "redisctl " + with_typed_target(std::move(line), guess, as_typed, commands, environment);
+    };
     if (command.uses == Uses::target) TRY(check_redis_cli_flags(words.words, known));
     if (!asks_for_help(words.words)) {
         TRY(check_selections(words.words, options));
@@ -331,7 +346,7 @@ Result<TypedFlags> fill(Invocation& invocation, std::span<const char* const> arg
         if (word.kind == Word::Kind::argument) arguments.push_back(std::move(word.name));
     std::vector<std::string>& rest = spec.rest ? *spec.rest : arguments;
     rest.insert(rest.end(), words.rest.begin(), words.rest.end());
-    TRY(place_arguments(std::move(arguments), spec, command, commands));
+    TRY(place_arguments(std::move(arguments), spec, command, commands, suggest));
     return typed;
 }
 
@@ -362,8 +377,7 @@ Result<Invocation> parse_command(const Command& command, std::span<const char* c
     const Globals& globals = invocation.flags.globals;
     const bool has_typed_master_name =
         !globals.master_name.empty() && std::ranges::count(named.system_flags, "--master-name") == 0;
-    invocation.flags.globals.selects_by_master_name =
-        has_typed_master_name && invocation.default_system == DefaultSystem::applied;
+    invocation.flags.globals.selects_by_master_name = has_typed_master_name && !named.system_name.empty();
     const auto& has_other_target = invocation.spec.has_other_target;
     if (invocation.default_system == DefaultSystem::applied && has_other_target &&
         has_other_target(globals, environment))
@@ -446,7 +460,7 @@ Result<Invocation> parse_member(const Command* bare, Family family, std::vector<
         if (family.name == "sentinel" && spelling != sentinel_spellings.end())
             return parse_sentinel_spelling(*spelling, std::move(args), at + behind->taken - 1, commands, environment);
         if (!bare && nearest(behind->words.back().name, subcommands))
-            return unknown_command(name, commands, tell_apart(args, known, Until::end));
+            return unknown_command(name, commands, tell_apart(args, known, Until::end), environment);
     }
     if (bare) return parse_named(*bare, args, commands, environment);
 
@@ -476,7 +490,7 @@ Result<Invocation> parse(std::span<const char* const> args, const Commands& comm
     if (!before) return fail(std::move(before).error().with_hint(help_hint(nullptr)));
     const auto all = tell_apart(args, shared, Until::end);
     // Before any other guess: the command with the nearest spelling would do something else.
-    if (all && !has_flag(all->words, "-h")) TRY(check_not_a_synonym(all->words, shared));
+    if (all && !has_flag(all->words, "-h")) TRY(check_not_a_synonym(all->words, shared, commands, environment));
     const auto check_all = [&]() -> Result<void> {
         return all ? check_redis_cli_flags(all->words, shared) : Result<void>();
     };
@@ -499,7 +513,7 @@ Result<Invocation> parse(std::span<const char* const> args, const Commands& comm
                 return parse_member(command, std::move(*family), std::move(others), before->taken - 1, shared, commands,
                                     environment);
             if (!command && !nearest_command(word.name, commands)) TRY(check_all());
-            if (!command) return unknown_command(word.name, commands, all);
+            if (!command) return unknown_command(word.name, commands, all, environment);
             return parse_named(*command, others, commands, environment);
         }
         if (word.name == "--version") {

@@ -1,8 +1,7 @@
 #include "cli/synonyms.h"
 
-#include "base/shell_words.h"
 #include "base/text.h"
-#include "cli/named_systems.h"
+#include "cli/suggested_target.h"
 
 #include <fmt/format.h>
 
@@ -94,21 +93,8 @@ std::optional<std::string> command_for_guess(const std::string& guess) {
 
 }  // namespace
 
-std::string with_typed_target(std::string command, const std::vector<Word>& words) {
-    if (command.starts_with("help") || command.starts_with("backup list")) return command;
-    std::string target;
-    for (const Word& word : words) {
-        if (!selects_target(word.name) && word.name != "--instance" && word.name != "--dry-run") continue;
-        target += ' ' + word.name;
-        if (!word.value) continue;
-        const bool is_address = word.name == "--host" || word.name == "--sentinel";
-        const bool may_hold_password = is_address && word.value->find_first_of("@=") != std::string::npos;
-        target += ' ' + (may_hold_password ? "HOST:PORT" : shell_word(*word.value));
-    }
-    return command.insert(std::min(command.find(" -- "), command.size()), target);
-}
-
-Result<void> check_not_a_synonym(const std::vector<Word>& words, const KnownFlags& shared) {
+Result<void> check_not_a_synonym(const std::vector<Word>& words, const KnownFlags& shared, const Commands& commands,
+                                 const Environment& environment) {
     std::vector<std::string> guesses;  // the first two words, and then the first alone
     for (const Word& word : words) {
         if (shared.has(word.name) || guesses.size() == 2) continue;
@@ -117,7 +103,9 @@ Result<void> check_not_a_synonym(const std::vector<Word>& words, const KnownFlag
     for (const std::string& guess : guesses) {
         const std::optional<std::string> meant = command_for_guess(guess);
         if (!meant) continue;
-        const std::string hint = meant->starts_with("helm ") ? *meant : "redisctl " + with_typed_target(*meant, words);
+        const std::string hint = meant->starts_with("helm ")
+                                     ? *meant
+                                     : "redisctl " + with_typed_target(*meant, guess, words, commands, environment);
         return fail(ErrorCode::usage, fmt::format("unknown command '{}'; did you mean '{}'?", guess, *meant), {}, hint);
     }
     return {};

@@ -1,7 +1,9 @@
 // The words of kubectl, patronictl and redis-cli for what redisctl calls otherwise. They are suggested, never run.
 #pragma once
 
+#include "base/environment.h"
 #include "base/result.h"
+#include "cli/registry.h"
 #include "cli/words.h"
 
 #include <optional>
@@ -13,10 +15,8 @@ namespace redisctl::cli {
 
 // Errors: usage, with redisctl's command as the hint, if the words are a command of one of those tools.
 // `shared`: the flags that all commands have.
-Result<void> check_not_a_synonym(const std::vector<Word>& words, const KnownFlags& shared);
-
-// Adds the typed target flags and --dry-run. Without them, a suggestion would change another instance.
-std::string with_typed_target(std::string command, const std::vector<Word>& words);
+Result<void> check_not_a_synonym(const std::vector<Word>& words, const KnownFlags& shared, const Commands& commands,
+                                 const Environment& environment);
 
 // The one of the command's flags that stands for `flag`.
 std::optional<std::string> flag_for_synonym(std::string_view flag, const KnownFlags& known);

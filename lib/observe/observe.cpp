@@ -140,10 +140,27 @@ Result<SentinelDiscovery> discover_sentinels(Context& context, const Observation
     return SentinelDiscovery{.found = true};
 }
 
+// A system of config.yaml, or the only instance of a namespace, need not be the one that the user means.
+Result<void> check_selected_master_name(const Globals& globals, const Observation& seen) {
+    if (!globals.selects_by_master_name || seen.instances.size() != 1) return {};
+    const InstanceState& state = seen.state();
+    const std::string& name = globals.master_name;
+    const auto may_monitor_it = [&](const SentinelState& one) { return !one.master || one.master->name == name; };
+    if (state.name == name || std::ranges::any_of(state.sentinels, may_monitor_it)) return {};
+    return fail(ErrorCode::not_found,
+                fmt::format("found no Sentinel of {} that monitors {}", state.full_name(), printable(name)), {},
+                "name that master's Sentinel with --sentinel HOST:PORT, or omit the master's name");
+}
+
 // Reads the instance again with the Sentinels that it discovers. Returns why Sentinels that may exist were not read.
 Result<std::optional<Error>> add_discovered_sentinels(Context& context, const Options& options, Observation& seen) {
     TRY_ASSIGN(SentinelDiscovery discovery, discover_sentinels(context, seen, options));
-    if (!discovery.found) return std::move(discovery.unread);
+    if (discovery.unread && options.scope == Scope::with_sentinels) return std::move(discovery.unread);
+    if (!discovery.found) {
+        // A discovery that finds Sentinels has compared the name with their hello messages.
+        TRY(check_selected_master_name(context.globals(), seen));
+        return std::move(discovery.unread);
+    }
     TRY_ASSIGN(seen, read_roles_again(context, options, seen));
     const std::vector<SentinelState>& sentinels = seen.state().sentinels;
     const auto was_read = [](const SentinelState& sentinel) { return sentinel.view.has_value(); };
@@ -155,18 +172,6 @@ Result<std::optional<Error>> add_discovered_sentinels(Context& context, const Op
     context.add_sentinels({}, "");
     TRY_ASSIGN(seen, read_roles_again(context, options, seen));
     return unread;
-}
-
-// The default system, or the only instance of a namespace, need not be the one that the user means.
-Result<void> check_selected_master_name(const Globals& globals, const Observation& seen) {
-    if (!globals.selects_by_master_name || seen.instances.size() != 1) return {};
-    const InstanceState& state = seen.state();
-    const std::string& name = globals.master_name;
-    const auto may_monitor_it = [&](const SentinelState& one) { return !one.master || one.master->name == name; };
-    if (state.name == name || std::ranges::any_of(state.sentinels, may_monitor_it)) return {};
-    return fail(ErrorCode::not_found,
-                fmt::format("found no Sentinel of {} that monitors {}", state.full_name(), printable(name)), {},
-                "name that master's Sentinel with --sentinel HOST:PORT, or omit the master's name");
 }
 
 Result<void> read_servers(Context& context, Depth depth, InstanceState& state) {
@@ -288,7 +293,6 @@ Result<Observation> observe(Context& context, const Options& options) {
     TRY_ASSIGN(Observation seen, read_roles(context, options));
     TRY_ASSIGN(const std::optional<Error> unread, add_discovered_sentinels(context, options, seen));
     if (unread && options.scope == Scope::with_sentinels) return fail(*unread);
-    TRY(check_selected_master_name(context.globals(), seen));
     if (options.depth == Depth::members) std::ranges::for_each(seen.instances, report_unread_lists);
     if (options.depth > Depth::members) TRY(deepen_until_stable(context, options, seen));
     // Before a failover, the check `sentinels` reports it.

@@ -45,7 +45,7 @@ struct Globals {
 
     // The target.
     std::string instance, master_name, system;
-    bool selects_by_master_name = false;  // the user means that master, whatever the default target is
+    bool selects_by_master_name = false;  // the user means that master, whatever config.yaml selects
     InstanceArgument instance_argument;
     bool part_of_name = false;  // a part of the instance's name is enough where only one has it: nothing is changed
     std::vector<std::string> nodes;

@@ -80,6 +80,15 @@ class Named(Asking):
             self.named(*line.split(), code=3)
         self.named("sentinel", "get-master-addr-by-name", "cache")
 
+    def test_a_master_name_never_means_another_named_system(self):
+        for line in "flush --all --instance cache --dry-run", "heal cache", "config set cache maxmemory 1mb --yes":
+            self.named(*line.split(), "--master-name", "sessions", code=3)
+
+    def test_a_suggestion_keeps_the_system(self):
+        for line in "failovr cache", "repair cache", "config gte cache maxmemory", "del cache key", "dump cache", "sentinel rset cache":
+            with self.subTest(line):
+                self.assertIn("--instance cache", self.named(*line.split(), code=2).err)
+
     def test_a_broken_file_stops_every_command(self):
         self.write(f"systems:\n  cache: {{host: {self.other.address}}}\n  orders: {{hots: db1}}\n")
         for words in (["config", "get", "cache", "maxmemory"], ["keys", "orders"], ["status"], ["ping", "--host", self.other.address]):

@@ -19,6 +19,8 @@ GUESSES = {
     "failover abort --host 127.0.0.1:1 --yes": "redisctl abort --host 127.0.0.1:1\n", "list --host redis://:pa55@db": "--host HOST:PORT",
     "switchover --force": "'--yes'", "restart --pending": "'--outdated'", "status --format json": "'--output'",
     "failovr --host 127.0.0.1:1 --dry-run": "redisctl failover --host 127.0.0.1:1 --dry-run", "failover --permanent": "redisctl harden",
+    "failovr --promote redis-1 --yes orders": "redisctl failover orders --promote redis-1\n", "repair db1:6379": "redisctl heal db1:6379\n",
+    "repair -a pa55": "redisctl heal\n", "failovr redis://:pa55@db": "redisctl failover HOST:PORT\n",
     "guard install": "helm install", "guard uninstall": "helm uninstall redisctl -n NAMESPACE", "replicaof no one": "redisctl failover --promote",
 }
 
