@@ -56,7 +56,7 @@ constexpr int64_t usual_scan_page = 1000;
 
 // Each page costs a round trip, so a distant node gets larger ones, as far as the link delivers them well within the
 // timeout. The largest takes the server a few milliseconds.
-int64_t next_scan_page(int64_t page, SteadyClock::duration took, SteadyClock::duration round_trip) {
+int64_t next_scan_page(int64_t page, SteadyClock::duration took, Micros round_trip) {
     constexpr int64_t largest = 5000;
     constexpr Millis distant{10}, longest_step{700};
     if (round_trip < distant) return usual_scan_page;
@@ -74,8 +74,6 @@ Result<bool> scan_node(Context& context, const Scanned& scanned, const KeyScan& 
     int64_t page = usual_scan_page;
     int64_t previous_page = page;
     int64_t visited = 0;
-    // The duration of the fastest page. Fleet::round_trip() is zero outside a change.
-    SteadyClock::duration round_trip = SteadyClock::duration::max();
     do {
         if (scan.most_per_second > 0) {
             page = std::min(page, scan.most_per_second);
@@ -89,9 +87,7 @@ Result<bool> scan_node(Context& context, const Scanned& scanned, const KeyScan& 
         visited += page;
         // Most of the time went to the requests about the previous page.
         const int64_t measured_page = std::exchange(previous_page, page);
-        const SteadyClock::duration took = SteadyClock::now() - sent;
-        round_trip = std::min(round_trip, took);
-        page = next_scan_page(measured_page, took, round_trip);
+        page = next_scan_page(measured_page, SteadyClock::now() - sent, context.fleet().round_trip(node));
         if (!asked.empty()) TRY(scan.take_replies(asked, replies));
         const redis::Value& reply = replies.back();
         if (reply.is_error()) return fail(redis::reply_error(reply, "SCAN"));

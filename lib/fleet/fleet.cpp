@@ -136,11 +136,13 @@ Micros Fleet::round_trip(const Node& node) const {
 
 // Records what an exchange shows about the node, and removes the replies to `kills`.
 Outcome Fleet::conclude(const Node& node, const Link* link, std::span<const redis::Request> kills, Outcome outcome) {
-    if (!track_) return outcome;
     const std::string key = node_key(node);
     if (outcome.replies) {
         Micros& fastest = round_trips_.try_emplace(key, outcome.took).first->second;
         fastest = std::min(fastest, outcome.took);
+    }
+    if (!track_) return outcome;
+    if (outcome.replies) {
         abandoned_.confirm(key, kills, *outcome.replies);
         outcome.replies->erase(outcome.replies->begin(), outcome.replies->begin() + std::ssize(kills));
     } else if (const std::optional<int64_t> id = link ? link->abandoned_id() : std::nullopt) {
