@@ -14,6 +14,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <chrono>
 #include <csignal>
 #include <utility>
 
@@ -54,10 +55,6 @@ void DrainWatch::on_poll(const InstanceState& state, const std::string& master) 
     check_at_ = Deadline::after(drain_check_interval);
     const Result<void> checked = check();
     api_error_ = checked ? std::nullopt : std::optional(checked.error());
-}
-
-void DrainWatch::on_api_outage(TimePoint until) {
-    cluster_settled_at_ = Deadline(until + cluster_settling_time);
 }
 
 Result<void> DrainWatch::check() {
@@ -151,7 +148,9 @@ Result<void> DrainWatch::respond(const NodeState& master, const drain::DrainSign
         replica_due_at_ = Deadline::after(Millis(0));
         return {};
     }
-    if (!master.terminating && !cluster_settled_at_.passed()) {
+    // The time may come from a predecessor whose clock was ahead.
+    const bool is_settling = std::chrono::abs(model::wall_clock_now() - api_down_at_) < cluster_settling_time;
+    if (!master.terminating && is_settling) {
         note_once("after an API outage, the guard waits a minute before it moves the master",
                   {ErrorCode::timeout, "kube-proxy may not have reconnected", {}, {}, {}});
         return {};

@@ -10,6 +10,7 @@
 #include "guard/alarms.h"
 #include "guard/eviction_hold.h"
 #include "guard/own_pod.h"
+#include "model/guard_record.h"
 #include "model/instance_state.h"
 #include "session/context.h"
 
@@ -32,7 +33,7 @@ class DrainWatch {
     // Call it after each poll. `master`: empty while it is unknown.
     void on_poll(const InstanceState& state, const std::string& master);
     // For a while afterwards, only a master whose pod is being deleted is moved.
-    void on_api_outage(TimePoint until);
+    void on_api_outage(model::WallTime until) { api_down_at_ = until; }
     std::vector<Alarm> alarms() const;
     // Or a replica, in order to move the master.
     bool has_moved_master() const { return has_changed_; }
@@ -78,7 +79,7 @@ class DrainWatch {
     Deadline refresh_hold_at_ = check_at_;
     Deadline read_nodes_at_ = check_at_;  // in the future while reading them is forbidden
     Deadline replica_due_at_ = check_at_;
-    Deadline cluster_settled_at_ = check_at_;
+    model::WallTime api_down_at_;
     bool has_own_budget_ = false, has_changed_ = false;
 };
 

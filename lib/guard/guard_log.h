@@ -21,7 +21,7 @@ struct GuardStatus {
     std::optional<bool> can_fence;  // only with --failover-after
     int64_t changes = 0, failed_polls = 0;
     TimePoint progressed_at = SteadyClock::now();
-    std::optional<TimePoint> api_down_at;  // when it last could not renew or read its Lease
+    std::optional<model::WallTime> api_down_at;  // also without the Lease; it is added to the next record
 };
 
 class GuardLog {

@@ -119,11 +119,17 @@ class GuardProcess {
             log_.status.is_ready = false;
             if (done) continue;
             if (done.error().code == ErrorCode::forbidden) return ended(done);
-            if (!lease && lease.error().reason != reasons::locked) log_.status.api_down_at = SteadyClock::now();
+            if (!lease && lease.error().reason != reasons::locked) on_api_error();
             if (std::exchange(last_failure, done.error().message) != done.error().message)
                 context_.messages().error(done.error());
         } while (context_.loop().pause(Deadline::after(standby_retry_interval)));
         return ended({});
+    }
+
+    // Like the active guard, a standby does not take a brief error for an outage.
+    void on_api_error() {
+        api_outage_at_ = api_outage_at_.earlier(Deadline::after(observe::guard_lease_terms.lifetime / 2));
+        if (api_outage_at_.passed()) log_.status.api_down_at = model::wall_clock_now();
     }
 
     std::string holder() const { return changes::holder_identity(context_.environment(), log_.operation()); }
@@ -134,6 +140,7 @@ class GuardProcess {
         takeover.stands_by = options_.stands_by;
         takeover.wait = [this](const std::string& other) {
             const std::string fact = fmt::format("another guard ({}) holds the lock", printable(other));
+            api_outage_at_ = Deadline::never();
             log_.status.is_ready = options_.stands_by;
             if (options_.stands_by)
                 log_.notify({"standby", "", changes::StepStatus::started, {}, {}}, fact + "; standing by");
@@ -145,6 +152,7 @@ class GuardProcess {
     }
 
     Result<void> reconcile_while_holding(LeaseLock& lease) {
+        api_outage_at_ = Deadline::never();
         if (!lease.previous_holder().empty()) release_lock_of(lease.previous_holder());
         return Reconciler(context_, options_, first_, poller_, lease, log_, colocation_).run();
     }
@@ -187,6 +195,7 @@ class GuardProcess {
     Colocation colocation_;
     InstanceState first_;
     std::optional<HealthServer> health_;
+    Deadline api_outage_at_ = Deadline::never();  // if the API errors go on until then
 };
 
 }  // namespace

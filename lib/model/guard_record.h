@@ -48,7 +48,8 @@ struct GuardRecord {
     // Repairs of Services and labels that followed each other closely.
     int64_t route_repairs = 0;
     std::optional<WallTime> route_repaired_at;
-    bool has_abandoned_change = false;  // `heal` has yet to do the rest of it
+    bool has_abandoned_change = false;    // `heal` has yet to do the rest of it
+    std::optional<WallTime> api_down_at;  // when a guard last found the API server unavailable
 
     // About the guard that has written the record, for `doctor` and `evacuate`.
     std::string holder;

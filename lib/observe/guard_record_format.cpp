@@ -70,6 +70,7 @@ std::string guard_record_text(const model::GuardRecord& record) {
                 {"intervalMs", record.interval.count()},
                 {"blindBecause", record.blind_because}};
     if (record.failover_after) object["failoverAfterMs"] = record.failover_after->count();
+    if (record.api_down_at) object["apiDownAtMs"] = stored_time(record.api_down_at);
     for (const auto& [name, node] : record.nodes) object["nodes"][name] = stored_node(node);
     return object.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
@@ -86,6 +87,7 @@ std::optional<model::GuardRecord> parse_guard_record(std::string_view text) {
     record.route_repairs = stored_number_at(object, "routeRepairs").value_or(0);
     record.route_repaired_at = stored_time_at(object, "routeRepairedAtMs");
     record.has_abandoned_change = stored_flag_at(object, "abandonedChange");
+    record.api_down_at = stored_time_at(object, "apiDownAtMs");
     record.holder = text_at(object, "holder");
     record.interval = Millis(stored_number_at(object, "intervalMs").value_or(0));
     record.blind_because = text_at(object, "blindBecause");

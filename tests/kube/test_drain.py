@@ -211,7 +211,12 @@ class Guard(Draining):
         outage.clear()
         eventually("the guard has decided", lambda: "kube-proxy" in guard.stderr(), 30)
         self.assertNotIn("evacuate", [event["step"] for event in guard.events()])
-        self.check_state(guard.until_event("evacuate", "done", seconds=120)["node"])
+        guard.send(signal.SIGTERM)
+        guard.finish()
+        successor = self.guard()
+        eventually("its successor has decided the same", lambda: "kube-proxy" in successor.stderr(), 30)
+        self.assertNotIn("evacuate", [event["step"] for event in successor.events()])
+        self.check_state(successor.until_event("evacuate", "done", seconds=120)["node"])
 
     def test_without_the_permission_it_blocks_nothing(self):
         self.cluster.on("GET", "/nodes/", refused(403, "Forbidden"), for_ever=True)
