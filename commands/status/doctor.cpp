@@ -123,16 +123,14 @@ std::string finding_totals(const std::vector<Finding>& findings) {
     return some_of(parts);
 }
 
-// A guard with --failover-after always has one of these findings.
-bool shows_no_automatic_failover(const InstanceState& state) {
-    const auto is_about_guard = [](const std::string& code) {
-        return code == "GUARD_CAN_FENCE" || code == "GUARD_CANNOT_FENCE" || code == "GUARD_BLIND";
-    };
-    const bool has_guard = std::ranges::any_of(state.findings, is_about_guard, &Finding::code) ||
-                           std::ranges::any_of(state.ignored, is_about_guard);
+// Empty if something would replace a failed master, or if no guard could.
+std::string missing_failover_sentence(const InstanceState& state) {
     const NodeState* master = state.only_master();
-    const bool could_have_guard = !state.ns.empty() && master != nullptr && master->view && state.nodes.size() > 1;
-    return could_have_guard && state.sentinels.empty() && !has_guard;
+    const bool could_have_guard = master != nullptr && master->view && state.nodes.size() > 1;
+    if (!state.kubernetes || !could_have_guard || !state.sentinels.empty()) return {};
+    const std::optional<bool> has_guard = state.kubernetes->has_failover_guard;
+    if (!has_guard) return "It is unknown whether a guard would replace a failed master";
+    return *has_guard ? "" : "Found no Sentinel and no guard that would replace a failed master";
 }
 
 std::string doctor_screen(Context& context, const InstanceState& state, std::vector<Finding> findings) {
@@ -141,8 +139,7 @@ std::string doctor_screen(Context& context, const InstanceState& state, std::vec
     });
     std::string totals = finding_totals(findings);
     if (!std::ranges::all_of(areas_of(state), &Area::known)) totals += "; not everything could be checked";
-    if (shows_no_automatic_failover(state))
-        totals += ".\nFound no Sentinel and no guard that would replace a failed master";
+    if (const std::string sentence = missing_failover_sentence(state); !sentence.empty()) totals += ".\n" + sentence;
     std::erase_if(findings, is_minor_note);
     return verdict_text(context.output(), state, context.kube_context(), findings) +
            screen_lines(context.output(), "", totals + ".");

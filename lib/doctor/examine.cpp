@@ -117,17 +117,19 @@ void explain_unfinished_upgrades(std::vector<Finding> explained, std::vector<Fin
     add_new(findings, std::move(explained));
 }
 
-void add_guard_findings(const Result<observe::GuardLease>& lease, const InstanceState& state,
-                        std::vector<Finding>& findings) {
+void examine_guard(const Result<observe::GuardLease>& lease, InstanceState& state) {
     if (!lease) return;  // the Role that only reads has no access to Leases
-    add_new(findings, observe::find_about_guard(*lease, state));
+    // An older guard keeps no record, so its flags are unknown.
+    if (state.kubernetes && (lease->record || !lease->is_held))
+        state.kubernetes->has_failover_guard = lease->record && lease->record->failover_after;
+    add_new(state.findings, observe::find_about_guard(*lease, state));
     if (observe::has_working_guard(*lease))
-        add_new(findings, rules::find_drain_limits(state, observe::guard_budget_name(state.name)));
+        add_new(state.findings, rules::find_drain_limits(state, observe::guard_budget_name(state.name)));
 }
 
 // `pending` is nullptr on plain hosts.
-void examine_instance(Context& context, const InstanceState& state, PendingSurroundings* pending,
-                      std::vector<Finding>& findings) {
+void examine_instance(Context& context, InstanceState& state, PendingSurroundings* pending) {
+    std::vector<Finding>& findings = state.findings;
     add_sentinel_findings(findings, state.sentinel_group.findings);
     Surroundings around = pending != nullptr ? pending->await() : Surroundings();
     around.open_nodes = open_nodes(context, state);
@@ -139,7 +141,7 @@ void examine_instance(Context& context, const InstanceState& state, PendingSurro
     rules::find_about_scripts(about_scripts, state);
     rules::find_about_hardening(about_scripts, state);
     add_new(findings, about_scripts.take());
-    if (pending != nullptr) add_guard_findings(pending->await_guard_lease(state), state, findings);
+    if (pending != nullptr) examine_guard(pending->await_guard_lease(state), state);
     rules::explain_link_findings(state, faulty, findings);
     add_new(findings, rules::find_link_faults(state, faulty, findings));
     add_new(findings, doctor::find_failover_obstacles(state, findings));
@@ -171,7 +173,7 @@ Result<Observation> examine(Context& context) {
     TRY(observe::look_for_operator(context, seen.instances, observe::OperatorRights::reviewed));
     for (InstanceState& state : seen.instances) {
         observe::explain_crash_loops(context, state);
-        examine_instance(context, state, pending[state.full_name()].get(), state.findings);
+        examine_instance(context, state, pending[state.full_name()].get());
         critical_first(state.findings);
         rules::judge(state);
     }

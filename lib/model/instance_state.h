@@ -65,6 +65,7 @@ struct KubernetesState {
     Fact<std::string> lock_holder;                           // of the instance's Lease; empty if it is free
     std::optional<int64_t> credential_seconds;  // until it expires; nullopt if it does not, or that is unknown
     std::optional<Error> services_error;        // why the Services or their endpoints could not be listed
+    std::optional<bool> has_failover_guard;     // a guard with --failover-after; only `doctor` reads it
 };
 
 struct InstanceState : fleet::InstanceResources {

@@ -3,6 +3,7 @@ import json
 import re
 import signal
 import socket
+import subprocess
 import unittest
 import urllib.error
 import urllib.parse
@@ -11,6 +12,7 @@ import urllib.request
 from changing import PASSWORD, Changing
 from cluster import NAME, POD_NAME, SERVICES, meanwhile, refused
 from object_store import BUCKET, ObjectStore
+from program import REDISCTL, environment
 from servers import Server, eventually, free_port
 from switching import FIRST, SECOND, THIRD
 from workloads import Workloads
@@ -333,6 +335,17 @@ class Health(Guarded):
                 return response.status, response.read().decode()
         except urllib.error.HTTPError as error:
             return error.code, ""
+
+    def test_doctor_says_whether_a_guard_would_replace_the_master(self):
+        def last_line():
+            done = subprocess.run([REDISCTL, "doctor", *self.target], env=environment(), capture_output=True, text=True, timeout=SECONDS)
+            return done.stdout.splitlines()[-1]
+
+        self.assertIn("no guard", last_line())
+        self.guard("--failover-after", "5m")
+        self.assertNotIn("guard", last_line())
+        self.cluster.on("GET", "/leases", refused(403, "Forbidden"), for_ever=True)
+        self.assertIn("unknown", last_line())
 
     def test_probes_and_metrics(self):
         guard = self.guard("--serve", "0")
