@@ -12,6 +12,29 @@
 
 namespace redisctl {
 
+namespace {
+
+// The probes of a failover expire, which would look like a loss. They matter only in a database that one SCAN covers.
+int64_t count_probe_keys(Context& context, const fleet::Node& node, const redis::InfoFields& keyspace) {
+    constexpr int64_t most_keys = 1'000;
+    const bool has_expiring_keys = redis::statistic_of(keyspace, "db0", "expires") > 0;
+    if (!has_expiring_keys || redis::statistic_of(keyspace, "db0", "keys") > most_keys) return 0;
+    const fleet::Call call{&node, {{"SCAN", "0", "MATCH", "redisctl:probe:*", "COUNT", std::to_string(2 * most_keys)}}};
+    const auto replies = context.ask({&call, 1}).front().replies;
+    if (!replies || replies->front().elements.empty()) return 0;
+    return std::ssize(replies->front().elements.back().elements);
+}
+
+std::map<std::string, int64_t> count_user_keys(Context& context, const fleet::Node& node,
+                                               const redis::InfoFields& keyspace) {
+    std::map<std::string, int64_t> keys = redis::keys_by_database(keyspace);
+    keys["db0"] -= count_probe_keys(context, node, keyspace);
+    if (keys["db0"] <= 0) keys.erase("db0");
+    return keys;
+}
+
+}  // namespace
+
 std::vector<UpgradeState> upgrade_states(Context& context, std::span<const InstanceState> states) {
     std::vector<UpgradeState> snapshots;
     std::vector<fleet::Call> calls;
@@ -32,7 +55,7 @@ std::vector<UpgradeState> upgrade_states(Context& context, std::span<const Insta
     for (size_t c = 0; c < calls.size(); c++) {
         if (!outcomes[c].replies) continue;
         if (const auto info = redis::read_info(outcomes[c].replies->front(), "keyspace"))
-            snapshots[owners[c]].keys[calls[c].node->name] = redis::keys_by_database(*info);
+            snapshots[owners[c]].keys[calls[c].node->name] = count_user_keys(context, *calls[c].node, *info);
     }
     return snapshots;
 }

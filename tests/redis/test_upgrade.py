@@ -102,8 +102,14 @@ class Upgrade(Asking):
                  env={**self.way["env"], "XDG_STATE_HOME": self.folder})
         item = self.judge(VERIFY, before)
         self.assertEqual(item["master"], self.replicas[0].address)
-        # The probes of the switch live for ten minutes.
-        self.assertEqual(gates(item)["keys"]["value"], "db0=100 -> db0=102")
+        self.assertEqual(gates(item)["keys"]["value"], "db0=100 -> db0=100")
+
+    def test_expired_probes_are_no_loss(self):
+        self.master.command("FLUSHALL")
+        self.master.command("SET", "redisctl:probe:1", "1", "EX", "600")
+        before = self.before()
+        self.master.command("PEXPIREAT", "redisctl:probe:1", "1")
+        self.assertTrue(gates(self.judge(VERIFY, before))["keys"]["ok"])
 
     def test_half_done_is_found_out(self):
         newer = self.enterContext(Server("save 3600 1", password=PASSWORD, replica_of=self.master, version="8.0"))
