@@ -21,7 +21,7 @@ Result<ExitCode> run(Context& context, const SnapshotRestoreFlags& flags) {
     SnapshotRestoreOptions options = flags.options;
     options.snapshot = flags.what.front();
     TRY(read_duration(options.restore.wait, options.load_wait));
-    if (flags.load_wait) options.load_wait = *flags.load_wait;
+    if (flags.load_wait) options.load_wait = flags.load_wait;
     Console console(context);
     return console.ended(restore_snapshot(context, options, console));
 }
@@ -31,9 +31,10 @@ Result<ExitCode> run(Context& context, const SnapshotRestoreFlags& flags) {
 void bind_snapshot_restore(Spec& spec) {
     auto options = std::make_shared<SnapshotRestoreFlags>();
     spec.options = restore_options(options->options.restore);
-    spec.options.push_back({"--load-wait", "DURATION",
-                            "Timeout for the temporary server to load the data (default: --wait, or 10m)",
-                            &options->load_wait});
+    spec.options.push_back(
+        {"--load-wait", "DURATION",
+         "Timeout for the temporary server to load the data (default: --wait, or 10m without progress and 80m in all)",
+         &options->load_wait});
     spec.options.push_back({"--storage-class", "NAME",
                             "StorageClass of the temporary volume (default: same as the source volume)",
                             &options->options.storage_class});

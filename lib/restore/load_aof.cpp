@@ -33,10 +33,11 @@ Result<void> promote_local_server(Context& ours, const fleet::Node& node, const 
 }
 
 Result<void> wait_for_local_server(Context& ours, const fleet::Node& node, LocalServer& server, const AofLoading& how) {
-    const changes::WaitOptions wait{how.program.full_name() + " did not load the AOF", how.load_wait,
-                                    "NOT_LOADED_IN_TIME", Hint::again("--load-wait", "DURATION")};
+    auto watch = changes::SyncWatch::with_timeout(how.load_wait, idle_load_timeout);
+    const changes::WaitOptions wait{how.program.full_name() + " did not load the AOF", idle_load_timeout,
+                                    "NOT_LOADED_IN_TIME", Hint::again("--load-wait", "DURATION"), &watch};
     Result<void> loaded = changes::wait_until(ours, wait, [&]() -> Result<std::string> {
-        return server.ended() ? fail(server.why_it_ended()) : still_loading(ours.fleet(), node);
+        return server.ended() ? fail(server.why_it_ended()) : still_loading(ours.fleet(), node, watch);
     });
     if (!loaded && loaded.error().code == ErrorCode::timeout) loaded.error().code = ErrorCode::refused;
     TRY(loaded);

@@ -8,6 +8,7 @@
 #include "session/context.h"
 
 #include <functional>
+#include <optional>
 #include <string>
 
 namespace redisctl {
@@ -16,7 +17,7 @@ struct AofLoading {
     ServerProgram program;
     std::string folder;      // private, with the copy of the set; the RDB is written there too
     bool truncated = false;  // as of LocalServer
-    Millis load_wait{30 * 60'000};
+    std::optional<Millis> load_wait;
     bool keeps_expired_keys = true;  // the server then accepts no writes
 };
 

@@ -6,20 +6,19 @@
 #include "redis/info_fields.h"
 #include "storage/file.h"
 
-#include <fmt/core.h>
-
 #include <utility>
 
 namespace redisctl {
 
-Result<std::string> still_loading(fleet::Fleet& fleet, const fleet::Node& node) {
+Result<std::string> still_loading(fleet::Fleet& fleet, const fleet::Node& node, changes::SyncWatch& watch) {
     const fleet::Call call{&node, {{"INFO", "persistence"}}};
     const auto replies = std::move(fleet.exec({&call, 1}, Deadline::after(Millis(3'000))).front().replies);
     const auto info = replies ? redis::read_info(replies->front(), "persistence") : fail(replies.error());
     if (!info && info.error().code == ErrorCode::interrupted) return fail(info.error());
     if (!info) return printable(info.error().message);
     if (redis::flag_of(*info, "loading") == false) return {};
-    return fmt::format("it has loaded {}% of its data", printable(redis::text_of(*info, "loading_loaded_perc")));
+    watch.record("the temporary server", changes::read_sync_progress(*info, {}));
+    return "it is not ready";
 }
 
 Result<backup::Named> fetch_loaded(Context& context, fleet::Fleet& fleet, const fleet::Node& node,

@@ -3,6 +3,7 @@
 
 #include "backup/find.h"
 #include "base/result.h"
+#include "changes/executor/sync/sync_watch.h"
 #include "fleet/fleet.h"
 #include "session/context.h"
 
@@ -10,8 +11,11 @@
 
 namespace redisctl {
 
-// How far it is, or why it does not answer; empty when it has loaded all data. Errors: interrupted.
-Result<std::string> still_loading(fleet::Fleet& fleet, const fleet::Node& node);
+// Without --load-wait: how long the server may show no progress.
+inline constexpr Millis idle_load_timeout{600'000};
+
+// Why it is not ready; empty when it has loaded all data. Records its progress in `watch`. Errors: interrupted.
+Result<std::string> still_loading(fleet::Fleet& fleet, const fleet::Node& node, changes::SyncWatch& watch);
 
 // Writes its data to `folder` as the RDB that `manifest` names, and completes the manifest.
 // Errors: those of receive_rdb().

@@ -70,12 +70,13 @@ TemporaryServer::TemporaryServer(Context& context, kube::TemporaryServer wanted,
     wanted_.settings = Secret(std::move(settings));
 }
 
-Result<void> TemporaryServer::start(Deadline deadline) {
+Result<void> TemporaryServer::start(std::optional<Millis> timeout) {
+    const Deadline deadline = Deadline::after(timeout.value_or(idle_load_timeout));
     const auto left = std::chrono::duration_cast<std::chrono::seconds>(deadline.left()).count();
     wanted_.ends_after_seconds = least_life_seconds + 2 * left;
     TRY(make());
     TRY(wait_for_pod(deadline));
-    return wait_for_data(deadline);
+    return wait_for_data(timeout ? std::optional(deadline.left()) : std::nullopt);
 }
 
 Result<backup::Named> TemporaryServer::fetch(const InstanceState& state, const std::string& folder) {
@@ -134,11 +135,12 @@ Result<void> TemporaryServer::wait_for_pod(Deadline deadline) {
     return started;
 }
 
-Result<void> TemporaryServer::wait_for_data(Deadline deadline) {
-    const changes::WaitOptions wait{"the temporary server did not load the data", deadline.left(), "NOT_LOADED_IN_TIME",
-                                    Hint::again("--load-wait", "1h")};
+Result<void> TemporaryServer::wait_for_data(std::optional<Millis> timeout) {
+    auto watch = changes::SyncWatch::with_timeout(timeout, idle_load_timeout);
+    const changes::WaitOptions wait{"the temporary server did not load the data", idle_load_timeout,
+                                    "NOT_LOADED_IN_TIME", Hint::again("--load-wait", "1h"), &watch};
     return changes::wait_until(context_, wait, [&]() -> Result<std::string> {
-        TRY_ASSIGN(std::string pending, still_loading(fleet_, node_));
+        TRY_ASSIGN(std::string pending, still_loading(fleet_, node_, watch));
         if (pending.empty()) return pending;
         TRY_ASSIGN(const kube::TemporaryState state, look());
         if (has_ended(state)) return fail(ended(state));

@@ -34,7 +34,7 @@ class TemporaryServer {
 
     // Made, and all its data loaded. Errors: those of the API; refused (NOT_LOADED: the server ended, with what it said
     // last); timeout (NOT_STARTED, NOT_LOADED_IN_TIME, with why), interrupted. What was made is there until remove().
-    Result<void> start(Deadline deadline);
+    Result<void> start(std::optional<Millis> timeout);
 
     // After start(): writes its data to `folder` as an RDB with a manifest. Errors: those of receive_rdb().
     Result<backup::Named> fetch(const InstanceState& state, const std::string& folder);
@@ -50,7 +50,7 @@ class TemporaryServer {
 
     Result<void> make();
     Result<void> wait_for_pod(Deadline deadline);
-    Result<void> wait_for_data(Deadline deadline);
+    Result<void> wait_for_data(std::optional<Millis> timeout);
     Result<kube::TemporaryState> look();
     Error ended(const kube::TemporaryState& state);
     std::string events_of_claim();

@@ -26,7 +26,7 @@ namespace redisctl {
 
 namespace {
 
-constexpr Millis loaded_round{10'000}, loaded_in{600'000};
+constexpr Millis loaded_round{10'000};
 
 RestoreOptions completed(const SnapshotRestoreOptions& options) {
     RestoreOptions restore = options.restore;
@@ -34,8 +34,8 @@ RestoreOptions completed(const SnapshotRestoreOptions& options) {
     restore.words = {options.snapshot};
     if (!options.storage_class.empty())
         restore.words.insert(restore.words.end(), {"--storage-class", options.storage_class});
-    if (options.load_wait != loaded_in)
-        restore.words.insert(restore.words.end(), {"--load-wait", fmt::format("{}ms", options.load_wait.count())});
+    if (options.load_wait)
+        restore.words.insert(restore.words.end(), {"--load-wait", fmt::format("{}ms", options.load_wait->count())});
     if (restore.dir.empty()) restore.dir = ".";
     return restore;
 }
@@ -185,7 +185,7 @@ class SnapshotRestore {
                  [this](changes::TaskRun& run) {
                      wanted_.operation = run.operation();
                      server_ = std::make_unique<TemporaryServer>(context_, wanted_, model_pod_, note_);
-                     return server_->start(Deadline::after(options_.load_wait));
+                     return server_->start(options_.load_wait);
                  }},
             {.id = "fetch",
              .why = "copy its data to this machine as an RDB, and check it",

@@ -8,14 +8,15 @@
 #include "runner/observer.h"
 #include "session/context.h"
 
+#include <optional>
 #include <string>
 
 namespace redisctl {
 
 struct SnapshotRestoreOptions {
-    std::string snapshot;       // of the instance's namespace
-    std::string storage_class;  // of the temporary volume; empty: that of the snapshot's
-    Millis load_wait{600'000};  // for the temporary server
+    std::string snapshot;             // of the instance's namespace
+    std::string storage_class;        // of the temporary volume; empty: that of the snapshot's
+    std::optional<Millis> load_wait;  // for the temporary server
     RestoreOptions restore;
 };
 

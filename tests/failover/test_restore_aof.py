@@ -390,7 +390,7 @@ class Broken(Aof):
 
     def test_it_takes_too_long(self):
         change = self.finished(self.begin("--load-wait", "1s"), 6, "refused")
-        self.assert_says(change, "NOT_LOADED_IN_TIME", "did not load the AOF after 1 s", "", "--load-wait")
+        self.assert_says(change, "NOT_LOADED_IN_TIME", r"did not load the AOF after \d s", "", "--load-wait")
         self.assert_nothing_left()
 
     def test_a_script_that_does_not_become_the_server(self):
