@@ -253,7 +253,7 @@ void bind_restore_aof(Spec& spec) {
         {"--before-flush", "N", "Stop before the Nth FLUSHALL, FLUSHDB or SWAPDB",
          AtLeast{1, &options->before_flush, 1}},
         {"--work-dir", "DIR", "Temporary directory; needs twice the AOF size (default: $TMPDIR)", &options->work_dir},
-        {"--load-wait", "DURATION", "Timeout for loading the AOF (default: 10m without progress)", &options->load_wait},
+        {"--load-wait", "DURATION", "Timeout for loading (default: 10m without progress)", &options->load_wait},
         {"--truncated", "", "Accept an AOF whose last command is truncated", &options->truncated},
         {"--replay", "", "Replay the divergent writes saved by `heal`", &options->replay}};
     spec.options.insert(spec.options.end(), own.begin(), own.end());
