@@ -12,6 +12,7 @@
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
+#include <random>
 #include <utility>
 
 #include <fcntl.h>
@@ -69,13 +70,19 @@ bool should_repeat(int fd, short event) {
     return errno == EINTR || (errno == EAGAIN && (::poll(&ready, 1, -1) >= 0 || errno == EINTR));
 }
 
+// Unique, so that neither a concurrent writer of the same file nor the leftover of a killed one is in the way.
+std::string unfinished_path_for(const std::string& path) {
+    const std::string name = fmt::format(".{}.{:08x}{}", name_of(path), std::random_device()(), unfinished_ending);
+    return join(directory_of(path), name);
+}
+
 class LocalUpload final : public Upload {
   public:
     LocalUpload(std::string directory, std::string name)
         : directory_(std::move(directory)),
           name_(std::move(name)),
           path_(join(directory_, name_)),
-          unfinished_(join(directory_of(path_), fmt::format(".{}{}", name_of(name_), unfinished_ending))) {}
+          unfinished_(unfinished_path_for(path_)) {}
 
     ~LocalUpload() override {
         if (file_) ::unlink(unfinished_.c_str());

@@ -1,6 +1,7 @@
 """backup aof --follow: what can be restored while it runs, after a kill, and through faults of the storage and the source."""
 import contextlib
 import json
+import os
 import re
 import resource
 import shlex
@@ -389,6 +390,28 @@ class Restarted(Recorded):
         self.assertEqual(self.source.info("stats")["sync_full"], "1")
         self.assertEqual([flush["number"] for flush in self.only(self.listed())["aof"]["flushes"]], [1, 2, 3])
         self.ask("backup", "verify", "--dir", self.dir)
+        self.check_moment(moment)
+
+    def test_it_continues_after_a_kill_in_the_middle_of_a_commit(self):
+        process = self.record(segment="10ms")
+        self.moment()
+
+        def is_stopped_in_commit() -> bool:
+            process.send_signal(signal.SIGSTOP)
+            os.waitpid(process.pid, os.WUNTRACED)
+            if any(self.dir.glob(".*.part")):
+                return True
+            process.send_signal(signal.SIGCONT)
+            return False
+
+        with self.writing(lambda _: ("INCR", "a")):
+            eventually("it is writing the manifest", is_stopped_in_commit, 60, 0.001)
+        process.kill()
+        process.wait()
+        successor = self.record()
+        moment = self.moment()
+        self.stop(successor)
+        self.assertEqual(self.source.info("stats")["sync_full"], "1")
         self.check_moment(moment)
 
     def test_only_the_same_passphrase_continues(self):
