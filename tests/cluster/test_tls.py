@@ -6,7 +6,7 @@ import threading
 
 from world import looking, systems
 from world.charts import Switching
-from world.kubectl import OWN, eventually
+from world.kubectl import OWN, eventually, pods, ready
 from world.program import AskingCluster
 from world.switching import Client, Switched
 
@@ -169,6 +169,7 @@ class TlsSwitch(Switching):
         looking.told(self, self.redis)
         self.check_result(change("heal", "--apply", "--keep", self.REPLICA, "--confirm", "secure"), 0, "done", True)
         self.redis.wait_until_online(self.REPLICA)
+        eventually("the thawed pod is ready again", lambda: ready(pods(TLS.namespace)[self.MASTER]), 60)
         self.check_lossless(change("return-home"), self.REPLICA, self.MASTER)
         self.assertEqual(self.redis.roles(), self.redis.settled(self.MASTER))
 
