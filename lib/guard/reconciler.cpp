@@ -65,7 +65,6 @@ Result<void> Reconciler::run() {
         const Result<void> held = lease_.check();
         if (!held && drains_) drains_->cancel_evacuation();
         if (!held && held.error().reason == reasons::lock_lost) return fail(held.error());
-        if (!held) log_.status.api_down_at = model::wall_clock_now();
         if (held)
             poll();
         else
@@ -101,7 +100,6 @@ void Reconciler::poll() {
     if (!seen) return poll_failed(seen.error());
     latest_ = std::move(*seen);
     const InstanceState& state = latest_->state();
-    if (drains_ && record_.api_down_at) drains_->on_api_outage(*record_.api_down_at);
     if (const std::optional<Error> why = why_incomplete(state)) {
         yield_at_ = yield_at_.earlier(Deadline::after(longest_blindness));
         return poll_failed(*why);
@@ -278,7 +276,9 @@ void Reconciler::store_record() {
     record_.holder = changes::holder_identity(context_.environment(), log_.operation());
     record_.interval = options_.interval;
     record_.failover_after = options_.failover_after;
+    if (lease_.take_outage()) log_.status.api_down_at = model::wall_clock_now();
     record_.api_down_at = std::max(record_.api_down_at, log_.status.api_down_at);
+    if (drains_ && record_.api_down_at) drains_->on_api_outage(*record_.api_down_at);
     const bool is_urgent =
         record_.master_run_id != stored_.master_run_id || record_.blind_because != stored_.blind_because;
     if (is_urgent && lease_.validity())

@@ -200,10 +200,10 @@ class Guard(Draining):
         self.check_state(THIRD)
 
     def test_the_master_stays_while_the_cluster_recovers_from_an_api_outage(self):
-        guard = self.guard()
+        guard = self.guard("--interval", "15s")
         self.write()
         outage = self.cluster.on("PUT", "/leases/", refused(503, "ServiceUnavailable"), for_ever=True)
-        eventually("the Lease has run out", lambda: any(event["status"] == "failed" for event in guard.events()), 30)
+        time.sleep(8)  # the Lease runs out between two polls
         set_node(self.cluster, "machine-0", taints=[{"key": "node.kubernetes.io/unreachable", "effect": "NoSchedule"}])
         self.cluster.machine_not_ready(FIRST, tunnels=True)
         withdrawn = [{"type": "Ready", "status": "False", "lastTransitionTime": "2026-01-01T00:00:00Z"}, {"type": "ContainersReady", "status": "True"}]

@@ -167,6 +167,7 @@ void LeaseLock::start_write() {
 
 // A conflict is no loss yet: another program may only have added a label. The Lease is ours while it names us.
 void LeaseLock::take_answer(Result<kube::Lease> answer) {
+    if (failure_ && !has_time_left()) had_outage_ = true;
     if (!answer && answer.error().code == ErrorCode::not_found) {
         lost_ = lock_lost(instance_, "its Lease was deleted");
     } else if (!answer && !is_reading_ && !is_retry_ && must_reread(answer.error())) {

@@ -13,6 +13,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 namespace redisctl::changes {
 
@@ -55,6 +56,8 @@ class LeaseLock final : public Lock, private net::Task {
     void renew_early() override;
     // As check(), but by the renewals so far, without a request.
     Result<void> validity() const;
+    // Whether renewals have failed for so long that the Lease was not valid, at any time since the last call.
+    bool take_outage() { return std::exchange(had_outage_, false); }
     // If the request fails, the next renewal writes it.
     void note(const std::string& plan) override;
     // Leaves the writing to the next renewal.
@@ -81,6 +84,7 @@ class LeaseLock final : public Lock, private net::Task {
     std::string previous_holder_;
     std::unique_ptr<kube::Request> request_;
     bool is_reading_ = false, is_retry_ = false;
+    bool had_outage_ = false;
     TimePoint sent_, renewed_;  // of the last write, and of the last one that succeeded
     Deadline renew_at_;
     std::optional<Error> failure_, lost_;
