@@ -47,6 +47,11 @@ class Admission(unittest.TestCase):
         statuses = {outcome.job.name: [result.status for result in outcome.results] for outcome in scheduler.run(jobs)}
         self.assertEqual(statuses, {"ok": ["passed"], "exit": ["failed"], "hangs": ["failed"]})
 
+    def test_the_time_limit_of_a_background_job_starts_after_the_others(self):
+        jobs = [Job("foreground", ["sleep", "2"], expected_seconds=1), Job("hangs", ["sleep", "600"], limit_seconds=0.5, background=True)]
+        ended = [(outcome.job.name, outcome.results[0].status) for outcome in scheduler.run(jobs)]
+        self.assertEqual(ended, [("foreground", "passed"), ("hangs", "failed")])
+
 
 class Selection(unittest.TestCase):
     def test_only_tests_with_a_common_set_up_share_a_process(self):

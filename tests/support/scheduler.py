@@ -98,6 +98,7 @@ class Worker:
 
     def __init__(self, job: Job, scratch: Path, live_output: bool):
         self.job, self.started = job, time.monotonic()
+        self.deadline = self.started + job.limit_seconds
         folder = Path(tempfile.mkdtemp(dir=scratch))
         self.results_file, self.log_file = folder / "results", folder / "log"
         arguments = [str(self.results_file), *job.tests] if job.tests else []
@@ -111,7 +112,7 @@ class Worker:
         return time.monotonic() - self.started
 
     def is_over(self) -> bool:
-        return self.process.poll() is not None or self.seconds > self.job.limit_seconds
+        return self.process.poll() is not None or time.monotonic() > self.deadline
 
     def finish(self) -> Outcome:
         """Stops the process if it still runs."""
@@ -129,7 +130,7 @@ class Worker:
     def results(self, seconds: float, output: str) -> list[Result]:
         name, code = self.job.name, self.process.returncode
         found = results.read(self.results_file)
-        if seconds > self.job.limit_seconds:
+        if self.started + seconds > self.deadline:
             return [*found, Result(f"process of {name}", "failed", f"stopped at its time limit of {self.job.limit_seconds} s")]
         if not self.job.tests:
             return [Result(name, "failed", results.shortened(output)) if code else Result(name, "passed")]
@@ -161,6 +162,15 @@ def settling_seconds(job: Job) -> float:
     return min(1.0, 0.1 + job.expected_seconds / 30)
 
 
+def postpone_background_limits(running: list[Worker]) -> None:
+    """A background job may get no processor time while others run, so its time limit starts after them."""
+    if all(worker.job.background for worker in running):
+        return
+    for worker in running:
+        if worker.job.background:
+            worker.deadline = time.monotonic() + worker.job.limit_seconds
+
+
 def run(jobs: list[Job]) -> Iterator[Outcome]:
     """Yields the outcome of each job when it ends. The output of a single job is shown as it comes instead of being collected."""
     waiting = sorted(jobs, key=lambda job: (job.alone, -job.expected_seconds))
@@ -175,6 +185,7 @@ def run(jobs: list[Job]) -> Iterator[Outcome]:
                     running.append(Worker(job, Path(scratch), live_output=len(jobs) == 1))
                     settled = time.monotonic() + settling_seconds(job)
                 time.sleep(TICK_SECONDS)
+                postpone_background_limits(running)
                 for worker in [each for each in running if each.is_over()]:
                     running.remove(worker)
                     yield worker.finish()
