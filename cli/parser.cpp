@@ -88,6 +88,9 @@ tl::unexpected<Error> unknown_flag(const std::string& name, const KnownFlags& kn
     if (const auto flag = flag_for_synonym(name, known)) meant = flag;
     std::string what = command ? fmt::format("unknown flag '{}' for {}", printable(name), command->name)
                                : fmt::format("unknown flag '{}' before the command", printable(name));
+    if (name == "--scheduled")  // patronictl's
+        return fail(ErrorCode::usage, what, "redisctl has no scheduler",
+                    "start the command from at, cron or a CronJob, with --yes");
     return misuse(what + did_you_mean(meant), help_hint(command));
 }
 

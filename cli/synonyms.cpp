@@ -39,6 +39,8 @@ constexpr auto command_synonyms = std::to_array<Synonym>({
     {"heal", "fix,repair,recover,replicaof,slaveof"},
     {"helm install redisctl packaging/helm -n NAMESPACE --set instance=NAME,image=IMAGE", "install,guard install"},
     {"helm uninstall redisctl -n NAMESPACE", "uninstall,guard uninstall"},
+    {"helm upgrade redisctl packaging/helm -n NAMESPACE --reuse-values --set guard.failoverAfter=",
+     "pause,guard pause"},
     {"help systems", "config use-context,config get-contexts,config current-context"},
     {"history", "rollout history"},
     {"keys", "scan,--scan"},
