@@ -44,7 +44,7 @@ class EmptiedMasterPlanner : SwitchSteps {
         await_others();
         probe_after();
         await_endpoints(0);
-        add_misrouted_clients(plan_, input_.misrouted);
+        if (!services_that_lead().empty()) add_misrouted_clients(plan_, input_.misrouted, {old_.name});
         confirm_redirection();
         annotate();
         std::vector<SwitchNode> replicas = input_.others;

@@ -67,7 +67,7 @@ struct SwitchInput {
     std::map<std::string, std::string> service_addresses;  // by name: the "ip:port" of those that have one
     std::string home;                    // the pod that the chart makes the master at every start; empty: none
     std::vector<std::string> annotated;  // Services that carry the annotation of a master away from home
-    std::set<std::string> misrouted;     // replicas that the moved Services route to now
+    std::set<std::string> misrouted;     // replicas that the master's Services route to now
     std::vector<std::string> restored;   // Services that get their recorded selector back
     ScriptPatches scripts;
     Baseline baseline;

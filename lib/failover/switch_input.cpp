@@ -279,7 +279,7 @@ SwitchInput switch_input_for(const InstanceState& state, const std::string& targ
     // Also if the old master's pod is gone, because its replacement has the same name.
     if (target) input.services = services_to_move(state, input.target.pod, input.notes);
     if (old) input.pins = services_to_pin(state, state.nodes[*old], input);
-    if (!input.services.empty()) input.misrouted = model::replicas_behind_master_services(state);
+    input.misrouted = model::replicas_behind_master_services(state);
     for (const kube::Service& service : state.services)
         if (const auto port = model::redis_port(service, state); port && service.cluster_ip != "None")
             input.service_addresses[service.meta.name] = net::to_string(net::HostPort{service.cluster_ip, *port});

@@ -61,7 +61,7 @@ class HealPlanner {
         stop_replication();
         if (is_survivor_at_risk()) secure_survivor();
         add_probe_suspension(plan_, scripts);
-        const bool moves_services = route_services();
+        route_services();
         enable_tls_replication();
         if (!is_survivor_at_risk()) fence();
         // These would copy the replica that they follow while it is saved.
@@ -73,7 +73,10 @@ class HealPlanner {
         repoint();
         restore_settings();
         add_script_updates(plan_, scripts);
-        if (moves_services) add_misrouted_clients(plan_, model::replicas_behind_master_services(state_));
+        // The kube-proxy of a worker that was cut off can still lead to a loser, even if no Service does.
+        const bool has_master_service = !model::master_services(state_).empty();
+        add_misrouted_clients(plan_, model::replicas_behind_master_services(state_),
+                              has_master_service ? diagnosis_.losers : std::vector<std::string>());
         await_links();
         probe();
         annotate_drift();
@@ -140,10 +143,9 @@ class HealPlanner {
     }
 
     // Route the Services to the survivor first, so that clients have moved before the losers are fenced.
-    // Returns whether any Service moves.
-    bool route_services() {
+    void route_services() {
         const std::string& pod = nodes_.at(plan_.to).pod;
-        if (pod.empty()) return false;
+        if (pod.empty()) return;
         std::vector<std::string> moved;
         for (const MovedService& service : services_to_move(state_, pod, plan_.notes)) {
             const auto is_wrong_target = [&](const auto& entry) {
@@ -160,7 +162,6 @@ class HealPlanner {
             for (const changes::Check& check : failover::gitops_checks(state_, plan_.to))
                 plan_.notes.push_back(check.value + "; " + check.hint);
         for (const std::string& service : moved) add_endpoints(plan_, service, pod, 0);
-        return !moved.empty();
     }
 
     // True if the selector names the node's pod, or the endpoints include the node but not the survivor.

@@ -6,6 +6,7 @@
 #include "failover/checks/pre_checks_parts.h"
 #include "kube/access_review.h"
 #include "model/role_labels.h"
+#include "model/services.h"
 #include "observe/roles.h"
 
 #include <fmt/format.h>
@@ -90,9 +91,11 @@ Plan plan_label_sync(const InstanceState& state, std::vector<WrongLabel> wrong) 
     const NodeState* master = state.only_master();
     if (master == nullptr || master->pod.empty()) return plan;
     plan.master = master->name;
+    std::set<std::string> services;
     for (const std::string& key : keys)
-        for (const std::string& service : model::services_led_by(state, key))
-            add_endpoints(plan, service, master->pod, 0);
+        for (const std::string& service : model::services_led_by(state, key)) services.insert(service);
+    for (const std::string& service : services) add_endpoints(plan, service, master->pod, 0);
+    if (!services.empty()) add_misrouted_clients(plan, model::replicas_behind_master_services(state));
     if (const std::string_view log = state.traits().labels_by; !log.empty())
         plan.notes.emplace_back("to find out why these labels were not set, see: " + std::string(log));
     return plan;

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "model/sentinel_group.h"
+#include "model/services.h"
 #include "redis/keyspace.h"
 #include "rules/capacity.h"
 #include "rules/trend_rules.h"
@@ -57,7 +58,11 @@ std::string permission_hint(const SampledNode& at) {
 }
 
 std::string address_hint(const SampledNode& at) {
-    return "restart the client, or give it the address from: " + at.hints.command("uri");
+    std::string hint = "restart the client, or give it the address from: " + at.hints.command("uri");
+    if (model::master_services(at.state).empty()) return hint;
+    return fmt::format("if the client uses the master's Service, make it reconnect: {}\notherwise {}",
+                       at.hints.command("exec", "--node", at.node.name, "--", "CLIENT", "KILL", "TYPE", "normal"),
+                       hint);
 }
 
 std::string memory_hint(const SampledNode& at) {

@@ -1,10 +1,13 @@
-"""Clients that still reach the old master after a planned failover, and Services that select the master by a label."""
+"""Clients that still reach the old master after a failover or a repair, and Services that select the master by a label."""
+import json
+import shlex
 import signal
 import socket
 import time
 import unittest
 
 from cluster import NAME, POD_NAME, SERVICES, meanwhile, refused
+from changing import Running
 from resp import Client
 from servers import eventually
 from service_client import ServiceClient
@@ -23,7 +26,9 @@ class ScriptClient(Client):
         return super().command("EVAL", "return redis.call(ARGV[1], KEYS[1])", 1, words[1], words[0])
 
 
-class LateClients(Switching):
+class LateProxy(Switching):
+    """New connections go to the pod in `route`, whatever the Service selects."""
+
     def setUp(self):
         super().setUp()
         self.route = FIRST
@@ -33,6 +38,61 @@ class LateClients(Switching):
         self.connections += 1
         return self.server(self.route).client()
 
+
+class Repairs(LateProxy):
+    def check_client_is_moved(self, master: str, *words: str) -> None:
+        client = self.enterContext(ServiceClient(self.connect, pooled=True))
+        running = self.begin(*words)
+        eventually("it is disconnected repeatedly", lambda: self.connections > 5 or running.process.poll() is not None, 60)
+        self.route = master
+        self.finished(running)
+        client.until_it_writes()
+
+    def test_heal_moves_the_service_away_from_a_master(self):
+        self.server(SECOND).command("REPLICAOF", "NO", "ONE")
+        self.check_client_is_moved(SECOND, "heal", "--keep", SECOND, "--apply", "--confirm", NAME)
+
+    def test_heal_demotes_a_master_that_only_a_stale_proxy_leads_to(self):
+        self.server(SECOND).command("REPLICAOF", "NO", "ONE")
+        self.route = SECOND
+        self.check_client_is_moved(FIRST, "heal", "--keep", FIRST, "--apply", "--confirm", NAME)
+
+    def test_failover_replaces_an_emptied_master(self):
+        master = self.server(FIRST)
+        master.command("MSET", *range(2000))
+        master.command("WAIT", 2, 0)
+        master.stop()
+        (master.folder / "dump.rdb").unlink(missing_ok=True)
+        master.options = [*master.options, "repl-diskless-sync-delay 600"]
+        self.assertTrue(master.start())
+        # By then the replicas are safe, and the save of the old master needs a full resync.
+        self.cluster.on("PATCH", f"/services/{SERVICE}", meanwhile(lambda: master.command("CONFIG", "SET", "repl-diskless-sync-delay", 0)))
+        self.check_client_is_moved(SECOND, "failover", "--promote", SECOND, "--accept-data-loss", "--confirm", NAME)
+
+    def test_label_sync_moves_the_service_away_from_a_replica(self):
+        self.cluster.change("pods", SECOND, lambda pod: pod["metadata"]["labels"].update(isMaster="true"))
+        self.cluster.change("services", SERVICE, lambda service: service["spec"].update(selector=SELECTOR))
+        self.cluster.reconcile()
+        self.route = SECOND
+        self.check_client_is_moved(FIRST, "label", "sync")
+
+    def test_the_first_hint_frees_a_client_that_was_left_behind(self):
+        self.route = SECOND
+        client = self.enterContext(ServiceClient(self.connect, pooled=True))
+        eventually("the replica refuses the client", lambda: client.refusals)
+        self.route = FIRST
+        status = self.run_words("status", "--json", "--kubeconfig", self.config, "--via", "port-forward")
+        hint = next(one["hint"] for one in json.loads(status.out)["findings"] if one["code"] == "WRITES_TO_REPLICA")
+        command, *arguments = shlex.split(hint.splitlines()[0].partition(": redisctl ")[2])
+        pasted = self.run_words(command, "--confirm", NAME, *arguments)
+        self.assertEqual(pasted.code, 0, pasted)
+        client.until_it_writes()
+
+    def run_words(self, *words: str):
+        return self.enterContext(Running(*words, env=self.environment(None, self.servers))).finish()
+
+
+class LateClients(LateProxy):
     def fail_over_with_client(self):
         self.client = self.enterContext(ServiceClient(self.connect, pooled=True))
         self.client.until_it_writes()

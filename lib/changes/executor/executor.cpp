@@ -62,10 +62,6 @@ Error unmet_condition_error(const Step& step, const Holds& holds, std::string_vi
                  holds.truth == Truth::no ? "" : reasons::uncertain};
 }
 
-bool is_route_patch(const Action& action) {
-    return std::holds_alternative<PatchSelector>(action) || std::holds_alternative<PatchLabel>(action);
-}
-
 bool needs_later_steps_undone(const Step& step) {
     return std::ranges::any_of(step.undo,
                                [](const Action& action) { return assumptions_of(action).later_steps_undone; });

@@ -158,6 +158,10 @@ Step& add_route(Plan& plan, const MovedService& service, const std::string& targ
     return step;
 }
 
+bool is_route_patch(const Action& action) {
+    return std::holds_alternative<PatchSelector>(action) || std::holds_alternative<PatchLabel>(action);
+}
+
 void add_pin(Plan& plan, const MovedService& service) {
     Step& step = add_step(plan, "pin-" + service.name,
                           fmt::format("Keep Service {} on the old master while the labels move.", service.name), "",
@@ -207,8 +211,10 @@ void add_endpoints(Plan& plan, const std::string& service, const std::string& po
     step.timeout_ms = api_step_timeout_ms;
 }
 
-void add_misrouted_clients(Plan& plan, const std::set<std::string>& replicas) {
+void add_misrouted_clients(Plan& plan, std::set<std::string> replicas, const std::vector<std::string>& demoted) {
     constexpr int64_t proxy_delay_ms = 1'200;  // kube-proxy's default minSyncPeriod is 1 s
+    if (std::ranges::none_of(plan.steps, is_route_patch, &Step::action)) replicas.clear();
+    replicas.insert(demoted.begin(), demoted.end());
     for (const std::string& replica : replicas) {
         if (replica == plan.to) continue;
         add_step(plan, "move-clients-" + replica, "Disconnect applications that a Service had routed to this replica.",

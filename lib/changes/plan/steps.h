@@ -52,6 +52,9 @@ using model::drift_annotation;
 // How late a kube-proxy may be. Some clusters set its minSyncPeriod to 10 s.
 inline constexpr int64_t slowest_proxy_ms = 15'000;
 
+// Whether it changes a selector or a label.
+bool is_route_patch(const Action& action);
+
 // The two steps that give a Service the selector `to` for a moment, and restore `from`.
 void add_pin(Plan& plan, const MovedService& service);
 Step& add_unpin(Plan& plan, const MovedService& service);
@@ -110,7 +113,9 @@ std::string drift_text(const std::string& pod, const std::string& home, const st
 // Waits until the Service routes only to this pod, then `settle_ms` for the proxies on other machines.
 void add_endpoints(Plan& plan, const std::string& service, const std::string& pod, int64_t settle_ms);
 
-// For replicas that a master's Service has routed to. A pool would keep those connections, and get READONLY.
-void add_misrouted_clients(Plan& plan, const std::set<std::string>& replicas);
+// Disconnects the clients that a master's Service has routed to another node, until kube-proxy sends no more. A pool
+// would keep those connections, and get READONLY. `replicas` are endpoints now, and count only if the plan has changed
+// a selector or a label. `demoted` are the masters that the plan has made replicas.
+void add_misrouted_clients(Plan& plan, std::set<std::string> replicas, const std::vector<std::string>& demoted = {});
 
 }  // namespace redisctl::changes
