@@ -296,19 +296,23 @@ SwitchInput switch_input_for(const InstanceState& state, const std::string& targ
     for (const kube::Service& service : state.services)
         if (service.meta.annotations.contains(drift_annotation)) input.annotated.push_back(service.meta.name);
     if (input.home.empty()) return input;
-    if (input.home != input.target.pod && model::can_be_hardened(state))
-        input.notes.push_back("to make the failover permanent, run: " + Hint("harden"));
-    if (input.home != input.target.pod)
-        input.notes.push_back(fmt::format(
-            "this chart assigns roles at every start: a restart of {} creates a second master, and any other restarted "
-            "pod replicates from {}. Before any restart, drain or helm upgrade, run: {}; in the meantime, run: {}",
-            input.home, input.home, Hint("return-home"), Hint("guard")));
+    const bool leaves_home = input.home != input.target.pod;
+    if (leaves_home)
+        input.notes.push_back(
+            fmt::format("this chart assigns roles at every start, so a restart of {} creates a second master; to "
+                        "repair that automatically, keep this running: {}",
+                        input.home, Hint("guard")));
+    // Otherwise the step that annotates the Services puts this into the result.
+    if (leaves_home && input.services.empty())
+        input.notes.push_back("before any restart, drain or helm upgrade, run: " + Hint("return-home"));
     if (!input.services.empty())
         input.notes.push_back(state.traits().home == model::Home::master_component
                                   ? "helm upgrade merges the chart's selector with the one set by redisctl: the "
                                     "Services then have no endpoints until you run " +
                                         Hint("return-home")
                                   : "helm upgrade resets the selectors of the Services");
+    if (leaves_home && model::can_be_hardened(state))
+        input.notes.push_back("to make the failover permanent, run: " + Hint("harden"));
     return input;
 }
 

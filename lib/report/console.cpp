@@ -41,6 +41,12 @@ void Console::drop_shown_cause(Error& error) const {
         error.cause.resize(checks);
 }
 
+// Saved writes are reported in any case, with the command that restores them.
+bool Console::repeats_loss_warning(const changes::OperationResult& result) const {
+    const bool is_emergency_failover = result.mode == changes::Mode::emergency && !result.engine.empty();
+    return is_emergency_failover && result.lost_reason == loss_reason_ && result.report.readings.saved.empty();
+}
+
 Result<void> Console::ask(const std::string& instance, const changes::Consent& consent, const std::string& unseen_plan,
                           const std::string& question) {
     if (flags.step) TRY(output::can_ask(step_needs_terminal));
@@ -90,8 +96,10 @@ Result<ExitCode> Console::ended(const Result<changes::Ended>& change) {
     if (!*change) return ExitCode::ok;
     changes::OperationResult result = **change;
     const ExitCode exit = changes::exit_of(result.report);
-    if (prints_text() && is_one_screen(output_))
+    if (prints_text() && is_one_screen(output_)) {
         for (Error& error : result.report.errors) drop_shown_cause(error);
+        if (repeats_loss_warning(result)) result.lost_reason.clear();
+    }
     TRY(print_result(output_, result));
     return exit;
 }

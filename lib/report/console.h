@@ -47,6 +47,7 @@ class Console : public changes::ChangeObserver {
 
   private:
     void drop_shown_cause(Error& error) const;
+    bool repeats_loss_warning(const changes::OperationResult& result) const;
 
     ProgressView progress_;
     std::string plan_question_ = "Continue?";
