@@ -29,6 +29,9 @@ PortForward::PortForward(Client& client, const std::string& ns, const std::strin
     : socket_(client, request_for(ns, pod, port), connect_deadline), ns_(ns), pod_(pod), port_(port) {}
 
 Error PortForward::refused(std::string_view text) const {
+    // containerd surrounds this cause with 400 characters of sandbox IDs and paths.
+    constexpr std::string_view nothing_listens = "connection refused";
+    if (text.find(nothing_listens) != std::string_view::npos) text = nothing_listens;
     return {ErrorCode::unreachable, fmt::format("port {} of pod {} is unreachable", port_, pod_), printable(trim(text)),
             Hint::kubectl("-n", ns_, "logs", pod_), reasons::port_refused};
 }

@@ -83,9 +83,11 @@ void about_error(Findings& out, const std::string& name, const Error& error, con
         hint += fmt::format("{}if it still does not respond: {}", hint.empty() ? "" : "\n",
                             out.command("failover", replace_master_arguments(name)));
     if (hint.empty() && model::is_gone(error))
-        hint = state.sentinels.empty() && node.named
-                   ? fmt::format("start it again; if it is permanently gone, omit --host {}", name)
-                   : "start it again";
+        hint =
+            state.sentinels.empty() && node.named
+                ? fmt::format(
+                      "start it again; if it is permanently gone, omit --host {}, or remove it from config.yaml", name)
+                : "start it again";
     out.add(may_be_removed ? Severity::warning : Severity::critical, code, name, std::move(message), std::move(hint));
 }
 
