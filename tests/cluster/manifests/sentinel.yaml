@@ -81,7 +81,8 @@ spec:
         - |
           trap exit TERM # PID 1 ignores a signal that has no handler
           # A Sentinel that cannot resolve its master's name at the start ends at once.
-          until redis-cli -h redis-master-0.redis-master ping >/dev/null 2>&1; do sleep 0.2; done
+          # redis-cli would wait for a dead machine for two minutes.
+          until $(command -v busybox) timeout 2 redis-cli -h redis-master-0.redis-master ping >/dev/null 2>&1; do sleep 0.2; done
           cat >/data/sentinel.conf <<CONF
           port 26379
           protected-mode no
