@@ -19,9 +19,33 @@ constexpr int64_t stall_window_seconds = 60, micros_per_second = 1'000'000;
 constexpr int64_t costly_mean_micros = 1'000;
 constexpr int64_t long_stall_micros = 500'000;
 
-int64_t server_time(const SampledNode& at) {
-    const auto micros = redis::count_of(at.samples.front().info, "server_time_usec");
+int64_t server_time(const redis::Statistics& sample) {
+    const auto micros = redis::count_of(sample.info, "server_time_usec");
     return micros ? *micros / micros_per_second : std::time(nullptr);
+}
+
+int64_t server_time(const SampledNode& at) {
+    return server_time(at.samples.front());
+}
+
+bool is_recent_application_command(const redis::SlowCommand& entry, const redis::Statistics& sample) {
+    const bool is_own = entry.client_name.starts_with("redisctl") || entry.client_name.starts_with("sentinel-");
+    return !is_own && !entry.command.empty() && entry.time >= server_time(sample) - stall_window_seconds;
+}
+
+// A command that causes a failover follows the master to the next node, so each slow log may have it only once.
+bool stalls_masters_in_turn(const SampledNode& at) {
+    int64_t down_after_ms = 0;
+    for (const SentinelState& sentinel : at.state.sentinels)
+        if (sentinel.master) down_after_ms = std::max(down_after_ms, sentinel.master->down_after_ms.value_or(0));
+    if (down_after_ms == 0) return false;
+    const auto has_seemed_down = [&](const Samples& samples) {
+        if (samples.empty()) return false;
+        return std::ranges::any_of(samples.front().slow_log, [&](const redis::SlowCommand& entry) {
+            return entry.micros / 1000 > down_after_ms && is_recent_application_command(entry, samples.front());
+        });
+    };
+    return has_seemed_down(at.samples) && std::ranges::count_if(at.all_samples, has_seemed_down) > 1;
 }
 
 std::string stall_seconds(int64_t micros) {
@@ -88,8 +112,7 @@ LoggedStalls recent_stalls(const SampledNode& at, const std::function<bool(const
     LoggedStalls stalls;
     std::map<std::string, LoggedStalls> by_command;
     for (const redis::SlowCommand& entry : sample.slow_log) {
-        const bool is_own = entry.client_name.starts_with("redisctl") || entry.client_name.starts_with("sentinel-");
-        if (is_own || entry.command.empty() || entry.time < server_time(at) - stall_window_seconds) continue;
+        if (!is_recent_application_command(entry, sample)) continue;
         const std::string name = lower(entry.command.front());
         if (entry.micros < long_stall_micros && !is_costly(name)) continue;
         stalls.add(entry);
@@ -127,13 +150,18 @@ std::optional<Trend> describe_stalls(const SampledNode& at, const LoggedStalls& 
     const std::string& command = worst.command.front();
     const std::string& client = worst.client_name.empty() ? worst.client : worst.client_name;
     const int64_t now = server_time(at);
-    return Trend{"SLOW_COMMANDS",
-                 fmt::format("{} kept all clients of {} waiting for {} in the last {} s; the main one is {} from {} "
-                             "(up to {} ms)",
-                             counted(stalls.count, "slow command"), at.node.name, stall_seconds(stalls.micros),
-                             now - stalls.oldest + 1 + worst.micros / micros_per_second, printable(upper(command)),
-                             printable(client), worst.micros / 1000),
-                 slow_command_hint(at, lower(command)), stalls.continues(now) ? Severity::warning : Severity::info};
+    Trend trend{"SLOW_COMMANDS",
+                fmt::format("{} kept all clients of {} waiting for {} in the last {} s; the main one is {} from {} "
+                            "(up to {} ms)",
+                            counted(stalls.count, "slow command"), at.node.name, stall_seconds(stalls.micros),
+                            now - stalls.oldest + 1 + worst.micros / micros_per_second, printable(upper(command)),
+                            printable(client), worst.micros / 1000),
+                slow_command_hint(at, lower(command)), stalls.continues(now) ? Severity::warning : Severity::info};
+    if (stalls_masters_in_turn(at)) {
+        trend.message += "; that exceeds down-after-milliseconds, so it causes failovers";
+        trend.severity = Severity::warning;
+    }
+    return trend;
 }
 
 }  // namespace

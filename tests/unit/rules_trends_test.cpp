@@ -114,6 +114,18 @@ TEST_CASE("A busy machine and redisctl's own commands are no slow commands") {
     CHECK(log("KEYS", "shop") == "SLOW_COMMANDS");
 }
 
+TEST_CASE("A stall beyond down-after counts if it has hit several nodes once each") {
+    SampledPods pods;
+    pods.state.sentinels.emplace_back().master.emplace().down_after_ms = 2'000;
+    pods.sample({});
+    pods.samples[0][0].slow_log = {{1, sampled_at - 15, 5'000'000, {"KEYS"}, "10.0.0.9:1", "shop"}};
+    CHECK(pods.warnings().empty());
+    pods.samples[1][0].slow_log = {{1, sampled_at - 30, 5'000'000, {"KEYS"}, "10.0.0.9:2", "shop"}};
+    CHECK(pods.warnings().starts_with("SLOW_COMMANDS"));
+    pods.state.sentinels.back().master->down_after_ms = 30'000;
+    CHECK(pods.warnings().empty());
+}
+
 TEST_CASE("A latency event counts while it is recent") {
     SampledPods pods;
     pods.sample({});
