@@ -89,7 +89,7 @@ TEST_CASE("Two masters with the same data: the one that the Services route to st
     CHECK_FALSE(diagnosis.loses());
     const Plan plan = world.planned(diagnosis);
     CHECK(plan.loss_bound == 0);
-    CHECK(ids(plan) == "fence save-redis-1 demote! move-clients replicas-linked write");
+    CHECK(ids(plan) == "fence save-redis-1 demote! move-clients move-clients-redis-1 replicas-linked write");
 }
 
 TEST_CASE("A correct replica label is kept") {
@@ -100,12 +100,12 @@ TEST_CASE("A correct replica label is kept") {
         world.state.nodes[i].role_label = std::string("isMaster=") + labels[i];
     }
     CHECK(ids(world.planned(world.diagnosed(0, 0))) ==
-          "fence save-redis-1 demote! unlabel-redis-1 move-clients replicas-linked write");
+          "fence save-redis-1 demote! unlabel-redis-1 move-clients move-clients-redis-1 replicas-linked write");
     world.state.nodes[1].role_label = "isMaster=false";
-    CHECK(ids(world.planned(world.diagnosed(0, 0))) == "fence save-redis-1 demote! move-clients replicas-linked write");
+    CHECK(ids(world.planned(world.diagnosed(0, 0))) == "fence save-redis-1 demote! move-clients move-clients-redis-1 replicas-linked write");
     // The survivor is labelled as a replica, and no pod as the master.
     world.state.nodes[0].role_label = "isMaster=false";
-    CHECK(ids(world.planned(world.diagnosed(0, 0))) == "fence save-redis-1 demote! move-clients replicas-linked write");
+    CHECK(ids(world.planned(world.diagnosed(0, 0))) == "fence save-redis-1 demote! move-clients move-clients-redis-1 replicas-linked write");
 }
 
 TEST_CASE("Two masters: the one with all writes stays, whatever the witnesses name") {
@@ -134,7 +134,7 @@ TEST_CASE("Services move before the loser is fenced, and its writes are saved be
     const Plan plan = world.planned(diagnosis);
     CHECK(ids(plan) ==
           "route-redis route-redis-master endpoints-redis endpoints-redis-master fence save-redis-0 demote! "
-          "move-clients repoint replicas-linked write annotate-redis annotate-redis-master");
+          "move-clients repoint move-clients-redis-0 replicas-linked write annotate-redis annotate-redis-master");
     CHECK(plan.loss_bound == 90);
     CHECK(plan.loss_reason == "redis-0 has 3 writes that redis-1 does not have");
     CHECK(lines(plan, "fence") == Lines{"redis-0> CONFIG SET min-replicas-to-write 1000"});
