@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <utility>
 
 namespace redisctl {
 
@@ -105,7 +106,11 @@ Result<changes::Ended> replay_saved_writes(Context& context, const std::string& 
         .describe = [&](changes::OperationResult& result) {
             if (result.report.errors.empty()) result.achieved = {"replayed " + writes};
         }};
-    return change.run(change.empty_plan(), proposal, {task});
+    // The prompt's warning is not shown in a dry run, or with --confirm.
+    changes::Plan plan = change.empty_plan();
+    plan.notes.push_back("values that these writes overwrite are not saved; to save them first: " +
+                         Hint("backup rdb", "--dir", "DIR"));
+    return change.run(std::move(plan), proposal, {task});
 }
 
 }  // namespace redisctl

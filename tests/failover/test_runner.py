@@ -88,6 +88,7 @@ class Runner(Changing):
         master.command("INCRBY", "one", 10)
         healed = redisctl("heal", *self.hosts(nodes), "--apply", "--keep", master.address, "--confirm", master.address, env=self.environment())
         line = healed.out.partition("To replay them: redisctl ")[2].splitlines()[0]
+        self.assertIn("redisctl backup rdb", redisctl(*shlex.split(line), "--dry-run", env=self.environment()).out)
         replayed = redisctl(*shlex.split(line), "--confirm", master.address, env=self.environment())
         self.assertEqual((replayed.code, master.command("GET", "one")), (0, b"16"), replayed)
 
