@@ -9,6 +9,7 @@
 #include "model/surviving_data.h"
 #include "model/workers.h"
 #include "rules/broken_replicas.h"
+#include "rules/emergency_findings.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -39,15 +40,15 @@ class OutageDecision {
     }
 
     Reconciliation decide() {
-        const bool is_silent = !record_.master.empty() && state_.view_of(record_.master) == nullptr;
-        if (situation_.failover_after && is_silent) replace_silent_master();
-        if (situation_.failover_after && !is_silent) restore_best_data();
+        if (situation_.failover_after && is_master_silent()) replace_silent_master();
+        if (situation_.failover_after && !is_master_silent()) restore_best_data();
         if (out_.alarms.empty()) out_.alarms.push_back({subject(), no_master_error()});
         return std::move(out_);
     }
 
   private:
     const std::string& subject() const { return record_.master.empty() ? state_.name : record_.master; }
+    bool is_master_silent() const { return !record_.master.empty() && state_.view_of(record_.master) == nullptr; }
     bool is_due(Millis lead = Millis(0)) const { return lasted_ + lead >= *situation_.failover_after; }
 
     std::string what_happened() const {
@@ -64,7 +65,11 @@ class OutageDecision {
     Error no_master_error() const {
         Error error{ErrorCode::conflict, fmt::format("{} has no master", state_.name), what_happened(), Hint("heal"),
                     "NO_MASTER"};
-        if (!situation_.failover_after) error.cause += "; the guard never promotes a node";
+        if (!situation_.failover_after) error.cause += "; without --failover-after, the guard promotes no node";
+        // The alarm begins while the replicas' links are still up, and so before the finding NO_MASTER.
+        const bool is_unreachable = is_master_silent() && (master_ == nullptr || model::is_gone(*master_->error()));
+        if (is_unreachable && !state_.has_master())
+            error.hint = Hint("failover", rules::replace_master_arguments(record_.master));
         for (const Finding& finding : state_.findings) {
             const bool is_about_data = finding.code == "MASTER_EMPTIED" || finding.code == "MASTER_OUTDATED";
             if (is_about_data) error.message = finding.message;

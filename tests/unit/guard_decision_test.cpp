@@ -210,6 +210,15 @@ TEST_CASE("Without --failover-after, an outage is only reported") {
     CHECK(it.poll(seconds(600)) == Lines{"NO_MASTER redis-1"});
 }
 
+TEST_CASE("The alarm for a silent master names the emergency failover while the links are still up") {
+    Guarded it;
+    it.world.silence("redis-1");
+    REQUIRE(it.poll() == Lines{"NO_MASTER redis-1"});
+    const InstanceState state = it.world.look();
+    const Reconciliation next = reconcile({state, it.record, it.now, it.failover_after});
+    CHECK(next.alarms.front().error.hint.starts_with("redisctl failover --accept-data-loss --failed redis-1"));
+}
+
 TEST_CASE("The replicas are detached before a node is chosen to replace a restarted master") {
     FailingOver it;
     it.lose_links(1);
