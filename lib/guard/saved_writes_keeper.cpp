@@ -84,10 +84,11 @@ Result<std::string> SavedWritesKeeper::copy(const std::filesystem::path& file) {
     upload->conserve_memory();
     std::error_code unreadable;
     if (const uintmax_t size = std::filesystem::file_size(file, unreadable); !unreadable) upload->expect_size(size);
-    TRY(storage::local_storage()->read(file, [&](std::string_view bytes) -> Result<void> {
+    const auto copy_piece = [&](std::string_view bytes) -> Result<void> {
         TRY(context_.loop().pause(Deadline::after(Millis(0))));  // renews the Lease during a long local copy
         return upload->write(bytes);
-    }));
+    };
+    TRY(storage::local_storage()->read(file, copy_piece));
     TRY(upload->finish());
     TRY(upload->commit());
     std::string path = storage::join(directory_, name);

@@ -278,12 +278,12 @@ Result<void> ReplaySender::keep_pace() {
     while (awaits_replicas_) TRY(window_.receive(1));
     if (must_wait_) {
         const TimePoint begin = SteadyClock::now();
-        TRY(changes::wait_until(context_, {"a replica is behind", std::chrono::hours(24)},
-                                [&]() -> Result<std::string> {
-                                    TRY(ask_replicas());
-                                    TRY(finish());
-                                    return must_wait_ ? "waiting for a replica that is far behind" : "";
-                                }));
+        const auto poll_replicas = [&]() -> Result<std::string> {
+            TRY(ask_replicas());
+            TRY(finish());
+            return must_wait_ ? "waiting for a replica that is far behind" : "";
+        };
+        TRY(changes::wait_until(context_, {"a replica is behind", std::chrono::hours(24)}, poll_replicas));
         replayed_.held_back_ms += static_cast<uint64_t>((SteadyClock::now() - begin) / Millis(1));
     }
     if (task_.keep_going) TRY(task_.keep_going());
