@@ -302,7 +302,7 @@ SwitchInput switch_input_for(const InstanceState& state, const std::string& targ
             fmt::format("this chart assigns roles at every start, so a restart of {} creates a second master; to "
                         "repair that automatically, keep this running: {}",
                         input.home, Hint("guard")));
-    // Otherwise the step that annotates the Services puts this into the result.
+    // If a Service moves, the result names return-home, so the plan need not.
     if (leaves_home && input.services.empty())
         input.notes.push_back("before any restart, drain or helm upgrade, run: " + Hint("return-home"));
     if (!input.services.empty())

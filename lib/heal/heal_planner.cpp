@@ -73,7 +73,7 @@ class HealPlanner {
         repoint();
         restore_settings();
         add_script_updates(plan_, scripts);
-        // The kube-proxy of a worker that was cut off can still lead to a loser, even if no Service does.
+        // The kube-proxy of a worker that was cut off can still route to a demoted master that no Service selects.
         const bool has_master_service = !model::master_services(state_).empty();
         add_misrouted_clients(plan_, model::replicas_behind_master_services(state_),
                               has_master_service ? diagnosis_.losers : std::vector<std::string>());

@@ -99,8 +99,7 @@ class ServiceMover {
         for (const Step& step : plan_.steps) {
             const auto* deletion = std::get_if<DeletePod>(&step.action);
             if (deletion != nullptr && deletion->pod == silent) return false;
-            has_moved_route |= std::holds_alternative<PatchSelector>(step.action);
-            has_moved_route |= std::holds_alternative<PatchLabel>(step.action);
+            has_moved_route |= is_route_patch(step.action);
         }
         return has_moved_route;
     }

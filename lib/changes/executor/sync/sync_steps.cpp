@@ -3,6 +3,7 @@
 #include "base/hint.h"
 #include "changes/executor/conditions.h"
 #include "changes/plan/service_step.h"
+#include "changes/plan/steps.h"
 #include "redis/node_view.h"
 
 #include <fmt/core.h>
@@ -55,9 +56,8 @@ bool can_be_postponed(const Plan& plan, const Step& step) {
 bool precedes_redirection(const Plan& plan, const Step& step) {
     if (!plan.engine.empty()) return true;
     const auto redirects = [](const Step& later) {
-        return std::holds_alternative<PatchSelector>(later.action) ||
-               std::holds_alternative<PatchLabel>(later.action) ||
-               std::holds_alternative<NotifySentinels>(later.action) || later.id == "move-clients";
+        return is_route_patch(later.action) || std::holds_alternative<NotifySentinels>(later.action) ||
+               later.id == "move-clients";
     };
     return std::any_of(std::ranges::find(plan.steps, step.id, &Step::id), plan.steps.end(), redirects);
 }
