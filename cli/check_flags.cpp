@@ -1,5 +1,6 @@
 #include "base/text.h"
 #include "cli/flags.h"
+#include "cli/qualified_names.h"
 #include "rules/codes/finding_codes.h"
 
 #include <fmt/format.h>
@@ -7,6 +8,7 @@
 #include <algorithm>
 #include <array>
 #include <initializer_list>
+#include <utility>
 
 namespace redisctl::cli {
 
@@ -53,13 +55,6 @@ Result<void> check_password(const PasswordFlags& password, std::string_view pref
                     fmt::format("{}: '{}' is not a valid Secret reference", secret, printable(password.secret)), {},
                     fmt::format("write it as NAME:KEY: {} redis:redis-password", secret));
     return {};
-}
-
-// RFC 1123 label, which a namespace's name is.
-bool is_label(std::string_view name) {
-    auto word = [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'); };
-    return !name.empty() && name.size() <= 63 && word(name.front()) && word(name.back()) &&
-           std::all_of(name.begin(), name.end(), [&](char c) { return word(c) || c == '-'; });
 }
 
 struct Scheme {
@@ -134,7 +129,7 @@ Result<void> check_together(const TypedFlags& typed) {
     TRY(needs({!typed.cert.empty(), "--cert"}, {!typed.key.empty(), "--key"}));
     TRY(needs({!typed.key.empty(), "--key"}, {!typed.cert.empty(), "--cert"}));
     TRY(needs({!typed.as_groups.empty(), "--as-group"}, {!typed.as.empty(), "--as"}));
-    if (!typed.ns.empty() && !is_label(typed.ns))
+    if (!typed.ns.empty() && !is_namespace_name(typed.ns))
         return fail(ErrorCode::usage, fmt::format("invalid namespace '{}'", printable(typed.ns)),
                     "a namespace name may contain only lowercase letters, digits and '-'", "kubectl get namespaces");
     return {};
@@ -180,6 +175,11 @@ Result<CheckedFlags> check(const TypedFlags& typed) {
     globals.tls = typed.tls;
     TRY_ASSIGN(globals.hosts, addresses(typed.hosts, "--host", kRedisPort, globals.tls));
     TRY_ASSIGN(globals.sentinels, addresses(typed.sentinels, "--sentinel", kSentinelPort, globals.tls));
+    if (!globals.without_kubernetes() && split_qualified_name(globals.instance)) {
+        // As in kubectl, -A overrides -n.
+        if (std::exchange(globals.all_namespaces, false)) globals.ns.clear();
+        TRY(take_namespace(globals.instance, globals.ns, "-n"));
+    }
     globals.via = typed.via == "port-forward" ? fleet::Via::port_forward
                   : typed.via == "direct"     ? fleet::Via::direct
                                               : fleet::Via::automatic;

@@ -3,6 +3,7 @@
 #include "base/interrupt.h"
 #include "cli/live_names.h"
 #include "cli/offers.h"
+#include "cli/qualified_names.h"
 
 #include <sys/time.h>
 
@@ -53,6 +54,27 @@ void print(std::string_view text) {
     }
 }
 
+// A word that begins with NAMESPACE/ is completed from that namespace.
+std::vector<std::string> live_offers(const Offers& offers, const Environment& environment) {
+    Result<CheckedFlags> checked = check(offers.flags);
+    if (offers.live.empty() || !checked) return {};
+    Globals& globals = checked->globals;
+    globals.named_nodes = offers.nodes;
+    const bool takes_prefix = !globals.without_kubernetes() && (offers.live == "instance" || offers.live == "node");
+    std::vector<std::string> names =
+        live_names(offers.live, globals, environment, kAsk).value_or(std::vector<std::string>());
+    const auto fits = [&](const std::string& name) { return name.starts_with(offers.begun); };
+    const size_t slash = offers.begun.find('/');
+    if (!takes_prefix || slash == std::string::npos || std::ranges::any_of(names, fits)) return names;
+
+    globals.ns = offers.begun.substr(0, slash);
+    globals.all_namespaces = false;
+    if (!is_namespace_name(globals.ns)) return {};
+    names = live_names(offers.live, globals, environment, kAsk).value_or(std::vector<std::string>());
+    for (std::string& name : names) name.insert(0, globals.ns + "/");
+    return names;
+}
+
 }  // namespace
 
 std::optional<CompletionFor> asks_to_complete(std::string_view word) {
@@ -69,12 +91,9 @@ void complete(std::span<const char* const> words, CompletionFor whom, const Envi
     Offers found = offers(words, commands, environment);
     std::string text;
     for (const Offer& offer : found.known) text += offer.text + (offer.help.empty() ? "" : '\t' + offer.help) + '\n';
-    if (!found.live.empty())
-        if (Result<CheckedFlags> checked = check(found.flags))
-            if (auto names = live_names(found.live, std::move(checked->globals), environment, kAsk))
-                for (const std::string& name : *names)
-                    if (name.starts_with(found.begun) && std::ranges::count(found.known, name, &Offer::text) == 0)
-                        text += name + '\n';
+    for (const std::string& name : live_offers(found, environment))
+        if (name.starts_with(found.begun) && std::ranges::count(found.known, name, &Offer::text) == 0)
+            text += name + '\n';
     if (whom == CompletionFor::kubectl) text += found.files ? kFiles : kNoFiles;
     print(text);
 }

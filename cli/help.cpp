@@ -109,7 +109,9 @@ std::string exit_codes_help(size_t width) {
 std::string flags_help(size_t width) {
     TypedFlags typed;
     std::string out = wrapped(
-        "Flags for every command that connects to Redis. They can go before or after the command name.", 0, width);
+        "Flags for every command that connects to Redis; --fail-on is only for those that run checks. They can go "
+        "before or after the command name.",
+        0, width);
     for (const FlagGroup& group : shared_flags(typed, Uses::target, Group::judge))
         out += section(group.title, entries_of(group.options), width);
     return out;
@@ -162,8 +164,9 @@ std::string first_help(const Commands& commands, size_t width) {
                     {"redisctl status --host H", "Show an instance without Kubernetes"}},
                    width);
     std::vector<Entry> entries;
-    for (const char* name : {"status", "doctor", "watch", "logs", "failover", "heal", "resume", "cli", "exec",
-                             "backup all", "restore all", "upgrade run", "migrate start", "drill kill", "uri"})
+    for (const char* name :
+         {"status", "replication-info", "doctor", "watch", "logs", "failover", "heal", "resume", "cli", "exec",
+          "backup all", "restore all", "upgrade run", "migrate start", "drill kill", "uri"})
         if (const Command* command = find_command(commands, name))
             entries.push_back({name, std::string(command->summary)});
     return out + section("Common commands", entries, width) +

@@ -4,7 +4,9 @@
 #include "base/text.h"
 #include "cli/ambiguity.h"
 #include "cli/flags.h"
+#include "cli/hint_consent.h"
 #include "cli/named_systems.h"
+#include "cli/qualified_names.h"
 #include "cli/words.h"
 
 #include <algorithm>
@@ -71,7 +73,10 @@ bool is_superseded(const TargetFlag& flag, const Hint::Words& arguments) {
     const auto end = std::ranges::find(arguments, "--");
     const auto has = [&](std::string_view name) { return std::find(arguments.begin(), end, name) != end; };
     const bool hosts = has("--host") || has("--sentinel");
+    const auto instance = std::find(arguments.begin(), end, "--instance");
+    const bool is_qualified = end - instance > 1 && split_qualified_name(instance[1]).has_value();
     const bool ns = has("--namespace") || has("-n") || has("--all-namespaces") || has("-A");
+    if (is_qualified && (flag.name == "--namespace" || flag.name == "--all-namespaces")) return true;
     if (has(flag.name) || (flag.name == "--selector" && has("-l"))) return true;
     // Hosts with an instance name are another instance than the user's, whose master has another name.
     if (flag.name == "--master-name") return hosts && has("--instance");
@@ -174,8 +179,8 @@ std::string render_redisctl(const Hint& hint, const Globals& globals, std::strin
 
 // Discovery appends "--node NAME" to a hint without knowing how the running command selects a node, or whether it can.
 Hint::Words with_own_node_flag(Hint::Words words, const Command& running, const Hint::Words& typed) {
-    const auto flag = std::find(words.begin() + 1, words.end(), "--node");
-    if (flag == words.end()) return words;
+    const auto flag = std::ranges::find(words, "--node");
+    if (flag == words.end() || flag == words.begin()) return words;
     Spec spec;
     bind_command(running, spec);
     *flag = master_choice_flag(spec.options);
@@ -184,27 +189,71 @@ Hint::Words with_own_node_flag(Hint::Words words, const Command& running, const 
     return words;
 }
 
-std::string render_again(const Hint& hint, const Command& running, const Globals& globals, std::string_view program) {
-    const Hint::Words& typed = globals.own_typed;
-    const std::vector<Option> options = options_of(running);
-    const Option* option = option_named(options, hint.arguments().front());
-    // The flag belongs to a nested change, not to the running command.
-    if (option == nullptr) return shell_line(hint.arguments());
-    const bool repeatable = is_repeatable(*option);
-    Hint::Words words = with_own_node_flag(hint.arguments(), running, typed);
-    for (size_t i = 0; i < typed.size(); i++) {
-        if (repeatable || option_named(options, typed[i]) != option)
-            words.push_back(typed[i]);
-        else if (!option->value.empty())
-            i++;
+// Pairs each flag with its value. "--" and the words after it are arguments.
+std::vector<Word> paired(const Hint::Words& texts, const std::vector<Option>& options) {
+    std::vector<Word> words;
+    const auto end_of_flags = std::ranges::find(texts, "--");
+    for (auto text = texts.begin(); text != texts.end(); ++text) {
+        const Option* option = text < end_of_flags ? option_named(options, *text) : nullptr;
+        Word& word = words.emplace_back(Word{option != nullptr ? Word::Kind::flag : Word::Kind::argument, *text, {}});
+        if (option != nullptr && !option->value.empty() && text + 1 != texts.end()) word.value = *++text;
     }
-    return render_redisctl(Hint(running.name, words), globals, program);
+    return words;
+}
+
+Hint::Words unpaired(const std::vector<Word>& words) {
+    Hint::Words texts;
+    for (const Word& word : words) {
+        texts.push_back(word.name);
+        if (word.value) texts.push_back(*word.value);
+    }
+    return texts;
+}
+
+std::vector<Word> all_typed_words(const Globals& globals, const std::vector<Option>& options) {
+    Hint::Words texts = globals.typed;
+    texts.insert(texts.end(), globals.own_typed.begin(), globals.own_typed.end());
+    return paired(texts, options);
+}
+
+std::string render_again(const Hint& hint, const Command& running, const Globals& globals, std::string_view program) {
+    const std::vector<Option> options = options_of(running);
+    const Hint::Words& flags = hint.arguments();
+    // The flag belongs to a nested change, not to the running command.
+    if (!flags.empty() && option_named(options, flags.front()) == nullptr) return shell_line(flags);
+
+    std::vector<Word> words = paired(with_own_node_flag(flags, running, globals.own_typed), options);
+    std::vector<Word> repeated = paired(globals.own_typed, options);
+    const std::vector<Word> typed = all_typed_words(globals, options);
+    if (selects_another_target(words, typed, options) || replaces_typed_value(words, typed, options))
+        drop_consent(repeated);
+    for (const Word& added : words) {
+        const Option* option = option_named(options, added.name);
+        if (option == nullptr || is_repeatable(*option)) continue;
+        std::erase_if(repeated, [&](const Word& word) {
+            return word.kind == Word::Kind::flag && option_named(options, word.name) == option;
+        });
+    }
+    words.insert(words.end(), repeated.begin(), repeated.end());
+    return render_redisctl(Hint(running.name, unpaired(words)), globals, program);
+}
+
+// A hint's own --accept-data-loss stays: it states what the command does, and a prompt still follows.
+Hint without_foreign_confirmation(const Hint& hint, const Command& running, const Globals& globals) {
+    const Command* command = find_command(all_commands(), hint.command());
+    if (command == nullptr) return hint;
+    const std::vector<Option> options = options_of(*command);
+    std::vector<Word> words = paired(hint.arguments(), options);
+    if (command->name != running.name || selects_another_target(words, all_typed_words(globals, options), options))
+        drop_confirmation(words);
+    return Hint(hint.command(), unpaired(words));
 }
 
 }  // namespace
 
 std::string render_hint(const Hint& hint, const Command& running, const Globals& globals, std::string_view program) {
-    if (hint.kind() == Hint::Kind::redisctl) return render_redisctl(hint, globals, program);
+    if (hint.kind() == Hint::Kind::redisctl)
+        return render_redisctl(without_foreign_confirmation(hint, running, globals), globals, program);
     if (hint.kind() == Hint::Kind::again) return render_again(hint, running, globals, program);
     return render_kubernetes_tool(hint, globals);
 }

@@ -14,7 +14,8 @@ namespace redisctl::cli {
 inline constexpr std::string_view not_repeatable{"\0", 1};
 
 // `program` is "redisctl" or "kubectl redisctl". A redisctl command gets the target flags and --dir, unless it has its
-// own; a kubectl or helm command gets the context, the kubeconfig and the user.
+// own; a kubectl or helm command gets the context, the kubeconfig and the user. Consent stays only in a hint for the
+// same command, target and nodes.
 std::string render_hint(const Hint& hint, const Command& running, const Globals& globals, std::string_view program);
 
 }  // namespace redisctl::cli

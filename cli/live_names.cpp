@@ -29,13 +29,23 @@ struct FoundNames {
 // Between the pieces of a question: in none of them.
 constexpr char kBetween = '\x1f';
 
-void add_names(Names& names, std::string_view kind, const fleet::Instance& instance) {
+void add_names(Names& names, std::string_view kind, const fleet::Instance& instance, const std::string& prefix = {}) {
     if (kind == "instance") {
-        names.push_back(instance.name);
+        names.push_back(prefix + instance.name);
         return;
     }
-    for (const fleet::Node& node : instance.nodes) names.push_back(node.name);
-    for (const fleet::Node& node : instance.sentinels) names.push_back(node.name);
+    for (const fleet::Node& node : instance.nodes) names.push_back(prefix + node.name);
+    for (const fleet::Node& node : instance.sentinels) names.push_back(prefix + node.name);
+}
+
+kube::ConfigSources sources_in(const Environment& environment) {
+    return {.env = [&environment](const std::string& name) { return environment(name.c_str()); }};
+}
+
+Result<fleet::Inventory> list_pods_only(kube::Client& client, fleet::Selection selection, Deadline deadline) {
+    selection.port_forwards = selection.services = false;
+    TRY_ASSIGN(fleet::Found found, fleet::find_in_kubernetes(client, selection, deadline));
+    return std::move(found.inventory);
 }
 
 Result<FoundNames> ask_cluster(std::string_view kind, const Globals& globals, const kube::ClusterConfig& config,
@@ -51,10 +61,11 @@ Result<FoundNames> ask_cluster(std::string_view kind, const Globals& globals, co
     fleet::Selection selection;
     selection.ns = globals.all_namespaces ? "" : config.ns;
     selection.selector = globals.selector;
-    if (kind == "node") selection.instance = globals.instance;
-    selection.port_forwards = selection.services = false;
-    TRY_ASSIGN(const fleet::Found found, fleet::find_in_kubernetes(client, selection, deadline));
-    for (const fleet::Instance& instance : found.inventory.instances) add_names(asked.names, kind, instance);
+    selection.instance = globals.instance;
+    selection.named_nodes = globals.named_nodes;
+    TRY_ASSIGN(const fleet::Inventory inventory, list_pods_only(client, std::move(selection), deadline));
+    for (const fleet::Instance& instance : inventory.instances)
+        add_names(asked.names, kind, instance, globals.all_namespaces ? instance.ns + "/" : "");
     return asked;
 }
 
@@ -68,18 +79,38 @@ Result<FoundNames> ask_hosts(std::string_view kind, const Globals& globals, cons
     return asked;
 }
 
+// Everything that selects the names, apart from the kubeconfig.
+std::string cache_key(std::string_view kind, const Globals& globals) {
+    Names parts{std::string(kind), globals.instance, globals.selector, globals.master_name,
+                globals.all_namespaces ? "-A" : ""};
+    parts.insert(parts.end(), globals.named_nodes.begin(), globals.named_nodes.end());
+    for (const auto* addresses : {&globals.hosts, &globals.sentinels})
+        for (const net::HostPort& address : *addresses) parts.push_back(net::to_string(address));
+    return fmt::format("{}", fmt::join(parts, std::string(1, kBetween)));
+}
+
 }  // namespace
+
+Result<fleet::Inventory> list_namespace(const std::string& ns, const Globals& globals, const Environment& environment) {
+    TRY_ASSIGN(kube::ClusterConfig config, kube::load_config(config_flags(globals), sources_in(environment)));
+    net::Loop loop;
+    kube::Client client(loop, std::move(config), globals.request_timeout);
+    TRY(client.authenticate());
+    fleet::Selection selection;
+    selection.ns = ns;
+    return list_pods_only(client, std::move(selection),
+                          globals.timeout ? Deadline::after(*globals.timeout) : Deadline::never());
+}
 
 Result<Names> live_names(std::string_view kind, Globals globals, const Environment& environment, Millis budget) {
     const Deadline deadline = Deadline::after(budget);
-    kube::ConfigSources sources;
-    sources.env = [&environment](const std::string& name) { return environment(name.c_str()); };
+    const kube::ConfigSources sources = sources_in(environment);
     if (kind == "context") return kube::context_names(config_flags(globals), sources);
     if (kind != "namespace" && kind != "instance" && kind != "node") return Names();
 
     const bool hosts = globals.without_kubernetes();
     if (hosts && kind == "namespace") return Names();
-    std::string question = fmt::format("{}{}{}", kind, kBetween, fmt::join(globals.typed, std::string(1, kBetween)));
+    std::string question = cache_key(kind, globals);
     std::optional<kube::ClusterConfig> config;
     if (!hosts) {
         TRY_ASSIGN(config, kube::load_config(config_flags(globals), sources));

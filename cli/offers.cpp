@@ -3,6 +3,7 @@
 #include "cli/help.h"
 #include "cli/manual.h"
 #include "cli/named_systems.h"
+#include "cli/qualified_names.h"
 #include "cli/words.h"
 #include "rules/codes/error_words.h"
 
@@ -34,6 +35,7 @@ class Completer {
         }
         result_.begun = words.back();
         offer_last_word();
+        if (!result_.live.empty()) apply_system();
         return result_;
     }
 
@@ -51,7 +53,9 @@ class Completer {
     }
 
     void take_value(const std::string& name, const std::string& value) {
-        const Option::Target target = option_named(options_, name)->target;
+        const Option* option = option_named(options_, name);
+        if (is_node_placeholder(option->value)) result_.nodes.push_back(value);
+        const Option::Target target = option->target;
         if (auto* const* flag = std::get_if<bool*>(&target))
             **flag = true;
         else if (auto* const* text = std::get_if<std::string*>(&target))
@@ -63,7 +67,7 @@ class Completer {
     void take_argument(const std::string& word) {
         const Command* command = arguments_ > 0 ? nullptr : find_command(commands_, name_ + word);
         if (command == nullptr && !name_.empty()) {
-            if (arguments_ > 0 || !take_system(word)) arguments_++;
+            if (arguments_ > 0 || !take_system(word)) take_positional(word);
             return;
         }
         name_ = (command == nullptr ? word : std::string(command->name)) + ' ';
@@ -71,6 +75,35 @@ class Completer {
         command_ = command;
         spec_ = shown_spec(*command, commands_);
         options_ = all_options(spec_.options, result_.flags, command->uses, command->group);
+    }
+
+    void take_positional(const std::string& word) {
+        const std::vector<Positional>& places = spec_.positionals;
+        const std::string place = places.empty() ? "" : places[std::min(arguments_, places.size() - 1)].name;
+        if (is_node_placeholder(place)) result_.nodes.push_back(word);
+        const bool is_first = arguments_ == 0 && result_.flags.instance.empty();
+        const bool is_qualified = is_first && is_qualified_instance_argument(word, spec_);
+        const bool is_address = word.find(':') != std::string::npos || word.starts_with('/');
+        if (is_first && place == "INSTANCE" && is_address)
+            result_.flags.hosts.push_back(word);
+        else if (is_qualified || (is_first && place == "INSTANCE"))
+            result_.flags.instance = word;
+        if (!is_qualified || place == "INSTANCE") arguments_++;
+    }
+
+    // The system that --instance names, or the default one, as the parser applies it.
+    void apply_system() {
+        const TypedFlags& flags = result_.flags;
+        const bool has_target = !flags.hosts.empty() || !flags.sentinels.empty() || !flags.ns.empty() ||
+                                flags.all_namespaces || !flags.context.empty() || !flags.kubeconfig.empty();
+        if (has_system_ || has_target || result_.live != "node") return;
+        const Result<NamedSystems> file = read_named_systems(flags.config, environment_);
+        if (!file) return;
+        const bool uses_default = flags.instance.empty() && flags.selector.empty();
+        const std::string name = uses_default ? file->default_name : flags.instance;
+        if (file->find(name) == nullptr) return;
+        result_.flags.instance.clear();
+        take_system(name);
     }
 
     // A named system stands for its flags, so that its nodes can be completed.

@@ -19,7 +19,8 @@ struct Offers {
     std::vector<Offer> known;  // those that begin so, from the table alone
     std::string live;          // what servers or files know instead: "node", "instance", "namespace", "context"
     bool files = false;        // or the names of files
-    TypedFlags flags;          // the shared flags typed before
+    TypedFlags flags;          // the shared flags typed before, and those of the named or default system
+    std::vector<std::string> nodes;  // those typed before, which select their instance
 };
 
 // words: what stands behind the program's name, the last one being typed (perhaps empty). Never fails: what makes no

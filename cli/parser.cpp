@@ -5,6 +5,7 @@
 #include "cli/ambiguity.h"
 #include "cli/hints.h"
 #include "cli/missing_subcommand.h"
+#include "cli/qualified_names.h"
 #include "cli/suggested_target.h"
 #include "cli/synonyms.h"
 #include "cli/words.h"
@@ -258,10 +259,13 @@ Result<void> resolve_target(std::vector<Word>& words, Invocation& invocation, co
 
     const auto first = std::ranges::find(words, Word::Kind::argument, &Word::kind);
     std::string name = flag_value(words, "--instance");
-    const bool is_name =
-        name.empty() && first != words.end() &&
-        (takes_instance(command, invocation.spec, commands) || (!is_explicit && named.find(first->name) != nullptr));
-    if (is_name) {
+    const auto names_instance = [&](const std::string& argument) {
+        const bool is_qualified = command.uses == Uses::target && !has("--host") && !has("--sentinel") &&
+                                  is_qualified_instance_argument(argument, invocation.spec);
+        const bool is_system = !is_explicit && named.find(argument) != nullptr;
+        return takes_instance(command, invocation.spec, commands) || is_qualified || is_system;
+    };
+    if (name.empty() && first != words.end() && names_instance(first->name)) {
         name = first->name;
         TRY(replace_instance_argument(words, static_cast<size_t>(first - words.begin()), invocation));
     }
@@ -269,7 +273,8 @@ Result<void> resolve_target(std::vector<Word>& words, Invocation& invocation, co
     const bool is_named = !name.empty();
     const bool allows_default =
         invocation.spec.uses_default_system && invocation.default_system == DefaultSystem::allowed;
-    if (!is_named && allows_default && !has("-l") && !has("--selector")) name = named.default_name;
+    const bool selects_pods = has("-l") || has("--selector") || has_qualified_node(words, options, invocation.spec);
+    if (!is_named && allows_default && !selects_pods) name = named.default_name;
     const NamedSystem* system = named.find(name);
     if (system == nullptr || !is_named) invocation.unknown_name = is_named || first == words.end() ? name : first->name;
     if (system == nullptr) return {};
@@ -289,6 +294,15 @@ Result<void> resolve_target(std::vector<Word>& words, Invocation& invocation, co
     words.insert(words.begin(), added.begin(), added.end());
     invocation.flags.globals.system_name = name;
     return {};
+}
+
+// --to-instance NAMESPACE/NAME
+Result<void> select_other_namespace(const std::vector<Option>& options) {
+    const Option* instance = option_named(options, "--to-instance");
+    const Option* ns = option_named(options, "--to-namespace");
+    if (instance == nullptr || ns == nullptr) return {};
+    return take_namespace(*std::get<std::string*>(instance->target), *std::get<std::string*>(ns->target),
+                          "--to-namespace");
 }
 
 // Binds the command and fills everything it declared. Gives what is left to check of the shared flags.
@@ -319,6 +333,7 @@ Result<TypedFlags> fill(Invocation& invocation, std::span<const char* const> arg
     }
     TRY(fill_flags(words.words, options, known, command));
     if (typed.help) return typed;
+    TRY(select_other_namespace(spec.options));
     const auto is_verbose = [](const Word& word) { return word.name == "-v" || word.name == "--verbose"; };
     typed.traces = std::ranges::count_if(words.words, is_verbose) > 1;
     for (const Word& word : words.words) {

@@ -12,6 +12,7 @@
 #include "cli/help.h"
 #include "cli/hints.h"
 #include "cli/make_words.h"
+#include "cli/node_arguments.h"
 #include "cli/parser.h"
 #include "cli/requested_format.h"
 #include "migrate/joined_instance.h"
@@ -122,7 +123,7 @@ Error with_named_systems(Error error, const Invocation& invocation) {
     if (invocation.unknown_name.empty() || !meant) {
         if (has_no_target)
             error.hint = fmt::format("name a system ({}): {}\n{}", fmt::join(names, ", "),
-                                     Hint::again("--instance", names.front()), error.hint);
+                                     Hint::again("--instance", "NAME"), error.hint);
         return error;
     }
     error.cause = has_no_target ? "" : error.message + (error.cause.empty() ? "" : ": " + error.cause);
@@ -232,6 +233,9 @@ ExitCode run_with_result(const Result<Invocation>& parsed, const Environment& en
 ExitCode answer(std::span<const char* const> args, const Environment& environment, const Commands& commands) {
     std::string note;
     auto parsed = parse_also_make(args, environment, commands, note);
+    if (parsed && parsed->asked == Asked::run)
+        if (Result<void> resolved = resolve_node_arguments(*parsed, environment); !resolved)
+            parsed = fail(std::move(resolved).error());
     const CheckedFlags flags = parsed ? parsed->flags : requested_format(args);
     Output output(settings_for(flags, environment));
     if (!note.empty()) output.note(note);

@@ -84,7 +84,8 @@ Result<ExitCode> run(Context& context, const BackupListOptions& options) {
     bool bad = false;
     for (const backup::CatalogEntry& backup : catalog.backups) {
         const backup::Manifest& manifest = backup.manifest;
-        if (!options.instance.empty() && manifest.instance != options.instance) continue;
+        const bool has_name = manifest.instance == options.instance || manifest.full_name() == options.instance;
+        if (!options.instance.empty() && !has_name) continue;
         const std::string_view state = backup.state;
         bad = bad || state != "ok";
         Json item = backup::to_json(manifest);

@@ -70,7 +70,7 @@ class BackupRdb {
 
     bool asked(const InstanceState& state, const NodeNames& wanted) const {
         return std::any_of(state.nodes.begin(), state.nodes.end(),
-                           [&](const fleet::Node& node) { return wanted.has(node.name); });
+                           [&](const fleet::Node& node) { return wanted.has(node); });
     }
 
     Result<BackupSource> source_of(const Observation& seen, size_t i, const NodeNames& wanted) const {

@@ -3,6 +3,7 @@
 #include "base/interrupt.h"
 #include "base/text.h"
 #include "commands/command.h"
+#include "commands/several_instances.h"
 #include "observe/ask_each.h"
 #include "observe/info_fields.h"
 #include "observe/observe.h"
@@ -52,6 +53,7 @@ class BackgroundSave {
     Result<ExitCode> run() {
         context_.begin_operation(lower(kind_.command.front()));
         TRY_ASSIGN(Observation seen, observe::observe(context_, {}));
+        TRY(confirm_scope(seen.instances));
         // Nothing is begun before it is known what can be: a rewrite of an AOF that is off would be of no use.
         TRY_ASSIGN(asked_, observe::ask_each(context_, std::move(seen.found), options_.nodes,
                                              observe::info_requests({"persistence"}), observe::Sentinels::left_out));
@@ -65,6 +67,13 @@ class BackgroundSave {
     }
 
   private:
+    // Each fork takes memory, and the instances may share a machine.
+    Result<void> confirm_scope(const std::vector<InstanceState>& instances) const {
+        const ChangeFlags& flags = context_.globals().change;
+        if (instances.size() < 2 || flags.dry_run || flags.yes) return {};
+        return confirm_several_instances(kind_.command.front(), instances);
+    }
+
     Result<void> save(const InstanceState& state) {
         std::vector<size_t> nodes;
         changes::Task start{.id = "start", .why = fmt::format("Start {}.", kind_.what)};

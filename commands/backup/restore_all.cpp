@@ -62,8 +62,9 @@ class RestoreAll {
         if (!json()) TRY(context_.output().write(plan_text()));
         TRY_ASSIGN(const ExitCode planned, do_both(true));
         if (planned != ExitCode::ok || context_.globals().change.dry_run) return planned;
-        TRY(Console(context_).agree(instance_,
-                                    {"The settings and keys in the backup will be written to this instance. "}));
+        TRY(Console(context_).agree(
+            instance_,
+            {.warning = "The settings and keys in the backup will be written to this instance. ", .ns = ns_}));
         // Each part plans again, and would take a changed instance for the one that was confirmed.
         changes::LiveInstanceClient client(context_.loop(), context_.fleet(), seen_.state(), context_.client());
         changes::Plan plan;
@@ -82,7 +83,9 @@ class RestoreAll {
         if (!seen) {
             Error error = seen.error();
             const std::vector<std::string> lines = lines_to_apply(named_.front());
-            if (error.code == ErrorCode::not_found && named_.size() == 1 && !lines.empty()) {
+            // Several instances are not_found too, but discovery finds those.
+            const bool is_absent = error.code == ErrorCode::not_found && !context_.find();
+            if (is_absent && named_.size() == 1 && !lines.empty()) {
                 error.cause += fmt::format(
                     "{}the backup contains the instance's Kubernetes objects: apply the missing ones in this order, "
                     "then run this command again",
@@ -92,6 +95,7 @@ class RestoreAll {
             return fail(std::move(error));
         }
         instance_ = seen->state().name;
+        ns_ = seen->state().ns;
         full_name_ = seen->state().full_name();
         TRY_ASSIGN(chosen_, backup_of(context_, seen->state(), named_));
         seen_ = std::move(*seen);
@@ -205,7 +209,7 @@ class RestoreAll {
     std::vector<Named> named_;
     Named chosen_;
     Observation seen_;
-    std::string instance_, full_name_;
+    std::string instance_, ns_, full_name_;
     bool no_settings_ = false;
 };
 

@@ -61,12 +61,12 @@ class ParallelEvacuation final : public Console {
 
   private:
     Result<void> confirm(const AffectedInstances& instances) {
-        if (flags.step)
-            return fail(ErrorCode::usage, "--step works on one instance at a time", {},
-                        Hint("evacuate", options_.k8s_node, "--step", "-n", instances.front()->ns, "--instance",
-                             instances.front()->name));
         std::vector<std::string> names;
         for (const fleet::Instance* instance : instances) names.push_back(instance->full_name());
+        if (flags.step)
+            return fail(ErrorCode::usage, "--step works on one instance at a time",
+                        fmt::format("affected instances: {}", fmt::join(names, ", ")),
+                        Hint::again("--instance", names.size() == 1 ? names.front() : "NAME"));
         const std::string plan =
             fmt::format("Instances with pods on {}: {}.\n", options_.k8s_node, fmt::join(names, ", "));
         return ask(options_.k8s_node, {}, plan, "Move their masters to other Kubernetes nodes?");

@@ -57,8 +57,7 @@ bool is_change_of_target(const Globals& globals, const changes::Plan& plan) {
         return is_unknown || matches_named_hosts(globals, plan);
     }
     const bool in_namespace = globals.ns.empty() || globals.all_namespaces || plan.ns == globals.ns;
-    const bool has_name = plan.instance == globals.instance || plan.full_name() == globals.instance;
-    return in_namespace && (globals.instance.empty() || has_name);
+    return in_namespace && (globals.instance.empty() || plan.instance == globals.instance);
 }
 
 // Context::find() is not used: the history must also list instances that no longer exist.
@@ -71,9 +70,7 @@ Result<std::vector<changes::PublishedChange>> read_cluster_history(const Context
     Result<kube::ClusterConfig> config = kube::load_config(config_flags(globals), sources);
     if (!config && config.error().reason == reasons::no_kubeconfig) return {};
     TRY(config);
-    std::string ns = globals.all_namespaces ? "" : config->ns;
-    if (const size_t slash = globals.instance.find('/'); slash != std::string::npos)
-        ns = globals.instance.substr(0, slash);
+    const std::string ns = globals.all_namespaces ? "" : config->ns;
     net::Loop loop;
     kube::Client client(loop, std::move(*config), globals.request_timeout);
     TRY(client.authenticate());

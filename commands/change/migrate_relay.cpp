@@ -36,7 +36,7 @@ class Relaying {
             return console.ended(change.run(change.empty_plan(), {}, {task}));
         }
         // The relay takes no lock, because the migration's steps run concurrently with it.
-        TRY(console.agree(state.name, {.is_implied = true}));
+        TRY(console.agree(state.name, {.is_implied = true, .ns = state.ns}));
         TRY(console.may_continue(task.why));
         TRY_ASSIGN(const auto relay_ports, migrate::RelayPorts::open(context_, state, sides_));
         std::vector<bool> reported(relay_ports->states().size());

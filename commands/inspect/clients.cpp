@@ -126,9 +126,9 @@ Result<ExitCode> run(Context& context, const ClientsOptions& options) {
         auto& rows = rows_of[node.instance];
         for (const Crowd& group : groups) {
             auto& cells = rows.emplace_back(fields_of(client_group_fields, group, options.by).cells);
-            cells.insert(cells.begin(), {node.node->name, role_word(role)});
+            cells.insert(cells.begin(), {node.label, role_word(role)});
         }
-        if (more) rows.push_back({node.node->name, role_word(role), "…", {}, {}, {}, {}, {}, {}});
+        if (more) rows.push_back({node.label, role_word(role), "…", {}, {}, {}, {}, {}, {}});
         return std::nullopt;
     };
     const Answered answered = fill_rows(document, asked, fill);

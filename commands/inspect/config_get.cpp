@@ -76,7 +76,7 @@ Result<ExitCode> show(Context& context, const ConfigOptions& options, bool only_
         row.json["parameters"] = parameters ? Json(Json::object()) : Json(nullptr);
         if (!parameters) return parameters.error();
         SideBySide& table = tables[node.instance];
-        table.add_node(node.node->name);
+        table.add_node(node.label);
         for (const auto& [name, value] : *parameters) {
             if (only_differences && !wanted[node.instance].contains(name)) continue;
             differs |= only_differences;

@@ -114,7 +114,7 @@ class Origins {
                                               {"value", shown_value(name, value)},
                                               {"origins", std::move(list)},
                                               {"afterRestart", name_of(after)}});
-            table.rows.push_back({node.node->name, name, shown_value(name, value), after_cell(after), named});
+            table.rows.push_back({node.label, name, shown_value(name, value), after_cell(after), named});
         }
         return std::nullopt;
     }

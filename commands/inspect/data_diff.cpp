@@ -53,7 +53,7 @@ Result<Scope> replica_scope(Context& context) {
     TRY_ASSIGN(const NodeNames wanted, NodeNames::among(scope.observation.found, {}, context.globals().nodes));
     TRY_ASSIGN(scope.source, find_master(state));
     for (const NodeState& node : state.nodes)
-        if (node.name != scope.source && wanted.has(node.name)) scope.targets.push_back(node.name);
+        if (node.name != scope.source && wanted.has(node)) scope.targets.push_back(node.name);
     if (!scope.targets.empty()) return scope;
     if (!context.globals().nodes.empty())
         return fail(ErrorCode::usage, "--node does not name a replica", fmt::format("{} is the master", scope.source),

@@ -55,7 +55,7 @@ Result<ExitCode> run_info(Context& context, const std::vector<std::string>& sect
         row.json["sections"] = sections ? *sections : Json(nullptr);
         if (!sections) return sections.error();
         SideBySide& table = tables[node.instance];
-        table.add_node(node.node->name);
+        table.add_node(node.label);
         for (const auto& [section, fields] : sections->items())
             for (const auto& [field, value] : fields.items()) table.add(section, field, value.get<std::string>());
         return std::nullopt;

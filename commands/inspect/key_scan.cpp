@@ -37,11 +37,11 @@ Result<void> choose(const Observation& seen, size_t instance, const NodeNames& w
         return node.is_replica() ? 0 : 1;
     };
     for (const NodeState& node : state.nodes) {
-        if (!wanted.has(node.name) || !node.view) continue;
+        if (!wanted.has(node) || !node.view) continue;
         if (best == nullptr || rank(node) > rank(*best)) best = &node;
     }
     for (const NodeState& node : state.nodes)
-        if (best == nullptr && wanted.has(node.name) && node.error()) return fail(*node.error());
+        if (best == nullptr && wanted.has(node) && node.error()) return fail(*node.error());
     if (best == nullptr)
         return fail(ErrorCode::unreachable, fmt::format("no node of {} responded", state.full_name()), {},
                     Hint("status"));

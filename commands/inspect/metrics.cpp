@@ -90,7 +90,7 @@ Result<void> add_instances(Context& context, const MetricsOptions& options, Coll
     for (const InstanceState& state : collected.states) {
         InstanceMetrics& instance = collected.instances.emplace_back();
         for (const SentinelState& sentinel : state.sentinels) {
-            if (!wanted.has(sentinel.name)) continue;
+            if (!wanted.has(sentinel)) continue;
             redis::MetricLabels labels = labels_of(state.ns, state.name, sentinel.name);
             labels.emplace_back("role", "sentinel");
             redis::Metrics own;
@@ -101,7 +101,7 @@ Result<void> add_instances(Context& context, const MetricsOptions& options, Coll
         for (redis::Metrics* metrics : {&instance.own, &collected.all}) {
             metrics->add_instance(labels_of(state.ns, state.name, ""));
             for (const Finding& finding : state.findings)
-                if (finding.node.empty() ? everything : wanted.has(finding.node))
+                if (finding.node.empty() ? everything : wanted.has(state.ns, finding.node))
                     metrics->add_finding(finding, labels_of(state.ns, state.name, finding.node));
             if (!options.backups.empty() && everything)
                 metrics->add_last_backup(backups[state.full_name()],

@@ -84,7 +84,7 @@ Result<std::vector<const fleet::Node*>> monitor_targets(const Observation& seen,
     std::vector<const fleet::Node*> targets;
     for (const NodeState& node : state.nodes) {
         const auto found = std::ranges::find(nodes, node.name, &fleet::Node::name);
-        if (found != nodes.end() && (named ? wanted.has(node.name) : node.name == chosen)) targets.push_back(&*found);
+        if (found != nodes.end() && (named ? wanted.has(node) : node.name == chosen)) targets.push_back(&*found);
     }
     if (targets.empty())
         return fail(ErrorCode::not_found, "no matching node to monitor",

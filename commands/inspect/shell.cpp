@@ -52,7 +52,7 @@ class Shell {
         if (context_.globals().change.dry_run) return show(question);
         TRY(check_running(question));
         Console console(context_);
-        TRY(console.agree(instance_.substr(instance_.find('/') + 1), {.is_implied = true}));
+        TRY(console.agree(instance_.substr(instance_.find('/') + 1), {.is_implied = true, .ns = node_.ns}));
         TRY(console.may_continue(kubectl_exec(question)));
         context_.output().detail(kubectl_exec(question));
         Result<int> ended = run_shell_session(context_.loop(), *context_.client(), context_.output(), question);
@@ -115,8 +115,7 @@ class Shell {
                 }
         if (instances.size() > 1)
             return fail(ErrorCode::not_found, fmt::format("several nodes have the name {}", name),
-                        fmt::format("they belong to {}", fmt::join(instances, ", ")),
-                        "select one: --instance NAME, or -n NAMESPACE");
+                        fmt::format("they belong to {}", fmt::join(instances, ", ")), "name the node as NAMESPACE/POD");
         if (instances.empty() || pod_.meta.name.empty())
             return fail(Error{ErrorCode::refused, fmt::format("{} has no pod in this namespace", name),
                               "the shell command needs a pod, because it connects through the Kubernetes API",

@@ -96,7 +96,7 @@ Result<ExitCode> run(Context& context, const SlowlogOptions& options) {
     output::Document document("SlowLog", context.kube_context());
     std::map<const fleet::Instance*, std::vector<Slow>> slow;
     const auto fill = [&](const observe::AskedNode& node, Fields& row) -> std::optional<Error> {
-        auto entries = node.replies ? read(node.replies->front(), node.node->name)
+        auto entries = node.replies ? read(node.replies->front(), node.label)
                                     : Result<std::vector<Slow>>(fail(node.replies.error()));
         slow_log_fields(row, entries);
         if (!entries) return entries.error();

@@ -162,8 +162,9 @@ class Events {
         if (json_) return context_.output().print_line(line_json("KubernetesEvent", fields_of(event_fields, one)));
         const std::string type = output::paint(event.type, tone_of(event), context_.output().settings().out);
         const std::string often = event.count > 1 ? fmt::format(" ({} times)", event.count) : "";
-        return context_.output().write(fmt::format("{}  {}  {}  {}/{}  {}{}\n", time_of(event), type,
-                                                   printable(event.reason), printable(event.about_kind),
+        const std::string instance = found_.inventory.instances.size() > 1 ? one.instance->full_name() + "  " : "";
+        return context_.output().write(fmt::format("{}  {}{}  {}  {}/{}  {}{}\n", time_of(event), printable(instance),
+                                                   type, printable(event.reason), printable(event.about_kind),
                                                    printable(event.about_name), printable(event.message), often));
     }
 

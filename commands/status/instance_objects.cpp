@@ -38,7 +38,7 @@ InstanceObjects InstanceObjects::of_nodes(const fleet::Instance& instance, const
     for (const std::vector<fleet::Node>* list : {&instance.nodes, &instance.sentinels})
         for (const fleet::Node& node : *list)
             for (const kube::Pod* pod : instance.pods)
-                if (nodes.has(node.name) && pod->meta.name == node.pod) objects.add_pod(*pod);
+                if (nodes.has(node) && pod->meta.name == node.pod) objects.add_pod(*pod);
     return objects;
 }
 

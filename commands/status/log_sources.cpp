@@ -32,16 +32,16 @@ Result<void> LogSources::follow(const fleet::Found& found, const NodeNames& want
     for (LogSource& source : sources_) source.gone = true;
     for (const fleet::Instance& instance : found.inventory.instances) {
         for (const fleet::Node& node : instance.nodes)
-            if (wanted.has(node.name)) TRY(add(instance, node, first));
+            if (wanted.has(node)) TRY(add(instance, node, wanted, first));
         const bool sentinels = options_.sentinels || options_.by_name || instance.nodes.empty();
         for (const fleet::Node& node : instance.sentinels)
-            if (sentinels && wanted.has(node.name)) TRY(add(instance, node, first));
+            if (sentinels && wanted.has(node)) TRY(add(instance, node, wanted, first));
     }
     for (const kube::Pod& pod : others) {
         LogSource source;
         source.instance = fmt::format("{}/{}", pod.meta.ns, pod.meta.name);
         source.ns = pod.meta.ns;
-        source.name = source.pod = pod.meta.name;
+        source.label = source.name = source.pod = pod.meta.name;
         source.uid = pod.meta.uid;
         source.container = pod.containers.empty() ? std::string() : pod.containers.front().name;
         add(std::move(source), first);
@@ -49,7 +49,8 @@ Result<void> LogSources::follow(const fleet::Found& found, const NodeNames& want
     return {};
 }
 
-Result<void> LogSources::add(const fleet::Instance& instance, const fleet::Node& node, bool first) {
+Result<void> LogSources::add(const fleet::Instance& instance, const fleet::Node& node, const NodeNames& names,
+                             bool first) {
     const kube::Pod* pod = pod_of(instance, node);
     if (pod == nullptr) return {};
     std::string name = node.name, container = container_of(*pod, node);
@@ -64,6 +65,7 @@ Result<void> LogSources::add(const fleet::Instance& instance, const fleet::Node&
     LogSource source;
     source.instance = instance.full_name();
     source.ns = node.ns;
+    source.label = names.label(node.ns, name);
     source.name = std::move(name);
     source.pod = node.pod;
     source.uid = node.uid;

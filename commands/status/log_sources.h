@@ -27,6 +27,7 @@ struct LogOptions {
 struct LogSource {
     std::string instance, ns;
     std::string name;  // the node's; POD/CONTAINER where the container was named
+    std::string label;  // the name in text output
     std::string pod, uid, container;
 
     std::unique_ptr<kube::PodLog> log;  // while it is read
@@ -64,7 +65,7 @@ class LogSources {
     const std::deque<LogSource>& all() const { return sources_; }
 
   private:
-    Result<void> add(const fleet::Instance& instance, const fleet::Node& node, bool first);
+    Result<void> add(const fleet::Instance& instance, const fleet::Node& node, const NodeNames& names, bool first);
     void add(LogSource found, bool first);
     void start(size_t number, bool first);
     void take_from(size_t number, std::vector<const LogSource*>& failed);

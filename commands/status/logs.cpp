@@ -103,7 +103,7 @@ class Logs {
     Result<void> show(LogSources& sources) {
         std::vector<const LogSource*> failed;
         const std::vector<LogSources::Line> lines = sources.take(failed);
-        for (const LogSource& source : sources.all()) width_ = std::max(width_, display_width(source.name));
+        for (const LogSource& source : sources.all()) width_ = std::max(width_, display_width(source.label));
         if (json_)
             for (const auto& [source, line] : lines)
                 TRY(context_.output().print_line(line_json("LogLine", fields_of(log_line_fields, *source, line))));
@@ -117,7 +117,7 @@ class Logs {
         const output::Terminal& terminal = context_.output().settings().out;
         std::string out;
         for (const auto& [source, line] : lines) {
-            std::string name = printable(source->name);
+            std::string name = printable(source->label);
             name.append(width_ - std::min(width_, display_width(name)), ' ');
             const std::string text = printable(redis::without_logged_secrets(line.text));
             const output::Tone tone = redis::tells_of_failover(line.text) ? output::Tone::warn : output::Tone::plain;

@@ -4,6 +4,7 @@
 #include "report/fields.h"
 #include "report/instance_fields.h"
 #include "report/node_columns.h"
+#include "session/node_names.h"
 
 #include <algorithm>
 
@@ -20,7 +21,7 @@ void master_info_fields(Fields& out, const InstanceState& state) {
     out.custom("node", to_json(or_empty(master)), is::ref("Node")).null_unless(master != nullptr);
 }
 
-output::Table master_table(const InstanceState& state) {
+output::Table master_table(const InstanceState& state, const NodeNames& names) {
     output::Table table{heading(state),
                         {{"MASTER"},
                          {"ADDRESS"},
@@ -31,7 +32,7 @@ output::Table master_table(const InstanceState& state) {
                          {"K8S-NODE", output::Show::wide_only}},
                         {}};
     if (const NodeState* master = state.node(state.masters.agreed); master && master->view)
-        table.rows.push_back({master->name, master->address_text(), master->view->version, master->offset,
+        table.rows.push_back({names.label(*master), master->address_text(), master->view->version, master->offset,
                               master->view->connected_replicas, master->view->replid, master->k8s_node});
     return table;
 }
@@ -48,15 +49,17 @@ output::Table witness_table(const InstanceState& state, bool agreed) {
 Result<ExitCode> run_master_info(Context& context) {
     TRY_ASSIGN(const Observation seen, observe::observe(context, {}));
     output::Document document = begin_document("MasterInfo", context, seen);
+    const NodeNames names = NodeNames::all(seen.found);
     bool agreed = true;
     for (const InstanceState& state : seen.instances) {
         const bool known = !state.masters.agreed.empty();
         agreed = agreed && known;
         document.add_item(fields_of(master_info_fields, state).json);
-        if (known) document.add_table(master_table(state));
+        if (known) document.add_table(master_table(state, names));
         if (!known || context.output().settings().format == output::Format::wide)
             document.add_table(witness_table(state, known));
-        if (known) document.add_name(state.masters.agreed);
+        const NodeState* master = state.node(state.masters.agreed);
+        if (known) document.add_name(master != nullptr ? names.label(*master) : state.masters.agreed);
     }
     TRY(context.output().print(document));
     const Answered answered = count_answers(seen);

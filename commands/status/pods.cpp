@@ -5,6 +5,7 @@
 #include "report/answer.h"
 #include "report/fields.h"
 #include "session/node_container.h"
+#include "session/node_names.h"
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>
@@ -32,6 +33,7 @@ std::string password_sources(const Context& context, const fleet::Node& node) {
 }
 
 struct PodAccess {
+    std::string label;
     std::string_view route;
     std::string first_password, all_passwords;  // their sources
 };
@@ -45,7 +47,7 @@ void pod_fields(Fields& out, const fleet::Node& node, const kube::Pod* found, co
     if (node.terminating) phase = Cell("Terminating", Tone::bad);
     const Cell ready = pod.ready ? Cell("yes", Tone::good) : Cell("no", Tone::bad);
 
-    out.add("name", node.name).column("NODE");
+    out.add("name", node.name).column("NODE", access.label);
     out.text_or_null("pod", node.pod);
     out.one_of("kind", node.kind == fleet::NodeKind::sentinel ? "sentinel" : "redis", {"redis", "sentinel"})
         .column("KIND");
@@ -75,16 +77,18 @@ Result<ExitCode> run_pods(Context& context) {
     TRY_ASSIGN(fleet::Found found, context.find());
     (void)observe::add_members(context, found);  // the named nodes are shown even if this fails
     output::Document document("PodList", context.kube_context());
+    const NodeNames names = NodeNames::all(found);
     // There can be 10,000 pods, so keep only what is printed.
     const bool as_document = output::is_document(context.output().settings().format);
     for (const fleet::Instance& instance : found.inventory.instances) {
         Json item{{"instance", instance.name}, {"namespace", text_or_null(instance.ns)}, {"nodes", Json::array()}};
         output::Table table = empty_table(instance.full_name(), pod_fields);
         const auto add = [&](const fleet::Node& node) {
-            const PodAccess access{context.route(), context.password_source(node), password_sources(context, node)};
+            const PodAccess access{names.label(node), context.route(), context.password_source(node),
+                                   password_sources(context, node)};
             Fields row = fields_of(pod_fields, node, pod_of(instance, node), access);
             table.rows.push_back(std::move(row.cells));
-            document.add_name(node.name);
+            document.add_name(access.label);
             if (as_document) item["nodes"].push_back(std::move(row.json));
         };
         for (const fleet::Node& node : instance.nodes) add(node);

@@ -4,6 +4,7 @@
 #include "report/answer.h"
 #include "report/fields.h"
 #include "report/node_columns.h"
+#include "session/node_names.h"
 
 #include <fmt/core.h>
 
@@ -79,14 +80,14 @@ Finding over_limit(const InstanceState& state, const NodeState& node, const Limi
             Hint("info", "replication", "--node", node.name)};
 }
 
-output::Table lag_table(const InstanceState& state, const Limits& limits) {
+output::Table lag_table(const InstanceState& state, const Limits& limits, const NodeNames& names) {
     static const std::vector<NodeColumn> columns =
         node_columns({"NODE", "LINK", "OFFSET", "LAG", "+LAG-BYTES", "ACKED", "+LAST-IO"});
     output::Table table = table_of(heading(state), columns);
     if (limits.any()) table.columns.push_back({"WITHIN"});
     for (const NodeState& node : state.nodes) {
         if (!is_replica(node)) continue;
-        std::vector<output::Cell> row = row_of(columns, node);
+        std::vector<output::Cell> row = row_of(columns, node, names);
         if (const std::optional<bool> good = within(node, limits))
             row.push_back(*good ? output::Cell("yes", output::Tone::good) : output::Cell("no", output::Tone::bad));
         table.rows.push_back(std::move(row));
@@ -97,11 +98,12 @@ output::Table lag_table(const InstanceState& state, const Limits& limits) {
 Result<ExitCode> run(Context& context, const Limits& limits) {
     TRY_ASSIGN(const Observation seen, observe::observe(context, {observe::Depth::members}));
     output::Document document = begin_document("ReplicaLag", context, seen);
+    const NodeNames names = NodeNames::all(seen.found);
     bool good = true;
     for (const InstanceState& state : seen.instances) {
         for (const NodeState& node : state.nodes) {
             if (!is_replica(node)) continue;
-            document.add_name(node.name);
+            document.add_name(names.label(node));
             if (within(node, limits).value_or(true)) continue;
             good = false;
             document.add_finding(over_limit(state, node, limits));
@@ -113,7 +115,7 @@ Result<ExitCode> run(Context& context, const Limits& limits) {
                                   Hint("status")});
         }
         document.add_item(fields_of(instance_lag_fields, state, limits).json);
-        document.add_table(lag_table(state, limits));
+        document.add_table(lag_table(state, limits, names));
     }
     TRY(context.output().print(document));
     const Answered answered = count_answers(seen);

@@ -41,12 +41,12 @@ Result<ExitCode> run_role(Context& context, const std::vector<std::string>& node
         Json item{{"instance", state.name}, {"namespace", text_or_null(state.ns)}, {"nodes", Json::array()}};
         output::Table table = table_of(heading(state), columns);
         for (const NodeState& node : state.nodes) {
-            if (!wanted.has(node.name)) continue;
+            if (!wanted.has(node)) continue;
             answered.count(error_of(node.view));
             if (!node.view) document.add_error({state.full_name(), node.name, node.view.error()});
             item["nodes"].push_back(fields_of(role_fields, node).json);
-            document.add_name(node.name);
-            table.rows.push_back(row_of(columns, node));
+            document.add_name(wanted.label(node));
+            table.rows.push_back(row_of(columns, node, wanted));
         }
         if (table.rows.empty()) continue;
         document.add_item(std::move(item));

@@ -108,7 +108,10 @@ Result<ExitCode> run_status(Context& context, NamedInstances& all, bool draw) {
         item["verdict"] = verdict(state);
         if (i < all.names.size()) item["namedSystem"] = all.names[i];
         document.add_item(std::move(item));
-        document.add_name(state.full_name());
+        // NAMESPACE/NAME would select the instance of that name in the current context.
+        const bool is_elsewhere =
+            i < all.names.size() && (state.ns.empty() || all.contexts[i] != context.kube_context());
+        document.add_name(is_elsewhere ? all.names[i] : state.full_name());
         if (seen.instances.size() == 1 && context.output().settings().format == output::Format::wide) {
             output::Table evidence{"", {{"EVIDENCE"}}, {}};
             for (const std::string& sentence : state.evidence) evidence.rows.push_back({sentence});

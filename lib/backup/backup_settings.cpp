@@ -92,7 +92,7 @@ Result<void> ask_for(const std::vector<Process>& processes, const NodeNames& wan
                      const std::vector<redis::Request>& questions, AddingSettings& adding,
                      std::vector<fleet::Call>& calls, std::vector<const Process*>& asked) {
     for (const Process& process : processes) {
-        if (!wanted.has(process.name)) continue;
+        if (!wanted.has(process)) continue;
         if (!process.view) {
             TRY(adding.miss(kind, process.name, process.view.error()));
             continue;

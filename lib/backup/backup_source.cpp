@@ -30,10 +30,17 @@ const NodeState* fullest_disconnected_replica(const InstanceState& state, const 
     const NodeState* fullest = nullptr;
     for (const NodeState& node : state.nodes) {
         if (!node.is_replica() || node.view->link_up == true || node.view->loading == true) continue;
-        if (!wanted.has(node.name) || state.stranger_over(node.name) != nullptr) continue;
+        if (!wanted.has(node) || state.stranger_over(node.name) != nullptr) continue;
         if (redis::key_count(*node.view) > 0 && (fullest == nullptr || rank(node) > rank(*fullest))) fullest = &node;
     }
     return fullest;
+}
+
+std::string backup_of_each(const std::vector<const NodeState*>& masters) {
+    if (masters.empty()) return Hint::again("--node", "NAME");
+    std::string hint = "back up each master:";
+    for (const NodeState* master : masters) hint += "\n" + Hint::again("--node", master->name);
+    return hint;
 }
 
 }  // namespace
@@ -53,7 +60,7 @@ Result<BackupSource> choose_source(const InstanceState& state, const NodeNames& 
         if (why.empty() && !named) why = model::doubt_about_data(state, node);
         const bool is_master = node.is_master();
         if (is_master && why.empty()) masters.push_back(&node);
-        if (!wanted.has(node.name)) continue;
+        if (!wanted.has(node)) continue;
         if (!why.empty()) unfit += fmt::format("{}{}: {}", unfit.empty() ? "" : "; ", node.name, why);
         passed_over += !is_master && !why.empty();
         if (!is_master && why.empty()) replicas.push_back(&node);
@@ -63,8 +70,8 @@ Result<BackupSource> choose_source(const InstanceState& state, const NodeNames& 
                           fmt::format("cannot determine which node of {} to back up", state.full_name()),
                           cluster ? "it is a Redis Cluster, and each master holds only part of the data"
                                   : fmt::format("there are {} masters, each with its own data", masters.size()),
-                          Hint::again("--node", masters.empty() ? "NAME" : masters.front()->name), "NO_MASTER"});
-    std::erase_if(masters, [&](const NodeState* node) { return !wanted.has(node->name); });
+                          backup_of_each(masters), "NO_MASTER"});
+    std::erase_if(masters, [&](const NodeState* node) { return !wanted.has(*node); });
 
     const NodeState* chosen = nullptr;
     std::string why;

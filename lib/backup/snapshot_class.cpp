@@ -54,7 +54,7 @@ Result<ChosenClass> choose_class(const std::vector<SnapshotClass>& classes, cons
                  fmt::format("there are {} VolumeSnapshotClasses for driver {}", fit.size(), driver),
                  fmt::format("{}: {}", defaults.empty() ? "none is the default" : "several are marked as default",
                              names_of(fit)),
-                 Hint::again("--class", fit.front()->meta.name), "WHICH_CLASS"});
+                 Hint::again("--class", "NAME"), "WHICH_CLASS"});
 }
 
 }  // namespace redisctl

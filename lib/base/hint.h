@@ -34,9 +34,12 @@ class Hint {
     static Hint helm(std::string_view command, const Arguments&... arguments) {
         return Hint(command, arguments...).as(Kind::helm);
     }
-    // The running command as it was typed, with one more flag: Hint::again("--confirm", instance).
-    static Hint again(std::string_view flag) { return Hint({}, flag).as(Kind::again); }
-    static Hint again(std::string_view flag, std::string_view value) { return Hint({}, flag, value).as(Kind::again); }
+    // The running command as it was typed, with these flags added or replaced: Hint::again("--confirm", instance).
+    // If they replace a value, or select another target or node, the typed consent is dropped (cli/hint_consent).
+    template <typename... Arguments>
+    static Hint again(const Arguments&... flags) {
+        return Hint({}, flags...).as(Kind::again);
+    }
 
     template <typename... Arguments>
     Hint with(const Arguments&... arguments) const {

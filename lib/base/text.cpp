@@ -241,6 +241,13 @@ std::optional<std::string> nearest(std::string_view word, const std::vector<std:
     return std::nullopt;
 }
 
+std::optional<std::string> only_nearest(std::string_view word, std::vector<std::string> candidates) {
+    // nearest() breaks a tie by the order.
+    const std::optional<std::string> first = nearest(word, candidates);
+    std::ranges::reverse(candidates);
+    return first == nearest(word, candidates) ? first : std::nullopt;
+}
+
 std::string counted(int64_t number, std::string_view noun) {
     return std::to_string(number) + ' ' + std::string(noun) + (number == 1 ? "" : "s");
 }

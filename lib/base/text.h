@@ -58,6 +58,8 @@ std::string upper(std::string_view text);
 
 // The nearest of the candidates, when it is near enough to be what was meant; for "did you mean".
 std::optional<std::string> nearest(std::string_view word, const std::vector<std::string>& candidates);
+// As nearest(), but nullopt if several are equally near. For names of targets, where the order must not decide.
+std::optional<std::string> only_nearest(std::string_view word, std::vector<std::string> candidates);
 
 // A text as it may stand in any part of a URL (RFC 3986).
 std::string url_escaped(std::string_view text);

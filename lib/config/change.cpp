@@ -25,7 +25,7 @@ Result<std::vector<NodeToSet>> nodes_to_set(const Context& context, const Observ
     std::vector<NodeToSet> nodes;
     for (const fleet::Node& node : seen.state().nodes) {
         const auto known = std::ranges::find(states, node.name, &NodeState::name);
-        if (!names.has(node.name) || known == states.end() || !wanted(node.name)) continue;
+        if (!names.has(node) || known == states.end() || !wanted(node.name)) continue;
         if (!known->view)
             return fail(Error{ErrorCode::refused, fmt::format("{} does not respond", node.name),
                               known->error() ? known->error()->message : std::string(),

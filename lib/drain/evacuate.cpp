@@ -131,7 +131,7 @@ class Evacuation {
     }
 
     Error not_safe() const {
-        Error error = changes::refused_by(context_, evacuate_command, checks_);
+        Error error = changes::refused_by(evacuate_command, checks_);
         error.message = fmt::format("draining {} is not safe for {}", k8s_node_, state().full_name());
         return error;
     }
@@ -151,7 +151,7 @@ class Evacuation {
         const Result<void> observed = observe_instance();
         if (observed && has_master_on(state(), k8s_node_))
             failover::Verdicts(checks_, "master-moved", state().masters.agreed, "on another Kubernetes node",
-                               context_.line_with({}))
+                               Hint::again())
                 .block("still on " + k8s_node_);
         // The guard takes the lock for a moment whenever it attaches a pod.
         std::erase_if(checks_, [](const changes::Check& check) { return check.name == "lock"; });

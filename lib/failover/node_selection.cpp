@@ -31,7 +31,7 @@ Error no_such_node(const InstanceState& state, std::string_view flag, const std:
         if (!node.k8s_node.empty()) k8s_nodes.insert(node.k8s_node);
     if (!k8s_nodes.empty()) cause += fmt::format(", on the Kubernetes nodes {}", fmt::join(k8s_nodes, ", "));
     names.insert(names.end(), k8s_nodes.begin(), k8s_nodes.end());
-    const auto near = nearest(name, names);
+    const auto near = only_nearest(name, names);
     return {ErrorCode::not_found,
             fmt::format("{} {}: {} has no such node", flag, printable(name), state.full_name()),
             std::move(cause),

@@ -313,7 +313,7 @@ class Switch {
         return {ErrorCode::refused,
                 fmt::format("{} {}, and a failover can lose its most recent writes", state.masters.current,
                             failover::failure_of_master(state)),
-                plan.loss_reason, context_.line_with(flags), "DATA_LOSS"};
+                plan.loss_reason, Hint::again(flags), "DATA_LOSS"};
     }
 
     // GitOps controllers assign no roles. An API server that has just failed to answer is not waited for again.

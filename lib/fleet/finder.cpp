@@ -27,7 +27,7 @@ Result<std::optional<std::string>> name_meant(const Inventory& inventory, const 
     std::vector<std::string> named, with_part;
     for (const Instance& instance : inventory.instances) {
         const std::string full = instance.full_name();
-        if (instance.name == selection.instance || full == selection.instance)
+        if (instance.name == selection.instance)
             named.push_back(full);
         else if (selection.part_of_name && lower(full).find(lower(selection.instance)) != std::string::npos)
             with_part.push_back(full);
@@ -35,14 +35,16 @@ Result<std::optional<std::string>> name_meant(const Inventory& inventory, const 
     const std::vector<std::string>& meant = named.empty() ? with_part : named;
     if (meant.empty()) return std::optional<std::string>();
     if (meant.size() == 1) return meant.front();
-    TRY_ASSIGN(const std::optional<size_t> chosen, selection.choose(meant));
-    if (chosen) return meant[*chosen];
+    if (selection.choose) {
+        TRY_ASSIGN(const std::optional<size_t> chosen, selection.choose(meant));
+        if (chosen) return meant[*chosen];
+    }
     const std::string matching = fmt::format("available instances: {}", fmt::join(meant, ", "));
     if (named.empty())
         return fail(ErrorCode::not_found, fmt::format("several instances have '{}' in their names", selection.instance),
-                    matching, Hint::again("--instance", meant.front()));
+                    matching, Hint::again("--instance", "NAME"));
     return fail(ErrorCode::not_found, fmt::format("instance {} is in more than one namespace", selection.instance),
-                matching, "choose the namespace with -n");
+                matching, Hint::again("--instance", "NAMESPACE/" + selection.instance));
 }
 
 // Services that clients of Redis go through.
@@ -55,47 +57,69 @@ std::vector<std::string> services_for_redis(const std::vector<kube::Service>& se
     return names;
 }
 
+// nullptr unless exactly one instance has any of these nodes.
+const Instance* only_owner_of(const Inventory& inventory, const std::vector<std::string>& nodes) {
+    const auto is_owner = [&](const Instance& instance) {
+        return std::ranges::any_of(nodes, [&](const std::string& node) { return instance.has_process(node); });
+    };
+    if (std::ranges::count_if(inventory.instances, is_owner) != 1) return nullptr;
+    return &*std::ranges::find_if(inventory.instances, is_owner);
+}
+
+void keep_only(Inventory& inventory, const std::string& full_name) {
+    const auto is_kept = [&](const Instance& instance) { return instance.full_name() == full_name; };
+    const auto others = std::stable_partition(inventory.instances.begin(), inventory.instances.end(), is_kept);
+    std::move(others, inventory.instances.end(), std::back_inserter(inventory.unselected));
+    inventory.instances.erase(others, inventory.instances.end());
+}
+
+Error no_such_instance(const Inventory& inventory, const std::string& name, const std::string& place) {
+    Error error{ErrorCode::not_found, fmt::format("no instance {} in {}", name, place), {}, {}, {}};
+    if (const Instance* owner = only_owner_of(inventory, {name})) {
+        error.cause = fmt::format("it is a node of {}", owner->full_name());
+        error.hint = Hint::again("--instance", owner->full_name(), "--node", name);
+        return error;
+    }
+    std::vector<std::string> names, full_names;
+    for (const Instance& instance : inventory.instances) {
+        names.push_back(instance.name);
+        full_names.push_back(instance.full_name());
+    }
+    error.cause = fmt::format("available instances: {}", fmt::join(full_names, ", "));
+    error.hint = Hint::again("--instance", only_nearest(name, names).value_or("NAME"));
+    return error;
+}
+
 // `services`: of services_for_redis().
 Result<void> select_instance(Inventory& inventory, const Selection& selection,
                              const std::vector<std::string>& services) {
-    std::vector<std::string> names;
-    names.reserve(inventory.instances.size());
-    for (const Instance& instance : inventory.instances) names.push_back(instance.full_name());
+    const bool is_empty = inventory.instances.empty();
     const std::string place = selection.ns.empty() ? "any namespace" : fmt::format("namespace {}", selection.ns);
     const auto is_leaving = [](const kube::Pod& pod) { return pod.meta.terminating && !processes(pod).empty(); };
     if (const auto pod = std::ranges::find_if(inventory.pods->servers, is_leaving);
-        names.empty() && pod != inventory.pods->servers.end())
+        is_empty && pod != inventory.pods->servers.end())
         return fail(ErrorCode::not_found, fmt::format("no Redis is running in {}", place),
                     fmt::format("pod {} is terminating", pod->meta.name),
                     Hint::kubectl("get pods", "-n", pod->meta.ns, "--watch"));
-    if (names.empty() && !services.empty())
+    if (is_empty && !services.empty())
         return fail(ErrorCode::not_found, fmt::format("no Redis found in {}", place),
                     fmt::format("no pod behind Service {} is recognized as Redis: the workload may be scaled to 0, its "
                                 "pods may not have been created, or no container or port is named redis or valkey",
                                 fmt::join(services, ", ")),
                     selection.ns.empty() ? Hint::kubectl("get statefulsets,deployments", "-A")
                                          : Hint::kubectl("get statefulsets,deployments", "-n", selection.ns));
-    if (names.empty())
+    if (is_empty)
         return fail(ErrorCode::not_found, fmt::format("no Redis found in {}", place), {},
                     selection.ns.empty() ? "for plain hosts use --host HOST:PORT"
                                          : "choose another namespace with -n, or search all with -A");
-    if (selection.instance.empty()) return {};
-
-    TRY_ASSIGN(const std::optional<std::string> meant, name_meant(inventory, selection));
-    if (!meant) {
-        for (const Instance& instance : inventory.instances)
-            if (std::ranges::count(instance.nodes, selection.instance, &Node::name) > 0)
-                return fail(ErrorCode::not_found, fmt::format("no instance {} in {}", selection.instance, place),
-                            fmt::format("it is a node of {}", instance.full_name()),
-                            Hint::again("--instance", instance.full_name()).with("--node", selection.instance));
-        const std::string near = nearest(selection.instance, names).value_or(names.front());
-        return fail(ErrorCode::not_found, fmt::format("no instance {} in {}", selection.instance, place),
-                    fmt::format("available instances: {}", fmt::join(names, ", ")), Hint::again("--instance", near));
+    if (selection.instance.empty()) {
+        if (const Instance* owner = only_owner_of(inventory, selection.named_nodes))
+            keep_only(inventory, owner->full_name());
+        return {};
     }
-    const auto others = std::stable_partition(inventory.instances.begin(), inventory.instances.end(),
-                                              [&](const Instance& instance) { return instance.full_name() == *meant; });
-    std::move(others, inventory.instances.end(), std::back_inserter(inventory.unselected));
-    inventory.instances.erase(others, inventory.instances.end());
+    TRY_ASSIGN(const std::optional<std::string> meant, name_meant(inventory, selection));
+    if (!meant) return fail(no_such_instance(inventory, selection.instance, place));
+    keep_only(inventory, *meant);
     return {};
 }
 

@@ -29,6 +29,8 @@ struct Selection {
     // A label selector that all pods of the instance match. Other pods and their endpoints are then not listed at all,
     // at the price of a second round trip.
     std::string pod_scope = {};
+    // Without `instance`: if only one instance has any of these nodes, it is selected.
+    std::vector<std::string> named_nodes = {};
 };
 
 struct Found {

@@ -146,6 +146,9 @@ struct InstanceResources {
 // The result of discovery. model::InstanceState is the same instance after its processes were asked.
 struct Instance : InstanceResources {
     std::vector<Node> nodes, sentinels;  // in natural order
+
+    // Whether a node or a Sentinel has this name, with or without the prefix NAMESPACE/.
+    bool has_process(const std::string& process) const;
 };
 
 }  // namespace redisctl::fleet

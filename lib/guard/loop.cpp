@@ -46,7 +46,8 @@ class GuardProcess {
         TRY_ASSIGN(const std::optional<Error> why_not, why_no_guard(context_, options_, first_));
         if (why_not) return refused(*why_not);
         if (log_.observer().is_dry_run()) return show_plan();
-        if (const Result<void> agreed = log_.observer().agree(first_.name, {}); !agreed) return refused(agreed.error());
+        if (const Result<void> agreed = log_.observer().agree(first_.name, {.ns = first_.ns}); !agreed)
+            return refused(agreed.error());
 
         context_.choose(first_.ns, first_.name);
         context_.messages().show_times();

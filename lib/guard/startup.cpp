@@ -41,8 +41,7 @@ Result<std::optional<Error>> why_no_failover_by_guard(Context& context, Instance
     TRY_ASSIGN(state, observe::for_change(context, failover::access_for(options)));
     std::vector<changes::Check> checks;
     failover::check_permissions(state.kubernetes->reviews, checks);
-    if (std::ranges::any_of(checks, changes::refuses))
-        return changes::refused_by(context, "guard --failover-after", checks);
+    if (std::ranges::any_of(checks, changes::refuses)) return changes::refused_by("guard --failover-after", checks);
     return std::nullopt;
 }
 

@@ -233,13 +233,12 @@ class Heal {
 
     std::string next_command(const InstanceState& state, const Diagnosis& diagnosis) const {
         if (diagnosis.checks.size() == 1 && !diagnosis.choice.nodes.empty())
-            return rules::choice_hint(state, diagnosis.choice.nodes, [&](const std::string& node) {
-                return context_.line_with({"--keep", node, "--apply"});
-            });
+            return rules::choice_hint(state, diagnosis.choice.nodes,
+                                      [](const std::string& node) { return Hint::again("--keep", node, "--apply"); });
         if (!diagnosis.checks.empty()) return diagnosis.checks.front().hint;
         std::vector<std::string> more{"--apply"};
         if (diagnosis.loses()) more.insert(more.end(), {"--confirm", state.name});
-        return context_.line_with(more);
+        return Hint::again(more);
     }
 
     Context& context_;

@@ -301,7 +301,7 @@ Result<Ended> resync_replica(Context& context, ResyncOptions options, ChangeObse
 
     const std::vector<Check> checks = resync_checks(state, options);
     // A plan needs the state of the replica.
-    if (state.view_of(options.node) == nullptr) return change.refuse(refused_by(context, "the resync", checks));
+    if (state.view_of(options.node) == nullptr) return change.refuse(refused_by("the resync", checks));
     if (is_attached(state, options)) return change.nothing_to_do();
     Plan plan = plan_resync(state, options);
     plan.checks = checks;

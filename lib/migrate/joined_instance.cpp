@@ -104,7 +104,7 @@ Result<void> join_instances(const Context& context, std::vector<fleet::Instance>
         for (size_t i = own; i < instances.size(); i++) names.push_back(instances[i].name);
         return fail(ErrorCode::not_found,
                     fmt::format("found {} new instances, but a migration needs exactly one", names.size()),
-                    fmt::format("found: {}", fmt::join(names, ", ")), Hint::again("--to-instance", names.front()));
+                    fmt::format("found: {}", fmt::join(names, ", ")), Hint::again("--to-instance", "NAME"));
     }
     if (own == 1) {
         const bool in_one_cluster = !instances[0].ns.empty() && context.other_system().in_same_cluster();

@@ -24,9 +24,9 @@ Result<Asked> ask_each(Context& context, fleet::Found found, const std::vector<s
     for (const fleet::Instance& instance : asked.found.inventory.instances) {
         const auto add = [&](const std::vector<fleet::Node>& nodes) {
             for (const fleet::Node& node : nodes) {
-                if (!wanted.has(node.name)) continue;
+                if (!wanted.has(node)) continue;
                 calls.push_back({&node, requests});
-                asked.nodes.push_back({&instance, &node, {}, {}});
+                asked.nodes.push_back({&instance, &node, {}, {}, wanted.label(node)});
             }
         };
         add(instance.nodes);

@@ -16,6 +16,7 @@ struct AskedNode {
     const fleet::Node* node;
     Result<std::vector<redis::Value>> replies;
     Micros took{};
+    std::string label = {};  // see NodeNames::label()
 };
 
 struct Asked {

@@ -176,8 +176,7 @@ Result<Observation> roles_of_one(Context& context) {
     }
     return fail(ErrorCode::not_found,
                 fmt::format("found {} instances, but this command works on one at a time", instances.size()),
-                fmt::format("available instances: {}", fmt::join(names, ", ")),
-                Hint::again("--instance", instances.front().name));
+                fmt::format("available instances: {}", fmt::join(names, ", ")), Hint::again("--instance", "NAME"));
 }
 
 Error unknown_master(const InstanceState& state, const Hint& with_node) {

@@ -25,6 +25,35 @@ constexpr std::pair<Danger, std::string_view> kDangerous[] = {
 
 constexpr std::array<std::string_view, 3> kScripts{"eval", "evalsha", "fcall"};
 
+// The flag "readonly" means that a command reads keys, so these lack it. Before Redis 7, subcommands have no flags of
+// their own, and MEMORY PURGE would pass for a read. Source: src/commands/*.json of Redis 8 and Valkey 9.
+constexpr std::string_view introspection_commands = "command echo info lastsave ping role time";
+constexpr std::pair<std::string_view, std::string_view> reading_subcommands[] = {
+    {"acl", "cat dryrun genpass getuser list log users whoami"},
+    {"client", "getname getredir id info list trackinginfo"},
+    {"cluster",
+     "count-failure-reports countkeysinslot getkeysinslot info keyslot links myid myshardid nodes replicas shards "
+     "slaves slot-stats slots"},
+    {"commandlog", "get len"},
+    {"config", "get"},
+    {"function", "dump list stats"},
+    {"latency", "doctor graph histogram history latest"},
+    {"memory", "doctor malloc-stats stats usage"},
+    {"module", "list"},
+    {"object", "encoding freq idletime refcount"},
+    {"pubsub", "channels numpat numsub shardchannels shardnumsub"},
+    {"script", "exists show"},
+    {"slowlog", "get len"},
+    {"xinfo", "consumers groups stream"}};
+
+bool is_word_of(std::string_view words, std::string_view word) {
+    return std::ranges::count(split(words, ' '), word) > 0;
+}
+
+std::string lower_word(const Request& command, size_t index) {
+    return index < command.size() ? lower(command[index]) : std::string();
+}
+
 }  // namespace
 
 Request command_info_request(const Request& command) {
@@ -43,6 +72,27 @@ std::optional<bool> may_write(const Value& command_info, const Request& command)
     const Value& entry = command_info.elements.front();
     if (entry.elements.size() < 3) return std::nullopt;
     return std::ranges::any_of(entry.elements[2].elements, [](const Value& flag) { return flag.text == "write"; });
+}
+
+std::optional<bool> only_reads(const Request& command) {
+    const std::string name = lower_word(command, 0), subcommand = lower_word(command, 1);
+    if (is_word_of("eval eval_ro evalsha evalsha_ro fcall fcall_ro", name)) return false;
+    if (is_word_of(introspection_commands, name)) return true;
+    if (name == "acl" && subcommand == "log" && lower_word(command, 2) == "reset") return false;
+    for (const auto& [container, subcommands] : reading_subcommands)
+        if (name == container) return subcommand == "help" || is_word_of(subcommands, subcommand);
+    return std::nullopt;
+}
+
+std::optional<bool> only_reads(const Value& command_info, const Request& command) {
+    if (const std::optional<bool> by_name = only_reads(command)) return by_name;
+    if (command_info.is_error() || command_info.elements.size() != 1) return std::nullopt;
+    const Value& entry = command_info.elements.front();
+    if (entry.elements.size() < 3) return false;
+    const auto has = [&](std::string_view flag) {
+        return std::ranges::count(entry.elements[2].elements, flag, &Value::text) > 0;
+    };
+    return has("readonly") && !has("write") && !has("admin");
 }
 
 Danger danger_of(const Request& command) {

@@ -19,6 +19,14 @@ bool is_known(const Value& entry);
 // not know the command, or does not tell.
 std::optional<bool> may_write(const Value& command_info, const Request& command);
 
+// Whether the command only reads, as far as its name tells; nullopt if only the node's command table can. A script
+// never counts as a read: even EVAL_RO may reset the slow log.
+std::optional<bool> only_reads(const Request& command);
+
+// The same by the reply to command_info_request(). A command that the node does not know is no read. nullopt: the node
+// does not tell.
+std::optional<bool> only_reads(const Value& command_info, const Request& command);
+
 enum class Danger {
     none,
     changes_roles,  // REPLICAOF, FAILOVER, CLUSTER …: redisctl has commands for that, with checks

@@ -16,12 +16,17 @@ void add_node_errors(output::Document& document, const InstanceState& state) {
 }
 
 output::Document begin_document(std::string_view kind, const Context& context, const Observation& observation) {
+    return begin_document(kind, context, observation, rules::summarize_findings);
+}
+
+output::Document begin_document(std::string_view kind, const Context& context, const Observation& observation,
+                                SummarizeFindings summarize) {
     output::Document document(kind, context.kube_context());
     for (const InstanceState& state : observation.instances) {
         add_node_errors(document, state);
         for (const SentinelState& sentinel : state.sentinels)
             if (sentinel.error()) document.add_error({state.full_name(), sentinel.name, *sentinel.error()});
-        document.add_findings(state.findings, rules::summarize_findings(state));
+        document.add_findings(state.findings, summarize(state));
     }
     if (count_answers(observation).yes > 0) document.tell_errors_once();
     if (observation.found.services_error)
@@ -61,8 +66,11 @@ ExitCode shown(const Answered& answered) {
 }
 
 ExitCode judged(const Answered& answered, const std::vector<Finding>& findings, const Globals& globals) {
+    return judged(answered, findings, globals.fail_on_warning ? Severity::warning : Severity::critical);
+}
+
+ExitCode judged(const Answered& answered, const std::vector<Finding>& findings, Severity limit) {
     if (answered.yes == 0) return shown(answered);
-    const Severity limit = globals.fail_on_warning ? Severity::warning : Severity::critical;
     const bool bad = std::any_of(findings.begin(), findings.end(),
                                  [&](const Finding& finding) { return finding.severity >= limit; });
     return bad ? ExitCode::bad_answer : shown(answered);

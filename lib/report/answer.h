@@ -15,6 +15,10 @@ namespace redisctl {
 // The document with what every look has in common: errors of nodes that did not answer, findings, and why Services are
 // unknown.
 output::Document begin_document(std::string_view kind, const Context& context, const Observation& look);
+// `summarize` chooses the findings of the text output.
+using SummarizeFindings = std::vector<Finding> (*)(const InstanceState&);
+output::Document begin_document(std::string_view kind, const Context& context, const Observation& observation,
+                                SummarizeFindings summarize);
 
 // The errors of the Redis nodes that did not answer; not those of Sentinels.
 void add_node_errors(output::Document& document, const InstanceState& state);
@@ -37,6 +41,7 @@ Answered count_answers(const Observation& look);
 ExitCode shown(const Answered& answered);
 // For commands that judge: 1 on a critical finding (on a warning too with --fail-on warning), else as shown().
 ExitCode judged(const Answered& answered, const std::vector<Finding>& findings, const Globals& globals);
+ExitCode judged(const Answered& answered, const std::vector<Finding>& findings, Severity limit);
 // Prints the document, and returns shown().
 Result<ExitCode> print_shown(Context& context, output::Document& document, const Answered& answered);
 // Prints the document, and judges it and the answers of `look`.

@@ -51,7 +51,7 @@ Result<void> Console::ask(const std::string& instance, const changes::Consent& c
                           const std::string& question) {
     if (flags.step) TRY(output::can_ask(step_needs_terminal));
     if (!consent.warning.empty() || !flags.confirm.empty())
-        return ask_for_name(instance, flags.confirm, unseen_plan + consent.warning);
+        return ask_for_name(consent.ns, instance, flags.confirm, unseen_plan + consent.warning);
     if (flags.yes || consent.is_implied) return {};
     TRY_ASSIGN(const bool yes, ask_yes_no(unseen_plan + question, Hint::again("--yes")));
     if (yes) return {};

@@ -132,4 +132,11 @@ std::vector<output::Cell> row_of(const std::vector<NodeColumn>& columns, Node no
     return row;
 }
 
+std::vector<output::Cell> row_of(const std::vector<NodeColumn>& columns, Node node, const NodeNames& names) {
+    std::vector<output::Cell> row = row_of(columns, node);
+    for (size_t i = 0; i < columns.size(); i++)
+        if (columns[i].column.title == "NODE") row[i].text = names.label(node);
+    return row;
+}
+
 }  // namespace redisctl

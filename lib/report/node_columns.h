@@ -3,6 +3,7 @@
 
 #include "model/instance_state.h"
 #include "output/table.h"
+#include "session/node_names.h"
 
 #include <string>
 #include <string_view>
@@ -27,5 +28,7 @@ const NodeColumn& node_column(std::string_view title);
 std::vector<NodeColumn> node_columns(const std::vector<std::string_view>& titles);
 output::Table table_of(std::string heading, const std::vector<NodeColumn>& columns);
 std::vector<output::Cell> row_of(const std::vector<NodeColumn>& columns, const NodeState& node);
+// With the node's label in the column NODE.
+std::vector<output::Cell> row_of(const std::vector<NodeColumn>& columns, const NodeState& node, const NodeNames& names);
 
 }  // namespace redisctl

@@ -21,7 +21,7 @@ Answered fill_rows(output::Document& document, const observe::Asked& asked, cons
         for (; i < asked.nodes.size() && asked.nodes[i].instance == &instance; i++) {
             const observe::AskedNode& node = asked.nodes[i];
             Fields row;
-            row.add("name", node.node->name).column("NODE");
+            row.add("name", node.node->name).column("NODE", node.label);
             const std::optional<Error> error = fill(node, row);
             answered.count(error);
             row.error(error, node.node->name);
@@ -29,7 +29,7 @@ Answered fill_rows(output::Document& document, const observe::Asked& asked, cons
             item["nodes"].push_back(std::move(row.json));
             table.columns = std::move(row.columns);
             table.rows.push_back(std::move(row.cells));
-            document.add_name(node.node->name);
+            document.add_name(node.label);
         }
         if (finish) finish(instance, item);
         document.add_item(std::move(item));

@@ -166,7 +166,10 @@ Result<std::vector<changes::Check>> Restore::checks() const {
 void Restore::set_lines() {
     const Hint source = options_.words.empty() ? Hint(options_.command, storage::absolute(file_->path))
                                                : Hint(options_.command, options_.words);
-    const Hint restore = source.with(options_.selection.flags());
+    Hint restore = source.with(options_.selection.flags());
+    // The confirmation covers the rest of this restore, but not the command that undoes it.
+    const std::string& confirmed = context_.globals().change.confirm;
+    if (!confirmed.empty()) restore = restore.with("--confirm", confirmed);
     const bool keeps_keys = mode_ == RestoreMode::only_missing;
     const Hint again = restore.with(keeps_keys ? "--only-missing" : "--merge");
     again_ = with_options(again);
@@ -192,7 +195,6 @@ Hint Restore::with_options(Hint restore) const {
         restore = restore.with("--passphrase-file", storage::absolute(options_.passphrase_file));
     if (!options_.server.empty()) restore = restore.with("--server", options_.server);
     if (!options_.wait.empty()) restore = restore.with("--wait", options_.wait);
-    if (!globals.change.confirm.empty()) restore = restore.with("--confirm", globals.change.confirm);
     // The typed flags include more than the target that a Hint adds, such as --timeout.
     return restore.with(globals.typed);
 }

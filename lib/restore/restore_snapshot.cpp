@@ -232,8 +232,7 @@ class SnapshotRestore {
         if (file.manifest->keys) TRY(check_key_count(file.manifest->total_keys()));
         TRY(restore_.load(file));
         TRY_ASSIGN(const std::vector<changes::Check> checks, restore_.checks());
-        if (std::ranges::any_of(checks, changes::refuses))
-            return fail(changes::refused_by(context_, "the restore", checks));
+        if (std::ranges::any_of(checks, changes::refuses)) return fail(changes::refused_by("the restore", checks));
         for (const changes::Check& check : checks)
             if (check.verdict == changes::Verdict::warn)
                 context_.messages().note(fmt::format("warning: {}: {}", check.name, printable(check.value)));

@@ -151,7 +151,7 @@ Result<Ended> Change::run(Plan plan, const Proposal& proposal, const std::vector
     if (!is_stored || is_dry_run()) TRY(observer_.planned({plan, tasks, proposal.about, proposal.baseline}));
     if (!is_stored && std::ranges::any_of(plan.checks, refuses)) {
         const std::string& what = proposal.what.empty() ? command() : proposal.what;
-        return refuse(with_read_error(refused_by(context_, what, plan.checks), state_));
+        return refuse(with_read_error(refused_by(what, plan.checks), state_));
     }
     if (is_dry_run()) return Ended();
 
@@ -231,7 +231,9 @@ Result<void> Change::confirm(const Plan& plan, const Proposal& proposal) {
         if (parent_ != nullptr) ignored.insert(parent_->operation());
         TRY(none_unfinished(context_.environment(), system_to_change(plan, state_), ignored));
     }
-    return observer_.agree(plan.instance, proposal.consent);
+    Consent consent = proposal.consent;
+    consent.ns = plan.ns;
+    return observer_.agree(plan.instance, consent);
 }
 
 // Open journals before taking the lock: the watchdog of a killed run may hold both, and reopen() waits for it.
@@ -284,7 +286,7 @@ Result<void> Change::acquire(const Plan& plan, const Proposal& proposal, bool ha
 // Steps need their journal to be undone. Tasks can do without, as on a read-only file system.
 Result<void> Change::open_journal(const Plan& plan, const Proposal& proposal, bool has_tasks, Held& held) {
     std::string continue_with = proposal.continue_with;
-    if (has_tasks && continue_with.empty()) continue_with = context_.line_with(context_.globals().typed);
+    if (has_tasks && continue_with.empty()) continue_with = Hint::again(context_.globals().typed);
     Result<Journal> journal = Journal::create(context_.environment(), id_, plan, continue_with);
     if (!journal && !has_tasks) return fail(std::move(journal).error());
     if (journal) {
@@ -320,7 +322,7 @@ void Change::check_findings(const Plan& plan, const Proposal& proposal) {
     }
 }
 
-Error refused_by(const Context& context, std::string_view what, const std::vector<Check>& checks) {
+Error refused_by(std::string_view what, const std::vector<Check>& checks) {
     Error error{ErrorCode::refused, fmt::format("{} was refused by preflight checks: ", what), "", "", "CHECK_FAILED"};
     std::set<std::string> named;
     bool overridable = true;
@@ -338,7 +340,7 @@ Error refused_by(const Context& context, std::string_view what, const std::vecto
         if (error.hint.empty()) error.hint = check.hint;
     }
     if (overridable && !overrides.empty())
-        error.hint += (error.hint.empty() ? "" : "\n") + context.line_with(overrides).text();
+        error.hint += (error.hint.empty() ? "" : "\n") + Hint::again(overrides).text();
     return error;
 }
 

@@ -113,7 +113,7 @@ class Change {
 };
 
 // The message names each refusing check once. The cause lists every node; the hint is the first one.
-Error refused_by(const Context& context, std::string_view what, const std::vector<Check>& checks);
+Error refused_by(std::string_view what, const std::vector<Check>& checks);
 
 // The result of a resume or abort whose operation was already ended by its watchdog or by another user.
 // Errors: the operation ended in the opposite direction.

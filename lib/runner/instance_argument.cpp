@@ -45,7 +45,7 @@ Result<void> check_unmatched_argument(const Context& context, const InstanceStat
     return fail(ErrorCode::usage, fmt::format("the argument {} is ambiguous", printable(argument.name)),
                 fmt::format("no node has this name; to choose the master, use {} with one of {}", argument.master_flag,
                             some_of(state.names())),
-                "if it is the name of the instance: " + context.line_with({}));
+                "if it is the name of the instance: " + Hint::again());
 }
 
 }  // namespace
@@ -63,7 +63,7 @@ Result<void> check_instance_argument(const Context& context, const InstanceState
     return fail(ErrorCode::usage, fmt::format("the argument {} is ambiguous", argument.name),
                 "it selects the instance, not the new master",
                 fmt::format("to make it the master: {}\nto leave the choice open: {}",
-                            Hint::again(argument.master_flag, named->name), context.line_with({})));
+                            Hint::again(argument.master_flag, named->name), Hint::again()));
 }
 
 }  // namespace redisctl::changes

@@ -135,9 +135,8 @@ Result<std::optional<Recorded>> recorded_here(const Context& context, const std:
         if (last != recent.end() && is_left(*last)) return fail(needs_own_command(*last, how));
     }
     if (all.size() > 1)
-        return fail(
-            ErrorCode::not_found, "several operations are unfinished", "unfinished: " + list_operations(all),
-            all.front().unreadable ? all.front().unreadable->hint : Hint("resume", all.front().operation).text());
+        return fail(ErrorCode::not_found, "several operations are unfinished", "unfinished: " + list_operations(all),
+                    all.front().unreadable ? all.front().unreadable->hint : Hint(command_for(how), "OPERATION").text());
     if (!all.empty() && all.front().unreadable) return fail(*all.front().unreadable);
     return all.empty() ? std::optional<Recorded>() : std::optional(std::move(all.front()));
 }
@@ -219,7 +218,10 @@ Result<Ended> forget_operation(Context& context, const std::string& operation, C
     if (restore && restore->is_running)
         return fail(Error{ErrorCode::refused, fmt::format("operation {} is running", printable(operation)), "",
                           Hint("status"), reasons::locked});
-    if (!has_journal) recorded.plan.instance = seen->state().name;
+    if (!has_journal) {
+        recorded.plan.instance = seen->state().name;
+        recorded.plan.ns = seen->state().ns;
+    }
     if (observer.is_dry_run()) {
         const std::vector<Task> steps{{"forget", fmt::format("Close operation {} without undoing it.", operation)}};
         Plan plan;
@@ -229,7 +231,7 @@ Result<Ended> forget_operation(Context& context, const std::string& operation, C
         TRY(observer.planned({plan, steps}));
         return Ended();
     }
-    TRY(observer.agree(recorded.plan.instance, {.is_implied = true}));
+    TRY(observer.agree(recorded.plan.instance, {.is_implied = true, .ns = recorded.plan.ns}));
     OperationResult result;
     if (has_journal) {
         TRY_ASSIGN(Journal journal, Journal::reopen(context.environment(), path, operation));

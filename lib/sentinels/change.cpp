@@ -59,8 +59,7 @@ class SentinelChange {
             return fail(ErrorCode::not_found,
                         fmt::format("found {} instances with Sentinels, but this command works on one at a time",
                                     instances.size()),
-                        list_choices(instances, &InstanceState::full_name),
-                        Hint::again("--instance", instances.front().name));
+                        list_choices(instances, &InstanceState::full_name), Hint::again("--instance", "NAME"));
         InstanceState state = instances.front();
         mark_removed_processes(state);
         if (std::ranges::none_of(state.sentinels, [](const auto& sentinel) { return sentinel.view.has_value(); }))

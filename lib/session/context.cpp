@@ -156,10 +156,6 @@ output::Messages& Context::messages() {
 
 Context::~Context() = default;
 
-Hint Context::line_with(const std::vector<std::string>& more) const {
-    return Hint(command_, more, globals_.own_typed);
-}
-
 // CLIENT SETNAME takes no space.
 std::string Context::connection_name() const {
     std::string name = "redisctl:" + (operation_.empty() ? command_ : operation_);
@@ -230,6 +226,7 @@ Result<fleet::Found> Context::find(Services services) {
         selection.selector = globals_.selector;
         selection.pod_scope = pod_scope;
         selection.instance = globals_.instance;
+        selection.named_nodes = globals_.named_nodes;
         selection.part_of_name = globals_.part_of_name;
         selection.choose = [this](const std::vector<std::string>& names) { return choose_at_terminal(output_, names); };
         selection.settle_membership = [this](fleet::Inventory& all) { wiring_->settle(all, false, globals_); };
@@ -243,6 +240,9 @@ Result<fleet::Found> Context::find(Services services) {
             listed = fleet::find_in_kubernetes(*wiring_->client, selection, listed_by);
         TRY_ASSIGN(found, std::move(listed));
         if (!limited) deadline_ = Deadline::after(looking_timeout);
+        // A node has selected the instance, and its pod may be gone at the next observation.
+        if (globals_.instance.empty() && !found.inventory.unselected.empty())
+            choose(found.inventory.instances.front().ns, found.inventory.instances.front().name);
     }
     wiring_->keyring->trust_nodes(!wiring_->client || found.inventory.instances.size() == 1);
     if (!wiring_->client) read_tcp_addresses(found.inventory.instances.front());

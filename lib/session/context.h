@@ -41,8 +41,6 @@ class Context {
     output::Output& output() { return output_; }  // the answer: for commands, what works for them returns values
     output::Messages& messages();                 // what happens meanwhile, and how far it is
     const Environment& environment() const { return environment_; }
-    // The command as it was typed, with more flags: a line to paste.
-    Hint line_with(const std::vector<std::string>& more) const;
 
     // The target as instances. Reads the kubeconfig and lists, or takes the hosts; passwords given by flags are read
     // here. Errors: usage (no kubeconfig, unreadable password file), not_found, forbidden, unreachable, timeout,

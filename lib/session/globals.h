@@ -49,6 +49,7 @@ struct Globals {
     InstanceArgument instance_argument;
     bool part_of_name = false;  // a part of the instance's name is enough where only one has it: nothing is changed
     std::vector<std::string> nodes;
+    std::vector<std::string> named_nodes;  // those, and the nodes in the command's own flags and arguments
     std::vector<net::HostPort> hosts, sentinels;
     std::vector<net::HostPort> other_system;  // those of them that Context::add_hosts() added
     fleet::Via via = fleet::Via::automatic;

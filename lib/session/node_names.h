@@ -15,14 +15,21 @@ Error unknown_node(const std::string& name, const std::vector<std::string>& know
 
 class NodeNames {
   public:
-    // Errors: not_found for a name that no node has, with the names there are.
+    // A name may be NAMESPACE/POD. Errors: not_found for a name that no node has, with the names there are.
     static Result<NodeNames> among(const fleet::Found& found, const std::vector<std::string>& arguments,
                                    const std::vector<std::string>& flags = {});
+    static NodeNames all(const fleet::Found& found);
 
-    bool has(const std::string& name) const { return names_.empty() || names_.contains(name); }
+    bool has(const fleet::Node& node) const { return has(node.ns, node.name); }
+    bool has(const std::string& ns, const std::string& name) const;
+
+    // The name to print: NAMESPACE/POD if several instances were found, because pod names repeat across namespaces.
+    std::string label(const fleet::Node& node) const { return label(node.ns, node.name); }
+    std::string label(const std::string& ns, const std::string& name) const;
 
   private:
     std::set<std::string> names_;
+    bool is_qualified_ = false;
 };
 
 }  // namespace redisctl

@@ -83,7 +83,7 @@ Result<void> RollbackSafeguard::check_replaced_pods(const RollJob& job) const {
     return fail(Error{ErrorCode::refused, "the upgrade needs a backup before the master moves",
                       fmt::format("{}, required: {}", backup.value, backup.limit),
                       fmt::format("make a backup: {}\nthen continue: {}\nor continue without one: {}", backup.hint,
-                                  context_.line_with({}), context_.line_with({"--override", backup_check})),
+                                  Hint::again(), Hint::again("--override", backup_check)),
                       "IRREVERSIBLE"});
 }
 

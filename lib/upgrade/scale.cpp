@@ -64,7 +64,7 @@ class Scale {
         proposal.describe = [this](changes::OperationResult& result) {
             result.achieved = achieved_;
             if (!result.report.errors.empty() && result.report.errors.front().hint.empty())
-                result.report.errors.front().hint = context_.line_with({});
+                result.report.errors.front().hint = Hint::again();
         };
         return change_.run(std::move(plan), proposal, tasks(state));
     }

@@ -90,7 +90,7 @@ class ImageChange {
             TRY(poll());
             if (object_uids(state) != planned_for)
                 return change_.refuse({ErrorCode::refused, "a pod or Service was replaced during the preflight checks",
-                                       "", context_.line_with({}), "CHECK_FAILED"});
+                                       "", Hint::again(), "CHECK_FAILED"});
             TRY_ASSIGN(plan, plan_for(state, of_switch));
         }
         changes::Proposal proposal{.what = restarts() ? "the restart" : "the upgrade",

@@ -114,6 +114,12 @@ TEST_CASE("text is split, trimmed and lowered") {
     CHECK(lower("AbZ-Ä") == "abz-Ä");
 }
 
+TEST_CASE("of names that are equally near, none is suggested") {
+    CHECK(only_nearest("sesions", {"redis", "sessions"}) == "sessions");
+    CHECK(only_nearest("redis-9", {"redis-0", "redis-1"}) == std::nullopt);
+    CHECK(only_nearest("queue", {"redis"}) == std::nullopt);
+}
+
 TEST_CASE("an unknown word is answered with the nearest one, or with none") {
     std::vector<std::string> commands{"info", "master-info", "ping",  "pods", "replica-lag", "replication-info",
                                       "role", "stats",       "status"};

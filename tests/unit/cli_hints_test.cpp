@@ -42,7 +42,8 @@ const std::string to_hosts = " --host db1:6379 --host db2:6380 --password-file '
 
 TEST_CASE("the target follows a hint's own arguments, and precedes --") {
     CHECK(rendered(Hint("sentinel check"), hosts()) == "redisctl sentinel check" + to_hosts);
-    CHECK(rendered(Hint("scale replicas", 3).with("--yes"), hosts()) == "redisctl scale replicas 3 --yes" + to_hosts);
+    CHECK(rendered(Hint("scale replicas", 3).with("--dry-run"), hosts()) ==
+          "redisctl scale replicas 3 --dry-run" + to_hosts);
     CHECK(rendered(Hint("exec", "--", "GET", "--host"), hosts()) == "redisctl exec" + to_hosts + " -- GET --host");
     CHECK(rendered(Hint("explain", "NO_MASTER"), hosts()) == "redisctl explain NO_MASTER");
 }
@@ -93,6 +94,39 @@ TEST_CASE("again repeats the typed line with one more flag") {
     CHECK(rendered(Hint::again("--override", "drift"), typed({"--override", "latency"}), "failover") ==
           "redisctl failover --override drift --override latency");
     CHECK(rendered(confirm, typed({std::string(not_repeatable)}), "config set") == "run it again with --confirm shop");
+}
+
+TEST_CASE("a hint for another target, node or value drops the typed consent") {
+    const Globals consented =
+        typed({"-y", "--confirm", "cart", "--accept-data-loss", "--delete-old-pod", "--no-probe"});
+    for (const char* flag : {"--instance", "--promote", "--avoid", "--node", "--namespace", "--context", "--host",
+                             "--sentinel", "--master-name", "--selector"})
+        CHECK(rendered(Hint::again(flag, "other"), consented, "failover") ==
+              fmt::format("redisctl failover {} other --no-probe", flag));
+    CHECK(rendered(Hint::again("--until", "now"), typed({"--until", "noon", "--confirm", "cart"}), "restore aof") ==
+          "redisctl restore aof --until now");
+    CHECK(rendered(Hint::again("--instance", "NAME"), typed({"--yes", "--", "SET", "--yes", "1"}), "exec") ==
+          "redisctl exec --instance NAME -- SET --yes 1");
+}
+
+TEST_CASE("a hint for the same request keeps the typed consent") {
+    const Globals consented = typed({"--promote", "cart-1", "--yes"});
+    CHECK(rendered(Hint::again(), consented, "failover") == "redisctl failover --promote cart-1 --yes");
+    CHECK(rendered(Hint::again("--override", "lag", "--promote", "cart-1"), consented, "failover") ==
+          "redisctl failover --override lag --promote cart-1 --yes");
+}
+
+TEST_CASE("a hint cannot confirm another command or another target") {
+    const Hint resume("restore rdb", "dump.rdb", "--resume", "--confirm", "cart");
+    CHECK(rendered(resume, {}, "restore rdb") == "redisctl restore rdb dump.rdb --resume --confirm cart");
+    CHECK(rendered(resume, {}, "restore all") == "redisctl restore rdb dump.rdb --resume");
+    CHECK(rendered(resume.with("-n", "pay"), {}, "restore rdb") == "redisctl restore rdb dump.rdb --resume -n pay");
+    CHECK(rendered(Hint("failover", "--accept-data-loss", "--yes"), {}) == "redisctl failover --accept-data-loss");
+}
+
+TEST_CASE("a qualified instance in a hint replaces the typed namespace") {
+    CHECK(rendered(Hint::again("--instance", "pay/cart"), staging()) ==
+          "redisctl status --instance pay/cart --context staging");
 }
 
 TEST_CASE("a named system stands for its flags, unless the hint is for another target") {

@@ -63,6 +63,24 @@ TEST_CASE("whether a command may write is what the node says, save for scripts")
     CHECK(may_write({Value::Type::error, "NOPERM", 0, {}}, {"SET"}) == std::nullopt);
 }
 
+TEST_CASE("a read is known by its name, or by the node's flag readonly") {
+    const auto entry = [](const char* flag) {
+        const Value flags{Value::Type::array, {}, 0, {text(flag)}};
+        return Value{Value::Type::array, {}, 0, {{Value::Type::array, {}, 0, {text("name"), {}, flags}}}};
+    };
+    CHECK(only_reads({"config", "GET", "hz"}) == true);
+    CHECK(only_reads({"ACL", "LOG", "10"}) == true);
+    CHECK(only_reads({"ACL", "LOG", "Reset"}) == false);
+    CHECK(only_reads({"CONFIG"}) == false);
+    CHECK(only_reads({"GET", "a"}) == std::nullopt);
+    CHECK(only_reads(entry("readonly"), {"GET", "a"}) == true);
+    CHECK(only_reads(entry("pubsub"), {"PUBLISH", "a", "b"}) == false);
+    CHECK(only_reads(entry("readonly"), {"MEMORY", "PURGE"}) == false);
+    CHECK(only_reads(entry("readonly"), {"EVAL_RO", "return 1", "0"}) == false);
+    CHECK(only_reads({Value::Type::array, {}, 0, {Value{}}}, {"NOSUCH"}) == false);
+    CHECK(only_reads({Value::Type::error, "NOPERM", 0, {}}, {"GET", "a"}) == std::nullopt);
+}
+
 TEST_CASE("CLIENT LIST is read by field, and what is missing is unknown") {
     const auto clients = read_client_list(
         text("id=3 addr=10.0.0.7:50000 name=web age=9 idle=0 flags=b db=2 sub=0 omem=7 cmd=blpop user=app\n"

@@ -1,5 +1,6 @@
 #include "observe/members/reported_nodes.h"
 
+#include "base/text.h"
 #include "model/addresses.h"
 #include "observe/members/foreign_nodes.h"
 #include "observe/members/heard_sentinels.h"
@@ -81,7 +82,9 @@ Result<std::vector<net::HostPort>> named_by_sentinels(const fleet::Instance& ins
     if (names.empty() || (wanted.empty() && is_one_master)) return addresses;
     const std::string list = fmt::format("{}", fmt::join(names, ", "));
     const std::set<std::string> of_hosts = master_names_of_hosts(instance, views);
-    const Hint with_name = Hint::again("--master-name", of_hosts.empty() ? *names.begin() : *of_hosts.begin());
+    const std::string meant =
+        of_hosts.size() == 1 ? *of_hosts.begin() : only_nearest(wanted, {names.begin(), names.end()}).value_or("NAME");
+    const Hint with_name = Hint::again("--master-name", meant);
     if (wanted.empty())
         return fail(ErrorCode::not_found, "the Sentinels monitor more than one master", "monitored masters: " + list,
                     with_name);
