@@ -12,8 +12,8 @@ std::span<const Setting> environment_settings() {
          "instance is selected."},
         {"REDISCTL_CONFIG", "Path of the file that defines named systems; same as --config."},
         {"REDISCTL_READ_ONLY",
-         "If set to anything but 0, redisctl makes no changes; dry runs still work. --read-only does the same for one "
-         "run."},
+         "If set to anything but 0, redisctl makes no changes, deletes no backups, and sends only reads with exec; dry "
+         "runs still work. Clients of forward can still write. --read-only does the same for one run."},
         {"NO_COLOR", "If set to a non-empty value, disables colors unless --color always is given."},
         {"HTTPS_PROXY", "Proxy for the API server (HTTP_PROXY for http://), if the kubeconfig names none."},
         {"NO_PROXY", "Hosts that are reached without a proxy, separated by commas."},

@@ -2,6 +2,7 @@
 
 #include "backup/catalog.h"
 #include "base/json_values.h"
+#include "runner/read_only.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
@@ -72,6 +73,10 @@ Result<SaveSettings> save_settings(Context& context, const SaveFlags& flags) {
     settings.retention.age = flags.retain_for;
     if (settings.retention.age == Millis(0))
         return fail(ErrorCode::usage, "--retain-for must be longer than 0", {}, Hint::again("--retain-for", "30d"));
+    if (settings.retention.deletes() && !changes::changes_allowed(context.environment())) {
+        settings.retention = {};
+        context.output().note("warning: read-only mode: no older backup is deleted");
+    }
     if (flags.idle) settings.waiting.idle = *flags.idle;
     TRY_ASSIGN(settings.encodings, encodings_of(flags));
     if (context.globals().timeout) settings.waiting.end = Deadline::after(*context.globals().timeout);

@@ -7,6 +7,7 @@
 #include "fleet/relay.h"
 #include "report/forward_event.h"
 #include "report/node_rows.h"
+#include "runner/read_only.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
@@ -45,6 +46,10 @@ class Forwarding {
         context_.begin_operation("forward");
         TRY_ASSIGN(const ForwardTarget lead, first_forward_target(context_));
         TRY(listen(wanted, lead.is_sentinel() ? kUsualSentinelPort : kUsualPort, *lead.node));
+        if (!changes::changes_allowed(context_.environment()))
+            context_.output().note(
+                "warning: read-only mode does not apply to the clients of this port: it carries "
+                "every command, including writes");
         TRY(go_to(lead, true));
         while (!context_.output().closed()) {
             // The event loop relays traffic during both the pause and the poll.
