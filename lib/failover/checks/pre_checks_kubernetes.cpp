@@ -56,6 +56,8 @@ void check_budgets(const InstanceState& state, Checks& out) {
 
 void check_k8s_node(const InstanceState& state, const std::string& target, Checks& out) {
     const auto i = state.index_of(target);
+    const bool is_plain_host_of_migration = i && state.nodes[*i].of_other_system && state.nodes[*i].pod.empty();
+    if (is_plain_host_of_migration) return;
     const std::string name = i ? state.nodes[*i].k8s_node : std::string();
     Verdicts machine(out, "k8s-node", target, "Ready, schedulable, no untolerated NoExecute taint",
                      name.empty() ? Hint("events", target) : Hint::kubectl("describe node", name));
