@@ -115,7 +115,7 @@ Result<ExitCode> run(Context& context, const HaproxyGenerateOptions& options) {
     clients::HaproxyFile file = clients::generate_haproxy(upstream, request);
     if (options.manifests) {
         for (const NodeState& node : state.nodes)
-            if (deployment.password == nullptr) deployment.password = context.password_secret(node);
+            if (deployment.password == nullptr) deployment.password = context.exact_password_secret(node);
         file.text = clients::haproxy_manifests(state, upstream, request, file.text, deployment) + pod_services;
     }
     document.add_item(fields_of(haproxy_config_fields, upstream, request, file.text).json);

@@ -1,5 +1,6 @@
 #include "fleet/keyring.h"
 
+#include "base/input_text.h"
 #include "base/reasons.h"
 #include "base/text.h"
 #include "fleet/pod_secrets.h"
@@ -27,11 +28,15 @@ std::optional<std::string_view> requirepass_of(std::string_view config) {
     return std::nullopt;
 }
 
-// A configuration file yields its requirepass, a single line itself; certificates and the like yield nothing.
-std::string_view password_within(std::string_view value) {
-    if (const auto password = requirepass_of(value)) return *password;
-    if (value.ends_with('\n')) value.remove_suffix(1);  // as $(cat FILE) reads it
-    return value.find('\n') == std::string_view::npos ? value : std::string_view();
+std::string line_of_password(const Secret& value) {
+    return without_line_end(std::string(value.reveal()));
+}
+
+// A configuration file yields its requirepass, a single line its readings; certificates and the like yield nothing.
+std::vector<Secret> passwords_within(const Secret& value, StoredIn place) {
+    if (const auto password = requirepass_of(value.reveal())) return readings_of(*password, place);
+    if (line_of_password(value).find('\n') != std::string::npos) return {};
+    return readings_of(value.reveal(), place);
 }
 
 // Keeps only the configuration files that set a password.
@@ -135,10 +140,13 @@ std::vector<Keyring::Candidate> Keyring::candidates(const Node& node, const Secr
     for (const SecretRef& ref : node.other_secrets)
         for (const auto& [key, value] : look_up(node, ref.name).object.data) {
             if (!ref.key.empty() && key != ref.key) continue;
-            const Secret password{std::string(password_within(value.reveal()))};
-            const bool known = password == refused || std::ranges::count(found, password, &Candidate::password) > 0;
-            if (password.empty() || known || found.size() == most_candidates) continue;
-            found.push_back({password, {ref.name, password == value ? key : "", ref.why}});
+            for (const Secret& password : passwords_within(value, stored_in(ref))) {
+                const std::string line = line_of_password(password);
+                const bool known =
+                    password == refused || std::ranges::count(found, password, &Candidate::password) > 0;
+                if (known || found.size() == most_candidates) continue;
+                found.push_back({password, {ref.name, line == line_of_password(value) ? key : "", ref.why}});
+            }
         }
     return found;
 }
@@ -167,6 +175,28 @@ Keyring::PendingLogin Keyring::next_choice(const Node& node, Search& search, con
     in_use_.insert_or_assign(node_key(node), next.ref);
     const std::string& user = trusted_ && !given(node).user.empty() ? given(node).user : node.acl_user;
     return Result<std::optional<redis::Login>>(redis::Login{user, next.password, true});
+}
+
+// `value` is not empty.
+Secret Keyring::current_reading(const Node& node, const Secret& value, StoredIn place) {
+    const std::vector<Secret> readings = readings_of(value.reveal(), place);
+    if (readings.size() == 1) {
+        readings_.erase(node_key(node));
+        return readings.front();
+    }
+    Reading& reading = readings_[node_key(node)];
+    reading.count = readings.size();
+    if (reading.index >= reading.count) reading.index = 0;
+    return readings[reading.index];
+}
+
+bool Keyring::try_next_reading(const Node& node) {
+    const auto found = readings_.find(node_key(node));
+    if (found == readings_.end() || found->second.exhausted) return false;
+    Reading& reading = found->second;
+    reading.index = (reading.index + 1) % reading.count;
+    reading.exhausted = reading.index == 0;
+    return !reading.exhausted;
 }
 
 Keyring::PendingLogin Keyring::first_choice(const Node& node, net::Task& waiter) {
@@ -201,13 +231,17 @@ Keyring::PendingLogin Keyring::first_choice(const Node& node, net::Task& waiter)
         if (!absent && !lookup.object.data.at(ref.key).empty()) {
             const std::string user = trusted_ && !flags.user.empty() ? flags.user : node.acl_user;
             in_use_.insert_or_assign(node_key(node), ref);
-            return Answer(redis::Login{user, lookup.object.data.at(ref.key), true});
+            const Secret password = current_reading(node, lookup.object.data.at(ref.key), stored_in(ref));
+            return Answer(redis::Login{user, password, true});
         }
         // An empty password in the Secret means that there is none: charts write it so.
     }
-    if (!node.spelled_password.empty()) return Answer(redis::Login{node.acl_user, node.spelled_password, true});
+    const auto from_variable = [&](const std::string& user, const Secret& value) {
+        return Answer(redis::Login{user, current_reading(node, value, StoredIn::variable), true});
+    };
+    if (!node.spelled_password.empty()) return from_variable(node.acl_user, node.spelled_password);
     // As redis-cli: a node that has no password set is asked without one.
-    if (trusted_ && flags.from_environment) return Answer(redis::Login{flags.user, *flags.from_environment, true});
+    if (trusted_ && flags.from_environment) return from_variable(flags.user, *flags.from_environment);
     return Answer(std::optional<redis::Login>());
 }
 
@@ -241,6 +275,7 @@ bool Keyring::try_next(const Node& node) {
         if (was_refused) previous_.erase(previous);
         return true;
     }
+    if (try_next_reading(node)) return true;
     const GivenLogin& flags = given(node);
     const bool chosen =
         trusted_ && ((flags.password && !beside_hosts(node)) || (flags.secret && !node.of_other_system));
@@ -274,13 +309,25 @@ const SecretRef* Keyring::secret_in_use(const Node& node) const {
     return found == in_use_.end() || found->second.key.empty() ? nullptr : &found->second;
 }
 
+bool Keyring::drops_line_break(const Node& node) const {
+    const SecretRef* ref = secret_in_use(node);
+    const auto login = offered_.find(node_key(node));
+    if (ref == nullptr || login == offered_.end()) return false;
+    const auto& data = secrets_.at({client_of(node), node.ns, ref->name}).object.data;
+    const auto value = data.find(ref->key);
+    const Secret& password = login->second.password;
+    return value != data.end() && value->second != password &&
+           line_of_password(value->second) == line_of_password(password);
+}
+
 std::string Keyring::password_source(const Node& node) const {
     if (trusted_ && given(node).password) return "flag";
     const auto used = in_use_.find(node_key(node));
     if (used != in_use_.end() && is_config_map(used->second))
         return fmt::format("{} ({})", used->second.name, used->second.why);
     if (const std::optional<SecretRef> ref = used == in_use_.end() ? secret_of(node) : used->second)
-        return fmt::format("Secret {}{}{} ({})", ref->name, ref->key.empty() ? "" : ":", ref->key, ref->why);
+        return fmt::format("Secret {}{}{} ({}){}", ref->name, ref->key.empty() ? "" : ":", ref->key, ref->why,
+                           drops_line_break(node) ? ", without its final line break" : "");
     if (!node.spelled_password.empty()) return "the pod's spec";
     if (trusted_ && given(node).from_environment) return "REDISCLI_AUTH";
     return "none";

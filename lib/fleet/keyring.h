@@ -2,11 +2,13 @@
 // while the connections are being made. First hit: flag → the Secret that the pod itself names → the chart's or
 // the operator's CR's Secret → REDISCLI_AUTH. A node that refuses the result is offered the other Secrets that its
 // container references, unless a flag chose the password. What a flag or the environment gives is offered only to hosts
-// that the user named, or when exactly one instance is selected: never to a stranger's Redis.
+// that the user named, or when exactly one instance is selected: never to a stranger's Redis. A stored value that
+// ends in a line break has several readings (pod_secrets.h), which are tried before any other Secret.
 #pragma once
 
 #include "base/result.h"
 #include "fleet/node.h"
+#include "fleet/pod_secrets.h"
 #include "kube/client.h"
 #include "kube/spotahome.h"
 #include "net/endpoint.h"
@@ -66,6 +68,8 @@ class Keyring {
 
     // The Secret that login() took the node's password from; nullptr: none.
     const SecretRef* secret_in_use(const Node& node) const;
+    // Whether that Secret's value has a final line break which the password lacks.
+    bool drops_line_break(const Node& node) const;
 
     // "flag --password-file", "Secret redis/redis-password (env REDIS_PASSWORD of container redis)", "none": for `pods`
     // and error hints.
@@ -82,6 +86,11 @@ class Keyring {
     // The search for the password of a node that refused the first choice.
     struct Search {
         size_t refusals = 0;
+        bool exhausted = false;
+    };
+    // Which of the readings of its first choice a node is offered.
+    struct Reading {
+        size_t index = 0, count = 0;
         bool exhausted = false;
     };
     struct Candidate {
@@ -101,6 +110,8 @@ class Keyring {
     bool reload_files();
     PendingLogin current_login(const Node& node, net::Task& waiter);
     PendingLogin first_choice(const Node& node, net::Task& waiter);
+    Secret current_reading(const Node& node, const Secret& value, StoredIn place);
+    bool try_next_reading(const Node& node);
     PendingLogin next_choice(const Node& node, Search& search, const std::optional<redis::Login>& first,
                              net::Task& waiter);
     std::vector<Candidate> candidates(const Node& node, const Secret& refused);
@@ -124,6 +135,7 @@ class Keyring {
     std::map<std::string, PreviousLogin> previous_;  // likewise, before the last change
     std::map<ObjectKey, Lookup> secrets_;
     std::map<ObjectKey, FailoverLookup> failovers_;
+    std::map<std::string, Reading> readings_;  // by node_key(node)
 };
 
 }  // namespace redisctl::fleet

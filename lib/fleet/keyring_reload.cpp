@@ -75,10 +75,12 @@ bool Keyring::reload_files() {
 
 bool Keyring::reload(Deadline deadline) {
     std::erase_if(searches_, [](const auto& search) { return search.second.exhausted; });
+    std::erase_if(readings_, [](const auto& reading) { return reading.second.exhausted; });
     bool has_changed = reload_files();
     has_changed |= reload_objects(secrets_, deadline);
     has_changed |= reload_objects(failovers_, deadline);
     if (!has_changed) return false;
+    readings_.clear();
     for (const auto& [node, offered] : offered_) previous_.insert_or_assign(node, PreviousLogin{offered});
     return true;
 }

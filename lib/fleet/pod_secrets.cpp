@@ -236,6 +236,24 @@ std::vector<SecretRef> other_secrets_of(const kube::Pod& pod, const Process& pro
     return found;
 }
 
+std::vector<Secret> readings_of(std::string_view value, StoredIn place) {
+    const auto without_final = [value](std::string_view characters) {
+        return value.substr(0, value.find_last_not_of(characters) + 1);
+    };
+    std::vector<std::string_view> texts{without_final("\n"), without_final("\r\n")};
+    texts.insert(place == StoredIn::variable ? texts.begin() : texts.end(), value);
+    std::vector<Secret> readings;
+    for (const std::string_view text : texts)
+        if (!text.empty() && std::ranges::count(readings, text, &Secret::reveal) == 0)
+            readings.emplace_back(std::string(text));
+    return readings;
+}
+
+StoredIn stored_in(const SecretRef& ref) {
+    // The Spotahome operator passes its Secret in REDIS_PASSWORD.
+    return ref.why.starts_with("env") || ref.why.starts_with("spec.") ? StoredIn::variable : StoredIn::file;
+}
+
 Secret spelled_password_of(const Process& process) {
     auto usable = [](std::string_view text) { return !text.empty() && text.find('$') == std::string_view::npos; };
     const auto& container = *process.container;

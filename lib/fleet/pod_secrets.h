@@ -5,6 +5,7 @@
 #include "fleet/process.h"
 #include "kube/objects.h"
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -29,6 +30,13 @@ inline bool is_config_map(const SecretRef& ref) {
 // pod's ConfigMaps follow, which may hold a redis.conf.
 std::vector<SecretRef> other_secrets_of(const kube::Pod& pod, const Process& process,
                                         const std::optional<SecretRef>& first);
+
+// The passwords that a stored value can mean, the likeliest first, and none of them empty. `echo` and editors end a
+// value with a line break. Start scripts drop it when they read a file with $(cat FILE), which keeps a carriage return.
+// An environment variable reaches the server unchanged, unless a script leaves it unquoted or writes it to redis.conf.
+enum class StoredIn : uint8_t { file, variable };
+std::vector<Secret> readings_of(std::string_view value, StoredIn place);
+StoredIn stored_in(const SecretRef& ref);
 
 // A password that stands in the spec itself: env REDIS_PASSWORD=…, --requirepass …; empty when there is none.
 Secret spelled_password_of(const Process& process);

@@ -344,6 +344,10 @@ const fleet::SecretRef* Context::password_secret(const fleet::Node& node) const 
     return wiring_->keyring->secret_in_use(node);
 }
 
+const fleet::SecretRef* Context::exact_password_secret(const fleet::Node& node) const {
+    return wiring_->keyring->drops_line_break(node) ? nullptr : password_secret(node);
+}
+
 namespace {
 
 // What the observation has read is available at once, so there is nothing to wait for.

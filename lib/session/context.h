@@ -108,6 +108,8 @@ class Context {
     std::string password_source(const fleet::Node& node) const;
     // The Secret and key that its password was read from; nullptr: none.
     const fleet::SecretRef* password_secret(const fleet::Node& node) const;
+    // The same, but only if another pod can take its value as the password: it has no extra line break.
+    const fleet::SecretRef* exact_password_secret(const fleet::Node& node) const;
     // It refused the first password, and accepted that of --to-password-file.
     bool uses_other_password(const fleet::Node& node) const;
     // What --password-stdin read; empty without it.

@@ -57,11 +57,13 @@ class PasswordSearch(Looking):
         self.assertEqual(self.source(api), "Secret store:b (envFrom of container redis)")
 
     def test_mounted_files(self):
-        for content in (f"{PASSWORD}\n", f'maxmemory 1gb\nrequirepass "{PASSWORD}"\n'):
+        sources = {f"{PASSWORD}\n": "Secret store:file (volume files of container redis), without its final line break",
+                   f'maxmemory 1gb\nrequirepass "{PASSWORD}"\n': "Secret store (volume files of container redis)"}
+        for content, source in sources.items():
             pod = self.redis_pod(volumeMounts=[{"name": "files", "mountPath": "/files"}])
             pod["spec"]["volumes"] = [{"name": "files", "secret": {"secretName": "store"}}]
             api = self.fake(pod).on(f"{SECRETS}/store", secret("store", ca="-----BEGIN\nx\n-----END\n", file=content))
-            self.assertEqual(self.source(api), "Secret store (volume files of container redis)")
+            self.assertEqual(self.source(api), source)
 
     def test_a_configuration_file_in_a_config_map(self):
         pod, path = self.redis_pod(), "/api/v1/namespaces/default/configmaps/conf"

@@ -297,3 +297,17 @@ TEST_CASE("What is spelled out counts where a chart's Secret is only guessed") {
     CHECK(node.password->optional);
     CHECK(node.spelled_password == Secret("from-env"));
 }
+
+TEST_CASE("a file is read without its line break first, and a variable as it is") {
+    using Texts = std::vector<std::string>;
+    const auto readings = [](std::string_view value, fleet::StoredIn place) {
+        Texts texts;
+        for (const Secret& reading : fleet::readings_of(value, place)) texts.emplace_back(reading.reveal());
+        return texts;
+    };
+    CHECK(readings(" pw ", fleet::StoredIn::file) == Texts{" pw "});
+    CHECK(readings("pw\r\n", fleet::StoredIn::file) == Texts{"pw\r", "pw", "pw\r\n"});
+    CHECK(readings("pw\n", fleet::StoredIn::variable) == Texts{"pw\n", "pw"});
+    CHECK(readings("\n", fleet::StoredIn::file) == Texts{"\n"});
+    CHECK(readings("", fleet::StoredIn::file).empty());
+}

@@ -24,6 +24,11 @@ std::string key_path(const std::string& key) {
     return kube::json_pointer({"data", key});
 }
 
+bool differ_in_line_end(const Secret& one, const Secret& other) {
+    return one != other &&
+           without_line_end(std::string(one.reveal())) == without_line_end(std::string(other.reveal()));
+}
+
 Result<void> patch_secret(kube::Client& client, const kube::SecretObject& secret, std::vector<kube::PatchOp> ops) {
     // Fail if the Secret has changed since it was read.
     ops.insert(ops.begin(), {"test", "/metadata/resourceVersion", kube::json_text(secret.meta.resource_version)});
@@ -83,9 +88,17 @@ Result<void> LiveInstanceClient::keep_password(const KeepPassword& keep) {
     if (!keep.at.file.empty()) return save_password(keep.at.file, password);
     TRY_ASSIGN(const kube::SecretObject secret, read_secret(keep.at.secret));
     const auto value = [](std::string_view text) { return kube::json_text(base64_encode(text)); };
+    // Later steps send the old password to the nodes, so it is kept as they know it: their pods may drop a line break.
+    kube::PatchOp keep_old{"copy", key_path(keep.before), key_path(keep.used)};
+    const auto stored = secret.data.find(keep.used);
+    for (const NodeState& node : instance_.nodes) {
+        const std::optional<redis::Login> ours = login(node.name).value_or(std::nullopt);
+        if (ours && stored != secret.data.end() && differ_in_line_end(stored->second, ours->password))
+            keep_old = {"add", key_path(keep.before), value(ours->password.reveal())};
+    }
     return patch_secret(*client_, secret,
                         {{"add", key_path(keep.at.key), value(password.reveal())},
-                         {"copy", key_path(keep.before), key_path(keep.used)},
+                         keep_old,
                          {"add", key_path(keep.since), value(rfc3339_now())}});
 }
 
