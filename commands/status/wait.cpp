@@ -2,6 +2,7 @@
 #include "base/text.h"
 #include "base/time.h"
 #include "commands/command.h"
+#include "commands/status/awaited_names.h"
 #include "observe/left_changes.h"
 #include "observe/observe.h"
 #include "report/answer.h"
@@ -72,6 +73,12 @@ Result<WaitCondition> parse_wait_condition(const std::string& text) {
                 "allowed: healthy, master=NODE, replicas=N, lag<=SIZE", Hint("wait", "--for", "healthy"));
 }
 
+// NAMESPACE/POD is accepted too.
+std::string awaited_node(const WaitCondition& condition, const InstanceState& state) {
+    const bool is_qualified = !state.ns.empty() && condition.node.starts_with(state.ns + "/");
+    return is_qualified ? condition.node.substr(state.ns.size() + 1) : condition.node;
+}
+
 // Empty when it holds; else one clause of what is missing ("1 of 2 replicas are linked"). What is unknown does not
 // hold: a lag of a node that is silent is none, and a system without replicas has none to measure.
 std::string missing(const WaitCondition& condition, const InstanceState& state) {
@@ -79,7 +86,7 @@ std::string missing(const WaitCondition& condition, const InstanceState& state) 
         case Awaited::healthy:
             return why_not_healthy(state);
         case Awaited::master:
-            if (state.masters.agreed == condition.node) return {};
+            if (state.masters.agreed == awaited_node(condition, state)) return {};
             return state.masters.agreed.empty() ? "the master is unknown"
                                                 : fmt::format("{} is the master", state.masters.agreed);
         case Awaited::replicas: {
@@ -110,6 +117,25 @@ bool may_pass(const Error& error) {
         default:
             return false;
     }
+}
+
+bool has_remedy(const Finding& finding) {
+    return finding.severity != Severity::info && !finding.hint.empty();
+}
+
+// The hint selects an instance only if the node's name identifies it.
+Error ambiguous_master(const WaitCondition& condition, const std::vector<InstanceState>& states) {
+    std::vector<std::string> all, with_node;
+    for (const InstanceState& state : states) {
+        all.push_back(state.full_name());
+        if (state.node(awaited_node(condition, state)) != nullptr) with_node.push_back(state.full_name());
+    }
+    const std::vector<std::string>& choices = with_node.empty() ? all : with_node;
+    const std::string hint = with_node.size() == 1
+                                 ? Hint::again("--instance", with_node.front()).text()
+                                 : fmt::format("choose one with --instance: {}", fmt::join(choices, ", "));
+    return {ErrorCode::not_found, fmt::format("{} is ambiguous: there are {} instances", condition.text, states.size()),
+            "master=NODE can apply to only one instance", hint, ""};
 }
 
 void wait_condition_fields(Fields& out, const WaitCondition& condition, const InstanceState& state) {
@@ -143,7 +169,8 @@ class WaitingFor {
             if (interrupt::count() > 0) return fail(ErrorCode::interrupted, "interrupted while waiting");
             if (!now.observation && (!context_.wired() || !may_pass(now.observation.error())))
                 return fail(now.observation.error());
-            TRY(judge(now));
+            TRY(check_names(now));
+            judge(now);
             // A password does not appear by waiting.
             if (now.observation && shown(count_answers(*now.observation)) == ExitCode::not_permitted)
                 return say(now, ExitCode::not_permitted);
@@ -169,24 +196,51 @@ class WaitingFor {
         return {};
     }
 
-    // Errors: a master is asked for, and there are several systems.
-    Result<void> judge(SeenState& seen) const {
+    // A name that was valid once is not checked again: its pod or its workload may be recreated meanwhile.
+    // Errors: not_found, if a name does not exist, or if a master is asked for and there are several instances.
+    Result<void> check_names(const SeenState& seen) {
         if (!seen.observation) {
-            seen.missing.push_back(seen.observation.error().message);
-            return {};
+            if (is_instance_checked_ || seen.observation.error().code != ErrorCode::not_found) return {};
+            is_instance_checked_ = true;
+            return may_instance_appear(context_) ? Result<void>{} : fail(seen.observation.error());
         }
+        is_instance_checked_ = true;
         const std::vector<InstanceState>& states = seen.observation->instances;
         for (const WaitCondition& condition : conditions_) {
-            if (condition.kind == WaitCondition::Kind::master && states.size() > 1)
-                return fail(ErrorCode::not_found,
-                            fmt::format("{} is ambiguous: there are {} instances", condition.text, states.size()),
-                            "master=NODE can apply to only one instance",
-                            Hint::again("--instance", states.front().name));
-            for (const InstanceState& state : states)
+            if (condition.kind != Awaited::master || states.empty()) continue;
+            if (states.size() > 1) return fail(ambiguous_master(condition, states));
+            if (!are_nodes_checked_)
+                TRY(check_awaited_node(context_, states.front(), awaited_node(condition, states.front())));
+        }
+        are_nodes_checked_ = true;
+        return {};
+    }
+
+    void judge(SeenState& seen) const {
+        if (!seen.observation) {
+            seen.missing.push_back(seen.observation.error().message);
+            return;
+        }
+        for (const WaitCondition& condition : conditions_)
+            for (const InstanceState& state : seen.observation->instances)
                 if (const std::string lack = missing(condition, state); !lack.empty())
                     seen.missing.push_back(fmt::format("{}: not {}: {}", state.full_name(), condition.text, lack));
+    }
+
+    // More time does not repair what a finding reports, so the hint is that of each instance's first finding.
+    std::string timeout_hint(const SeenState& seen) const {
+        std::vector<std::string> hints;
+        if (!seen.observation) {
+            if (!seen.observation.error().hint.empty()) hints.push_back(seen.observation.error().hint);
+        } else {
+            for (const InstanceState& state : seen.observation->instances) {
+                const auto is_met = [&](const WaitCondition& condition) { return missing(condition, state).empty(); };
+                const auto finding = std::ranges::find_if(state.findings, has_remedy);
+                if (std::ranges::all_of(conditions_, is_met) || finding == state.findings.end()) continue;
+                if (std::ranges::count(hints, finding->hint) == 0) hints.push_back(finding->hint);
+            }
         }
-        return {};
+        return hints.empty() ? "use a longer --timeout" : fmt::format("{}", fmt::join(hints, "\n"));
     }
 
     // An interrupted change would refuse the commands in the other findings' hints, so its own hint comes first.
@@ -218,7 +272,7 @@ class WaitingFor {
                                 Error{ErrorCode::timeout,
                                       "the timeout expired before all conditions were met",
                                       fmt::format("{}", fmt::join(seen.missing, "; ")),
-                                      "use a longer --timeout",
+                                      timeout_hint(seen),
                                       {}}});
         TRY(context_.output().print(document));
         return code;
@@ -236,6 +290,7 @@ class WaitingFor {
     const WaitOptions& options_;
     std::vector<WaitCondition> conditions_;
     std::string last_reported_;
+    bool is_instance_checked_ = false, are_nodes_checked_ = false;
 };
 
 }  // namespace

@@ -5,7 +5,7 @@ import unittest
 import speed
 from api_server import listing, status
 from asking import PASSWORD, schema_of
-from cluster import NAME, Cluster
+from cluster import NAME, Cluster, refused
 from looking import PODS, Looking
 from servers import Server
 from schema import problems
@@ -31,6 +31,39 @@ class Wait(Looking):
         answer = self.wait(cluster, "--for", "replicas=1", "--for", f"master={FIRST}", *ENOUGH)
         self.assertGreater(answer.seconds, 0.8)
         self.assertIn(f"redisctl: waiting: default/{NAME}: not replicas=1: 0 of 1 replicas are connected", answer.err)
+
+    def two_pods(self) -> Cluster:
+        master = self.enterContext(Server(password=PASSWORD))
+        replica = self.enterContext(Server(f"masterauth {PASSWORD}", password=PASSWORD, replica_of=master)).wait_linked()
+        return self.enterContext(Cluster([master, replica]))
+
+    def error_of_wait(self, api, *arguments, awaited: bool) -> dict:
+        """A name that is not awaited must fail long before its timeout."""
+        answer = self.wait(api, *arguments, "--timeout", "2s" if awaited else "10m", code=4 if awaited else 3)
+        return answer.document["errors"][-1]
+
+    def test_only_a_pod_that_can_appear_is_awaited(self):
+        cluster = self.two_pods()
+        self.wait(cluster, "--for", f"master=default/{FIRST}")
+        for name in f"{NAME}-2", f"{NAME}-01", "my-rdis-0":
+            self.assertIn(FIRST, self.error_of_wait(cluster, "--for", f"master={name}", awaited=False)["cause"])
+        cluster.change("statefulsets", NAME, lambda workload: workload["spec"].update(replicas=3))
+        self.error_of_wait(cluster, "--for", f"master={NAME}-2", awaited=True)
+        self.error_of_wait(cluster, "--for", f"master={NAME}-3", awaited=False)
+        cluster.on("GET", r"/statefulsets\?", refused(403, "Forbidden"), for_ever=True)
+        self.error_of_wait(cluster, "--for", f"master={NAME}-3", awaited=True)
+
+    def test_only_an_instance_that_can_appear_is_awaited(self):
+        cluster = self.two_pods()
+        cluster.store("statefulsets", {"metadata": {"name": "queue-master"}, "spec": {"replicas": 1}, "status": {}})
+        self.error_of_wait(cluster, "--instance", "my-rdis", "--for", "healthy", awaited=False)
+        self.error_of_wait(cluster, "--instance", "queue", "--for", "healthy", awaited=True)
+
+    def test_a_timeout_repeats_the_hint_of_the_finding(self):
+        cluster = self.two_pods()
+        self.assertIn("--timeout", self.error_of_wait(cluster, "--for", "replicas=2", awaited=True)["hint"])
+        cluster.change("statefulsets", NAME, lambda workload: workload["spec"].update(replicas=3))
+        self.assertIn(f"describe statefulset {NAME}", self.error_of_wait(cluster, "--for", "healthy", awaited=True)["hint"])
 
     def test_pods_that_never_come(self):
         api = self.fake().on(PODS, listing("Pod", []))

@@ -56,6 +56,10 @@ class Wait(Asking):
         conditions = self.conditions("--for", f"master={self.replica.address}", "--timeout", "300ms", code=4)
         self.assertEqual(conditions, {f"master={self.replica.address}": (False, f"{self.master.address} is the master")})
 
+    def test_a_node_that_does_not_exist(self):
+        for name in "redis-1", "127.0.0.1:1":
+            self.assertIn(self.replica.address, self.ask("wait", *self.host, "--for", f"master={name}", "--timeout", "10m", code=3).err)
+
     def test_no_replica_has_no_lag(self):
         self.replica.stop()
         eventually("the master has noticed", lambda: self.master.info()["connected_slaves"] == "0")
