@@ -3,9 +3,14 @@
 #include "base/text.h"
 #include "output/write.h"
 
+#include <algorithm>
+
 namespace redisctl::output {
 
 namespace {
+
+// A guard or a recorder runs for months.
+constexpr size_t most_recorded_messages = 1000;
 
 void append_lines(std::string& out, std::string_view label, std::string_view text) {
     bool first = true;
@@ -48,8 +53,36 @@ void Messages::error(const Error& error) {
     say(error_text(error, settings_.err));
 }
 
+void Messages::warn(const Error& warning) {
+    note("warning: " + warning.message, warning.hint);
+    record_warning({"", "", warning});
+}
+
+void Messages::record_warning(ErrorItem warning) {
+    const bool is_known = std::ranges::any_of(warnings_, [&](const ErrorItem& known) {
+        return known.node == warning.node && known.error.message == warning.error.message;
+    });
+    if (!is_known && warnings_.size() < most_recorded_messages) warnings_.push_back(std::move(warning));
+}
+
+void Messages::withdraw_warnings(std::string_view code) {
+    std::erase_if(warnings_, [&](const ErrorItem& warning) { return warning.error.name() == code; });
+}
+
+void Messages::record_plan_note(const std::string& note) {
+    const bool is_known = std::ranges::count(plan_notes_, note) > 0;
+    if (!is_known && plan_notes_.size() < most_recorded_messages) plan_notes_.push_back(note);
+}
+
 void Messages::note(std::string_view text) {
-    if (settings_.verbosity != Verbosity::quiet) say(note_text(text));
+    note(text, {});
+}
+
+void Messages::note(std::string_view text, std::string_view hint) {
+    if (settings_.verbosity == Verbosity::quiet) return;
+    std::string lines = note_text(text);
+    if (!hint.empty()) append_lines(lines, "redisctl:   hint: ", hint);
+    say(lines);
 }
 
 void Messages::detail(std::string_view text) {

@@ -1,4 +1,4 @@
-// What redisctl says beside its answer, on stderr: errors, notes, and how far it is.
+// What redisctl says beside its answer, on stderr: errors, warnings, notes, and how far it is.
 #pragma once
 
 #include "base/result.h"
@@ -43,7 +43,22 @@ class Messages {
     explicit Messages(Settings settings) : settings_(std::move(settings)) {}
 
     void error(const Error& error);
-    void note(std::string_view text);    // not with -q
+    // Prints it, except with -q, and records it. Every warning on stderr goes through here.
+    void warn(const Error& warning);
+    // For a warning that people read elsewhere, such as in a plan.
+    void record_warning(ErrorItem warning);
+    // For a problem that a later part of the command has removed.
+    void withdraw_warnings(std::string_view code);
+    // Each warning of the command so far, once. Results report them to scripts.
+    const std::vector<ErrorItem>& warnings() const { return warnings_; }
+
+    // The same for the notes of plans.
+    void record_plan_note(const std::string& note);
+    const std::vector<std::string>& plan_notes() const { return plan_notes_; }
+
+    void note(std::string_view text);  // not with -q
+    // A hint must not be part of `text`, whose line breaks are escaped.
+    void note(std::string_view text, std::string_view hint);
     void detail(std::string_view text);  // only with -v
     // A line on a terminal that the next one replaces, cut to its width; empty: it goes away, as it does before all
     // that is said otherwise. Not with -q. Without a terminal, the current text is logged every 30 s.
@@ -66,6 +81,8 @@ class Messages {
     bool shows_times_ = false;
     std::string progress_;
     TimePoint progress_logged_ = SteadyClock::now();
+    std::vector<ErrorItem> warnings_;
+    std::vector<std::string> plan_notes_;
 };
 
 }  // namespace redisctl::output

@@ -40,21 +40,31 @@ bool is_sentence(std::string_view text) {
     return begin != std::string_view::npos && text.find(' ', begin) != std::string_view::npos && !is_command(text);
 }
 
+// Only hints keep their line breaks. In other cells they are data.
+std::string printable_cell(const Column& column, const std::string& text) {
+    if (text.empty()) return "-";
+    if (column.title != "HINT") return printable(text);
+    std::vector<std::string> lines;
+    for (const std::string_view line : split(text, '\n')) lines.push_back(printable(line));
+    return fmt::to_string(fmt::join(lines, "\n"));
+}
+
 Field measure(const Table& table, size_t index, Headers headers) {
     Field field{&table.columns[index], {}};
     field.cells.emplace_back(headers == Headers::shown ? printable(field.column->title) : "", Tone::strong);
     for (const std::vector<Cell>& row : table.rows)
-        field.cells.emplace_back(row.at(index).text.empty() ? "-" : printable(row[index].text), row[index].tone);
-    for (const Cell& cell : field.cells) {
-        size_t width = display_width(cell.text);
-        field.width = std::max(field.width, width);
-        field.has_commands = field.has_commands || is_command(cell.text);
-        if (width > min_sentence_width && is_sentence(cell.text)) {
-            width = min_sentence_width;
-            for (const std::string_view word : split(cell.text, ' ')) width = std::max(width, display_width(word));
+        field.cells.emplace_back(printable_cell(*field.column, row.at(index).text), row.at(index).tone);
+    for (const Cell& cell : field.cells)
+        for (const std::string_view line : split(cell.text, '\n')) {
+            size_t width = display_width(line);
+            field.width = std::max(field.width, width);
+            field.has_commands = field.has_commands || is_command(line);
+            if (width > min_sentence_width && is_sentence(line)) {
+                width = min_sentence_width;
+                for (const std::string_view word : split(line, ' ')) width = std::max(width, display_width(word));
+            }
+            field.min_width = std::max(field.min_width, width);
         }
-        field.min_width = std::max(field.min_width, width);
-    }
     return field;
 }
 
@@ -65,8 +75,8 @@ size_t total(const Fields& fields, size_t Field::*width) {
 }
 
 // Wraps at blanks, and breaks a word only if it is wider than the column.
-std::vector<std::string> lines_of_cell(const std::string& text, size_t width) {
-    if (display_width(text) <= width) return {text};
+std::vector<std::string> wrap_cell_line(std::string_view text, size_t width) {
+    if (display_width(text) <= width) return {std::string(text)};
     std::vector<std::string> lines;
     for (const std::string& line : wrap_words(text, width)) {
         lines.emplace_back();
@@ -81,6 +91,13 @@ std::vector<std::string> lines_of_cell(const std::string& text, size_t width) {
             at += point.length;
         }
     }
+    return lines;
+}
+
+std::vector<std::string> lines_of_cell(const std::string& text, size_t width) {
+    std::vector<std::string> lines;
+    for (const std::string_view whole : split(text, '\n'))
+        for (std::string& line : wrap_cell_line(whole, width)) lines.push_back(std::move(line));
     return lines;
 }
 
@@ -124,8 +141,11 @@ std::string draw_as_list(const Fields& fields, const Terminal& terminal) {
         out += row > 1 ? "\n" : "";
         for (const Field& field : fields) {
             const Cell &title = field.cells.front(), &cell = field.cells[row];
-            const std::vector<std::string> lines =
-                is_command(cell.text) ? std::vector{cell.text} : wrap_words(cell.text, width);
+            std::vector<std::string> lines;
+            for (const std::string_view whole : split(cell.text, '\n')) {
+                const auto wrapped = is_command(whole) ? std::vector{std::string(whole)} : wrap_words(whole, width);
+                lines.insert(lines.end(), wrapped.begin(), wrapped.end());
+            }
             out += paint(title.text, title.tone, terminal) + std::string(indent - display_width(title.text), ' ');
             out += paint(fmt::to_string(fmt::join(lines, '\n' + std::string(indent, ' '))), cell.tone, terminal) + '\n';
         }

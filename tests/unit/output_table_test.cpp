@@ -121,3 +121,11 @@ TEST_CASE("any table fits 80 columns, and loses no character") {
         for (const std::string_view line : split(text, '\n')) CHECK(line.size() <= 80);
     }
 }
+
+TEST_CASE("only a hint keeps its line breaks, and its other control characters are escaped") {
+    const Table table{"", {{"VALUE"}, {"HINT"}}, {{"a\nb", "first\nsecond\x1b"}}};
+    CHECK(render_table(table, Detail::normal, Headers::shown, kPipe) ==
+          "VALUE   HINT\n"
+          "a\\nb    first\n"
+          "        second\\x1b\n");
+}
