@@ -7,6 +7,7 @@
 #include "report/plan_view.h"
 #include "report/result_view.h"
 #include "report/sentences.h"
+#include "report/warnings.h"
 
 #include <algorithm>
 
@@ -19,6 +20,7 @@ constexpr const char* step_needs_terminal = "--step needs a terminal";
 }  // namespace
 
 Result<void> Console::planned(const changes::ShownPlan& plan) {
+    record_plan_warnings(output_, plan.plan);
     progress_.expect(plan);
     plan_question_ = plan_question(plan.plan);
     if (!shows_plan) return {};
@@ -88,7 +90,7 @@ void Console::step(const std::string& operation, int seq, const changes::StepRep
 }
 
 Result<void> Console::part_ended(const changes::OperationResult& part) {
-    return print_result(output_, part);
+    return print_part_result(output_, part);
 }
 
 Result<ExitCode> Console::ended(const Result<changes::Ended>& change) {
@@ -117,7 +119,7 @@ Result<changes::Ended> DocumentConsole::unless_refused(Result<changes::Ended> ch
     if (!change || !*change) return change;
     const changes::Report& report = (*change)->report;
     if (report.outcome == changes::Outcome::refused) return fail(report.errors.front());
-    for (const Error& warning : report.warnings) output_.note("warning: " + printable(warning.message));
+    for (const Error& warning : report.warnings) output_.warn(warning);
     return change;
 }
 

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "output/json_text.h"
 #include "report/sentences.h"
+#include "report/warnings.h"
 
 #include <fmt/core.h>
 
@@ -88,6 +89,32 @@ std::string discarded_text(const Json& result, const std::string& reason) {
     return fmt::format("{}: {}\n{}", all_saved ? discarded : "DATA LOST", reason, ways_back);
 }
 
+Json final_document(const output::Output& output, const changes::OperationResult& result) {
+    Json document = changes::result_document(result);
+    document["warnings"] = all_warnings(document["warnings"], output.warnings());
+    return document;
+}
+
+Result<void> print_result_as(output::Output& output, const changes::OperationResult& result, const Json& document) {
+    for (const Error& error : result.report.errors) output.error(error);
+    for (const Error& warning : result.report.warnings) output.record_warning({"", "", warning});
+    const output::Format format = output.settings().format;
+    if (output::is_document(format)) return print_document(output, document);
+    if (format == output::Format::name) {
+        const bool is_done = changes::exit_of(result.report) == ExitCode::ok && !result.to.empty();
+        return is_done ? output.write(result.to + "\n") : Result<void>{};
+    }
+    for (const Error& warning : result.report.warnings) output.warn(warning);
+    std::string text = capitalized(sentence_of(result)) + ".\n";
+    text += cost_text(document, is_verbose(output) ? CostDetail::full : CostDetail::brief);
+    for (const std::string& sentence : result.achieved) text += sentence + "\n";
+    const bool is_unfinished = changes::exit_of(result.report) == ExitCode::incomplete;
+    if (!result.journal.empty() && (is_verbose(output) || is_unfinished))
+        text += fmt::format("operation {}, journal {}\n", result.operation, result.journal);
+    text.pop_back();
+    return output.write(screen_lines(output, "", text));
+}
+
 }  // namespace
 
 void print_event(output::Output& output, const std::string& operation, int seq, const changes::StepReport& report) {
@@ -134,26 +161,11 @@ Result<void> print_document(output::Output& output, const nlohmann::ordered_json
 }
 
 Result<void> print_result(output::Output& output, const changes::OperationResult& result) {
-    for (const Error& error : result.report.errors) output.error(error);
-    const Json document = changes::result_document(result);
-    const output::Format format = output.settings().format;
-    if (output::is_document(format)) return print_document(output, document);
-    if (format == output::Format::name) {
-        const bool is_done = changes::exit_of(result.report) == ExitCode::ok && !result.to.empty();
-        return is_done ? output.write(result.to + "\n") : Result<void>{};
-    }
-    for (const Error& warning : result.report.warnings) {
-        output.note("warning: " + printable(warning.message));
-        if (!warning.hint.empty()) output.note("  hint: " + printable(warning.hint));
-    }
-    std::string text = capitalized(sentence_of(result)) + ".\n";
-    text += cost_text(document, is_verbose(output) ? CostDetail::full : CostDetail::brief);
-    for (const std::string& sentence : result.achieved) text += sentence + "\n";
-    const bool is_unfinished = changes::exit_of(result.report) == ExitCode::incomplete;
-    if (!result.journal.empty() && (is_verbose(output) || is_unfinished))
-        text += fmt::format("operation {}, journal {}\n", result.operation, result.journal);
-    text.pop_back();
-    return output.write(screen_lines(output, "", text));
+    return print_result_as(output, result, final_document(output, result));
+}
+
+Result<void> print_part_result(output::Output& output, const changes::OperationResult& part) {
+    return print_result_as(output, part, changes::result_document(part));
 }
 
 Result<void> print_refusal(output::Output& output, std::string_view command, const Error& error, ExitCode code) {
@@ -162,7 +174,7 @@ Result<void> print_refusal(output::Output& output, std::string_view command, con
     result.report.outcome = Outcome::refused;
     result.report.errors = {error};
     result.lost_bytes = 0;
-    Json document = changes::result_document(result);
+    Json document = final_document(output, result);
     document["exitCode"] = static_cast<int>(code);
     return print_document(output, document);
 }

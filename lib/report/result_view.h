@@ -25,8 +25,12 @@ Result<void> print_document(output::Output& output, const nlohmann::ordered_json
 // Prints a step event at once: as a document, or as the line of -v when the step ends.
 void print_event(output::Output& output, const std::string& operation, int seq, const changes::StepReport& report);
 
-// Prints the errors, and the OperationResult, its summary or the master's name. Errors: those of the output.
+// Prints the errors, and the OperationResult, its summary or the master's name. The document has all warnings of the
+// command. Errors: those of the output.
 Result<void> print_result(output::Output& output, const changes::OperationResult& result);
+
+// The same for a part of a larger change, with only its own warnings.
+Result<void> print_part_result(output::Output& output, const changes::OperationResult& part);
 
 // Prints an OperationResult for a change that failed before it produced one.
 Result<void> print_refusal(output::Output& output, std::string_view command, const Error& error, ExitCode code);

@@ -83,12 +83,12 @@ class Requests(Trouble):
     def test_an_annotation_that_fails_once_is_sent_again(self):
         self.api.on("PATCH", "/services/my-redis", lambda exchange: exchange.pass_on(), refused(500, "InternalError"))
         change = self.done(self.switch())
-        self.assertEqual((change.result["warnings"], bool(self.redis.drift("my-redis"))), ([], True), change)
+        self.assertEqual((change.run_warnings, bool(self.redis.drift("my-redis"))), ([], True), change)
 
     def test_annotations_that_cannot_be_written_are_a_warning(self):
         self.api.on("PATCH", "/services/my-redis", lambda exchange: exchange.pass_on(), *[refused(500, "InternalError")] * 2)
         change = self.done(self.switch())
-        self.assertEqual(len(change.result["warnings"]), 1, change)
+        self.assertEqual(len(change.run_warnings), 1, change)
         self.assertEqual((self.redis.drift("my-redis"), bool(self.redis.drift("my-redis-master"))), (None, True))
 
     def test_a_watch_whose_version_is_gone_begins_anew(self):

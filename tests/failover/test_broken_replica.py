@@ -95,7 +95,7 @@ class WithoutSentinels(BrokenReplica, Changing):
     def test_refuses_replicaof(self):
         self.broken.command("ACL", "SETUSER", "default", "-replicaof")
         change = self.assert_switched(self.begin())
-        self.assertEqual([warning["code"] for warning in change.result["warnings"]], ["NOPERM"], change)
+        self.assertEqual([warning["code"] for warning in change.run_warnings], ["NOPERM"], change)
 
     def test_a_hung_replica_does_not_count_for_min_replicas(self):
         self.target.command("CONFIG", "SET", "min-replicas-to-write", 2)

@@ -16,7 +16,7 @@ class Loading(Changing):
                 running = self.start("failover", "--promote", target.address, "--engine", engine, "--yes", nodes=nodes, env=dying.at_intent("repoint")).until_stopped()
                 self.load_anew(other, master)
                 change = self.finished(running.go_on(), 0, "done")
-                self.assertEqual((change.result["errors"], change.result["warnings"]), ([], []), change)
+                self.assertEqual((change.result["errors"], change.run_warnings), ([], []), change)
                 self.assert_one_master([target, master, other], target)
                 self.assert_nothing_lost(writer, target)
 

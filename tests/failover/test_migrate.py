@@ -450,7 +450,7 @@ class Watched(Migrating):
         running = self.start("migrate cancel", *self.places(pair), "--yes", env=dying.at_intent(f"watch-{sentinel.address}")).until_stopped()
         sentinel.command("SENTINEL", "MONITOR", "orders", "127.0.0.1", target.port, 1)
         change = self.finished(running.go_on())
-        self.assertEqual((change.result["warnings"], self.told(sentinel)["port"]), ([], str(target.port)), change)
+        self.assertEqual((change.run_warnings, self.told(sentinel)["port"]), ([], str(target.port)), change)
 
     def test_both_watched(self):
         """Under one name, by which they meet, and under two. In the end each system has its own nodes, Sentinels and priorities."""
@@ -473,7 +473,7 @@ class Watched(Migrating):
                 self.migrate("back", pair)
                 self.assertEqual((self.watching(old + new), self.priorities(source, replica, target, own)), ([source.port] * 3, ["100", "100", "0", "0"]))
                 for verb in last:
-                    self.assertEqual(self.migrate(verb, pair).result["warnings"], [])
+                    self.assertEqual(self.migrate(verb, pair).run_warnings, [])
                 self.assert_one_master([target, own], target, seconds=20)
                 self.assertEqual((self.watching(new), replica.info()["master_port"]), ([target.port] * 3, str(source.port)))
                 self.assertEqual(self.watching(old), [source.port] * 3 if "cancel" in last else [])

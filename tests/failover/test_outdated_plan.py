@@ -242,7 +242,7 @@ class BetweenSteps(Stopping):
         nodes[1].wait_linked()
         running = self.failover(nodes, dying.at_intent("persist")).until_stopped()
         nodes[1].command("FLUSHALL")
-        self.assertEqual([warning["code"] for warning in self.finished(running.go_on()).result["warnings"]], ["FEWER_KEYS"])
+        self.assertEqual([warning["code"] for warning in self.finished(running.go_on()).run_warnings], ["FEWER_KEYS"])
 
     def test_the_promotion_is_saved_before_the_replicas_are_moved(self):
         nodes = self.written()
@@ -265,7 +265,7 @@ class BetweenSteps(Stopping):
         nodes[1].stop()
         without_watchdog = {"REDISCTL_GUARDIAN": "1"}
         change = self.change("resume", "--yes", code=9, outcome="unknown", env=without_watchdog)
-        self.assertIn(f"redisctl abort {change.operation} --forget", change.result["warnings"][-1]["hint"])
+        self.assertIn(f"redisctl abort {change.operation} --forget", change.run_warnings[-1]["hint"])
         self.change("abort", change.operation, "--forget")
         self.assert_journals_closed()
 

@@ -4,6 +4,7 @@ import shlex
 import dying
 from program import redisctl
 from restoring import Restoring, debug
+from running import run_warnings
 from servers import eventually
 from versions import INSTALLED
 
@@ -99,4 +100,4 @@ class Elsewhere(Restoring):
         self.restore(self.path, nodes=self.nodes)
         self.nodes[1].command("CLIENT", "PAUSE", 2500, "WRITE")
         result = self.restore(self.path, "--merge", "--no-safety-backup", "--wait", "20s", nodes=self.nodes).result
-        self.assertEqual((result["warnings"], result["proof"]["replicas"][self.nodes[1].address]["caughtUp"]), ([], True))
+        self.assertEqual((run_warnings(result), result["proof"]["replicas"][self.nodes[1].address]["caughtUp"]), ([], True))

@@ -274,5 +274,5 @@ class InNobodysWay(Stopped):
         operations.parent.mkdir(parents=True)
         operations.write_text("")
         change = self.restore(self.path, nodes=self.nodes)
-        self.assertIn("cannot be resumed", change.result["warnings"][0]["message"])
+        self.assertIn("cannot be resumed", change.run_warnings[0]["message"])
         self.assert_all_there()

@@ -84,7 +84,7 @@ class Planned(Ahead):
         self.assertEqual(self.quorum(), [b"OK"] * 3, "the quorum was not whole at once")
         self.assertEqual((change.result["engine"], change.result["from"], change.result["to"], change.result["lostBytes"]),
                          ("sentinel-ahead", nodes[0].address, nodes[1].address, 0), change)
-        self.assertEqual((change.result["proof"]["nothingLost"], change.result["warnings"]), (True, []), change)
+        self.assertEqual((change.result["proof"]["nothingLost"], change.run_warnings), (True, []), change)
         self.assert_sentinels_name(nodes[1])
         self.assert_one_master([nodes[1], nodes[0], nodes[2]], nodes[1])
         self.assertEqual(self.epochs(), {str(epoch + 1)})

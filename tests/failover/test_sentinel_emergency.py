@@ -63,7 +63,7 @@ class TheyDoNotAct(Dead):
         self.assertEqual((change.result["engine"], change.result["to"]), ("sentinel", plan["to"]), change)
         self.assert_unknown_loss(change)
         new = self.new_master(nodes, change)
-        self.assertEqual([warning["code"] for warning in change.result["warnings"]], ["OLD_MASTER_AWAY"], change)
+        self.assertEqual([warning["code"] for warning in change.run_warnings], ["OLD_MASTER_AWAY"], change)
         before = int(new.info()["master_repl_offset"])
         eventually("the writer goes on", lambda: int(new.info()["master_repl_offset"]) > before + 300)
         self.assert_calm(nodes[1:], new, 65)

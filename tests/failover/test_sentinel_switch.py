@@ -354,7 +354,7 @@ class Faults(BySentinel):
                         if client["name"].startswith("redisctl:"):
                             server.command("CLIENT", "KILL", "ID", client["id"])
                 change = self.finished(running.go_on())
-                self.assertEqual((change.result["to"], change.result["lostBytes"], change.result["warnings"]), (nodes[1].address, 0, []), change)
+                self.assertEqual((change.result["to"], change.result["lostBytes"], change.run_warnings), (nodes[1].address, 0, []), change)
                 self.assert_one_master([nodes[1], nodes[0], nodes[2]], nodes[1])
                 eventually("the Sentinels agree", lambda: {self.said(sentinel)["port"] for sentinel in self.sentinels} == {str(nodes[1].port)})
                 self.assert_nothing_lost(writer, nodes[1])

@@ -51,7 +51,7 @@ class SlowSync(Changing):
         running = self.switch_with_resync_of_old_master()
         self.until_progress_is_logged(running, self.master)
         self.slow_down(self.master, 0)
-        self.assertEqual(self.finished(running).result["warnings"], [])
+        self.assertEqual(self.finished(running).run_warnings, [])
         self.assert_one_master(self.nodes, self.target, seconds=20)
 
     def test_a_signal_ends_the_wait_of_a_failover_with_a_warning(self):

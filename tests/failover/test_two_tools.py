@@ -99,7 +99,7 @@ class Two(Changing):
                     for path in (self.state / "redisctl" / "ops").glob("*.jsonl"):
                         path.unlink()
                     codes.add(change.code)
-                    if change.code == 0 and not change.result["warnings"]:
+                    if change.code == 0 and not change.run_warnings:
                         break
             self.assertEqual(codes, {0, 6, 8})
             self.assert_nothing_lost(writer, nodes[0])

@@ -367,4 +367,4 @@ class History(Draining):
 
     def test_a_forbidden_event_fails_no_change(self):
         self.cluster.on("POST", "/events", refused(403, "Forbidden"), for_ever=True)
-        self.assertEqual(self.done(self.switch()).result["warnings"], [])
+        self.assertEqual(self.done(self.switch()).run_warnings, [])

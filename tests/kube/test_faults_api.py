@@ -149,7 +149,7 @@ class Login(Switching):
         speed.at_most(change.answer.seconds, 40, "failover with a login that hangs")
         self.assertEqual((change.code, change.result["outcome"], change.result["proof"]["nothingLost"]), (9, "unknown", True), change)
         self.assert_says(change, "UNCERTAIN", "it is unknown whether clients are directed to")
-        self.assertEqual(len(change.result["warnings"]), 2, change)
+        self.assertEqual(len(change.run_warnings), 2, change)
 
 
 if __name__ == "__main__":

@@ -7,6 +7,7 @@ import threading
 import unittest
 
 from cluster import NAME, POD_NAME, Cluster
+from running import run_warnings
 from servers import eventually
 from switching import FIRST, SECOND, THIRD, Switching
 
@@ -89,7 +90,7 @@ class Failover(ServiceFollowers):
         self.write()
         result = self.finished(self.fail_over()).result
         self.assert_replicas(SECOND, SERVICE, FIRST, THIRD)
-        self.assertEqual((result["warnings"], result["lostBytes"], self.full_resyncs(SECOND)), ([], 0, 0))
+        self.assertEqual((run_warnings(result), result["lostBytes"], self.full_resyncs(SECOND)), ([], 0, 0))
         self.assert_nothing_lost(self.writer, self.server(SECOND))
 
     def test_the_pods_specs_name_the_service(self):
@@ -105,14 +106,14 @@ class Failover(ServiceFollowers):
         before = self.proxy.stale_connections
         eventually("a replica is led to the old master twice", lambda: self.proxy.stale_connections >= before + 2)
         self.proxy.stale_route = None
-        self.assertEqual(self.finished(running).result["warnings"], [])
+        self.assertEqual(self.finished(running).run_warnings, [])
         self.assert_replicas(SECOND, SERVICE, FIRST, THIRD)
         self.assertEqual(self.full_resyncs(SECOND), 0)
 
     def test_a_proxy_that_never_follows_is_reported(self):
         self.follow_service(SECOND, THIRD)
         self.proxy.stale_route = FIRST
-        warning, = self.finished(self.fail_over()).result["warnings"]
+        warning, = self.finished(self.fail_over()).run_warnings
         self.assertEqual(warning["code"], "SERVICE_NOT_FOLLOWED")
         self.assertIn(f"REPLICAOF {SERVICE} {self.proxy.port}", warning["hint"])
         self.assert_replicas(SECOND, "127.0.0.1", FIRST, THIRD)

@@ -61,7 +61,7 @@ class LabelSync(Changing):
     def test_a_failover_that_comes_too_late_warns_of_the_stale_label(self):
         def warnings():
             running = self.start("failover", "--kubeconfig", self.config, "--via", "port-forward", "--accept-data-loss", "--failed", SECOND, "--confirm", NAME)
-            return self.finished(running, 0, "noop").result["warnings"]
+            return self.finished(running, 0, "noop").run_warnings
 
         self.label(second="true")
         self.assertEqual({(warning["code"], *warning["hint"].split()[1:3]) for warning in warnings()}, {("OTHER_MASTER", "heal", "--apply")})

@@ -9,6 +9,7 @@ import unittest
 from cluster import NAME, POD_NAME, SERVICES, meanwhile, refused
 from changing import Running
 from resp import Client
+from running import run_warnings
 from servers import eventually
 from service_client import ServiceClient
 from switching import FIRST, SECOND, Switching
@@ -108,7 +109,7 @@ class LateClients(LateProxy):
         self.route = SECOND
         result = self.done(running).result
         self.client.until_it_writes()
-        self.assertEqual(result["warnings"], [])
+        self.assertEqual(run_warnings(result), [])
         self.assertGreater(result["writeOutageMs"], refused_ms)
 
     def test_a_host_that_writes_only_by_script_is_moved_beside_other_writers(self):
@@ -131,7 +132,7 @@ class LateClients(LateProxy):
 
     def test_a_client_of_the_old_masters_own_address_is_reported(self):
         result = self.done(self.fail_over_with_client()).result
-        warning, = result["warnings"]
+        warning, = run_warnings(result)
         self.assertEqual(warning["code"], "CLIENTS_ON_REPLICA")
         self.assertIn(f"redisctl clients {FIRST}", warning["hint"])
         self.assertIsNone(result["writeOutageMs"])

@@ -74,7 +74,7 @@ class GitOps(Switching):
         before, = self.findings()
         self.assertEqual(before["severity"], "warning")
         self.assertRegex(before["hint"], ARGO_SETTING)
-        warning, = self.done(self.switch()).result["warnings"]
+        warning, = self.done(self.switch()).run_warnings
         self.assertEqual(warning["code"], "GITOPS_UNDOES_FAILOVER")
         self.assertEqual(len(self.findings()), 1)
         self.assertEqual(self.checks("return-home"), [], "it restores the selector of the source")

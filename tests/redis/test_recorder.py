@@ -17,6 +17,7 @@ from asking import Asking, said
 from keyboard import Keyboard
 from object_store import BUCKET, FaultyProxy, ObjectStore
 from program import REDISCTL, environment
+from running import run_warnings
 from servers import Server, eventually
 
 DEBUG = "enable-debug-command yes"
@@ -93,7 +94,7 @@ class Recorded(Asking):
 
     def check_moment(self, moment: tuple[int, bytes], *flags) -> dict:
         result = self.restore("--until", moment[0], *flags)
-        self.assertEqual((self.target.command("DEBUG", "DIGEST"), seconds(result["proof"]["time"]), result["warnings"]), (moment[1], moment[0], []))
+        self.assertEqual((self.target.command("DEBUG", "DIGEST"), seconds(result["proof"]["time"]), run_warnings(result)), (moment[1], moment[0], []))
         return result
 
 
@@ -216,7 +217,7 @@ class Local(Recorded):
             eventually("the write is late", lambda written=written: time.time() > written + 5)
             stalled.send_signal(signal.SIGCONT)
             self.moment()
-            self.assertEqual([warning["code"] for warning in self.restore("--until", written + 2)["warnings"]], ["WRITES_DELAYED"])
+            self.assertEqual([warning["code"] for warning in run_warnings(self.restore("--until", written + 2))], ["WRITES_DELAYED"])
 
     def test_writes_that_arrive_late_are_a_warning(self):
         process = self.record()
@@ -228,7 +229,7 @@ class Local(Recorded):
         eventually("the write is late", lambda: time.time() > written + 3)
         process.send_signal(signal.SIGCONT)
         moment = self.moment()
-        self.assertEqual([warning["code"] for warning in self.restore("--until", written + 1)["warnings"]], ["WRITES_DELAYED"])
+        self.assertEqual([warning["code"] for warning in run_warnings(self.restore("--until", written + 1))], ["WRITES_DELAYED"])
         self.check_moment(moment)
 
     def test_a_changed_password_is_read_again(self):
@@ -262,7 +263,7 @@ class Local(Recorded):
         self.source.command("SET", "a", 1)
         self.moment()
         answer = self.ask("restore", "rdb", "latest", "--dir", self.dir, "--host", self.target.address, "--confirm", self.target.address, "--json")
-        warning = self.only(json.loads(answer.out.splitlines()[-1])["warnings"])
+        warning = self.only(run_warnings(json.loads(answer.out.splitlines()[-1])))
         self.assertEqual(warning["code"], "BASE_ONLY")
         self.assertIn("restore aof", said(warning))
 
@@ -279,7 +280,7 @@ class Local(Recorded):
             self.source.command(*words)
             self.moment()
             self.stop(process)
-            self.assertEqual([warning["code"] for warning in self.restore("--server", server)["warnings"]], ["FIELD_EXPIRY"])
+            self.assertEqual([warning["code"] for warning in run_warnings(self.restore("--server", server))], ["FIELD_EXPIRY"])
 
 
 class Accident(Recorded):

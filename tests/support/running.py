@@ -14,6 +14,11 @@ from servers import eventually
 HARD_TIMEOUT = 60
 
 
+def run_warnings(result: dict) -> list:
+    """The warnings that arose while the steps ran. The others were in the plan, and some depend on the machine's load."""
+    return [warning for warning in result["warnings"] if warning["code"] not in ("CHECK_WARNING", "OVERRIDDEN", "HOME_DRIFT")]
+
+
 class Change(NamedTuple):
     """The output of one run. A killed run has no result."""
 
@@ -28,6 +33,10 @@ class Change(NamedTuple):
     @property
     def operation(self) -> str:
         return (self.result or self.events[0])["operation"]
+
+    @property
+    def run_warnings(self) -> list:
+        return run_warnings(self.result)
 
     def steps(self, status: str = "done") -> list:
         return [event["step"] for event in self.events if event["status"] == status]

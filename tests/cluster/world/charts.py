@@ -70,7 +70,7 @@ class Switching(AskingCluster):
         self.assertEqual((result["from"], result["to"], result["lostBytes"], result["errors"]), (origin, target, 0, []), change)
         # The headless Service of manifests/sentinel.yaml stays with redis-master-0.
         warnings = ["MASTER_SERVICE_CANNOT_MOVE"] if target.startswith("redis-slave-") else []
-        self.assertEqual([warning["code"] for warning in result["warnings"]], warnings, change)
+        self.assertEqual([warning["code"] for warning in change.run_warnings], warnings, change)
         doubts = [name for name in ("sameHistory", "historyContinues", "fencedAtReading", "finalOffsetFrozen", "appliedAll") if not result["proof"][name]]
         self.assertEqual(doubts, [], change)
         if result["writeOutageMs"] is None:
