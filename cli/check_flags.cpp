@@ -1,9 +1,11 @@
+#include "base/hint.h"
 #include "base/text.h"
 #include "cli/flags.h"
 #include "cli/qualified_names.h"
 #include "rules/codes/finding_codes.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
@@ -229,6 +231,26 @@ Result<CheckedFlags> check(const TypedFlags& typed) {
                         : typed.verbose ? output::Verbosity::verbose
                                         : output::Verbosity::normal;
     return checked;
+}
+
+std::optional<Error> unused_tls_flags(const Globals& globals) {
+    if (globals.tls || !globals.without_kubernetes()) return std::nullopt;
+    std::vector<std::string_view> flags;
+    for (const Given flag : {Given{!globals.cacert.empty(), "--cacert"},
+                             {!globals.cert.empty(), "--cert"},
+                             {!globals.key.empty(), "--key"},
+                             {!globals.sni.empty(), "--sni"},
+                             {globals.insecure, "--insecure"}})
+        if (flag.given) flags.push_back(flag.flag);
+    if (flags.empty()) return std::nullopt;
+
+    const std::string& system = globals.system_name;
+    const std::string target = system.empty() ? "" : fmt::format(" to system '{}'", system);
+    const std::string message = fmt::format("the connection{} is not encrypted: without --tls, redisctl ignores {}",
+                                            target, fmt::join(flags, ", "));
+    const std::string hint = system.empty() ? Hint::again("--tls").text()
+                                            : "add 'tls: true' to that system in the configuration file";
+    return Error{ErrorCode::usage, message, "", hint, "TLS_NOT_ENABLED"};
 }
 
 }  // namespace redisctl::cli

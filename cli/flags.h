@@ -68,4 +68,8 @@ struct CheckedFlags {
 // other that it needs.
 Result<CheckedFlags> check(const TypedFlags& typed);
 
+// The warning that certificate flags have no effect, because nothing turns on TLS for plain hosts. Pods say themselves
+// whether they use it. The hint needs the command's Hint::Renderer.
+std::optional<Error> unused_tls_flags(const Globals& globals);
+
 }  // namespace redisctl::cli

@@ -1,5 +1,6 @@
 #include "cli/named_systems.h"
 
+#include "base/reasons.h"
 #include "base/text.h"
 #include "cli/flags.h"
 #include "kube/login/local_file.h"
@@ -12,6 +13,7 @@
 #include <array>
 #include <exception>
 #include <filesystem>
+#include <set>
 
 namespace redisctl::cli {
 
@@ -33,9 +35,7 @@ class ConfigReader {
     Result<NamedSystems> read(const YAML::Node& root) {
         if (root.IsNull()) return file_;
         const YAML::Node systems = root.IsMap() ? root["systems"] : YAML::Node();
-        if (!systems.IsDefined() || !systems.IsMap())
-            return invalid(root, "the configuration file has no 'systems' key",
-                           "for example: systems: {orders: {host: db1:6379}}");
+        if (!systems.IsDefined() || !systems.IsMap()) return without_systems(root);
         for (const auto& entry : systems) {
             if (file_.find(entry.first.Scalar()) != nullptr)
                 return invalid(entry.first, fmt::format("system '{}' is defined twice", entry.first.Scalar()));
@@ -47,10 +47,41 @@ class ConfigReader {
                 return invalid(name, fmt::format("the default system '{}' is not defined", file_.default_name),
                                fmt::format("use one of: {}", fmt::join(file_.names(), ", ")));
         }
+        warn_of_unknown_keys(root);
         return file_;
     }
 
   private:
+    tl::unexpected<Error> without_systems(const YAML::Node& root) const {
+        std::string hint = "for example: systems: {orders: {host: db1:6379}}";
+        if (root.IsMap() && root["read-only"]) hint += "\n" + hint_for_key("read-only");
+        return invalid(root, "the configuration file has no 'systems' key", hint);
+    }
+
+    // A key under which a system's anchor is defined has a purpose. An alias has the position of its anchor.
+    void warn_of_unknown_keys(const YAML::Node& root) {
+        std::vector<YAML::Node> keys;
+        for (const auto& entry : root) keys.push_back(entry.first);
+        for (size_t i = 0; i < keys.size(); i++) {
+            const std::string key = keys[i].Scalar();
+            const auto used = used_positions_.upper_bound(keys[i].Mark().pos);
+            const bool is_last = i + 1 == keys.size();
+            const bool has_anchor = used != used_positions_.end() && (is_last || *used < keys[i + 1].Mark().pos);
+            if (key == "systems" || key == "default" || has_anchor) continue;
+            const std::string message =
+                fmt::format("{}, line {}: the unknown key '{}' is ignored", file_.path, keys[i].Mark().line + 1, key);
+            file_.warnings.push_back({ErrorCode::usage, message, "", hint_for_key(key), reasons::unknown_config_key});
+        }
+    }
+
+    std::string hint_for_key(const std::string& key) const {
+        if (nearest(key, {"read-only"}))
+            return "to refuse changes, set REDISCTL_READ_ONLY=1, or add 'read-only: true' to each system";
+        if (known_.has("--" + key)) return fmt::format("move '{}' into each system that needs it", key);
+        if (const auto meant = nearest(key, {"default", "systems"})) return fmt::format("did you mean '{}'?", *meant);
+        return "remove it; the top-level keys are 'default' and 'systems'";
+    }
+
     tl::unexpected<Error> invalid(const YAML::Node& node, std::string message, std::string hint = {}) const {
         return fail(ErrorCode::usage, std::move(message), fmt::format("{}, line {}", file_.path, node.Mark().line + 1),
                     hint.empty() ? "correct the file, or ignore it with --config /dev/null" : std::move(hint));
@@ -71,6 +102,7 @@ class ConfigReader {
     Result<void> read_fields(NamedSystem& system, const YAML::Node& fields) {
         if (!fields.IsMap() || merges_++ > max_merges)
             return invalid(fields, fmt::format("system '{}' has no flags", system.name), example);
+        used_positions_.insert(fields.Mark().pos);
         if (const YAML::Node merged = fields["<<"]) TRY(read_fields(system, merged));
         for (const auto& field : fields) {
             const std::string key = field.first.Scalar(), flag = "--" + key;
@@ -90,8 +122,9 @@ class ConfigReader {
         return {};
     }
 
-    Result<void> add(NamedSystem& system, const std::string& flag, const YAML::Node& value) const {
+    Result<void> add(NamedSystem& system, const std::string& flag, const YAML::Node& value) {
         if (!value.IsScalar()) return invalid(value, fmt::format("{} of system '{}' has no value", flag, system.name));
+        used_positions_.insert(value.Mark().pos);
         const std::string& text = value.Scalar();
         bool is_set = false;
         if (known_.takes_value(flag))
@@ -108,6 +141,7 @@ class ConfigReader {
     KnownFlags known_;
     NamedSystems file_;
     int merges_ = 0;
+    std::set<int> used_positions_;  // in the file, of the nodes that systems consist of
 };
 
 }  // namespace

@@ -26,6 +26,7 @@ struct NamedSystem {
 struct NamedSystems {
     std::string path, default_name;
     std::vector<NamedSystem> systems;
+    std::vector<Error> warnings = {};  // about top-level keys that have no effect
 
     const NamedSystem* find(std::string_view name) const;
     std::vector<std::string> names() const;

@@ -151,6 +151,7 @@ Result<void> visit_named_systems(const Invocation& invocation, Context& context)
         const Hint::Renderer renderer([&](const Hint& hint) {
             return render_hint(hint, *invocation.command, its.globals(), name_in(context.environment()));
         });
+        if (const std::optional<Error> warning = unused_tls_flags(its.globals())) its.messages().warn(*warning);
         invocation.spec.visit_named_system(its);
     }
     return {};
@@ -161,6 +162,7 @@ ExitCode run_command(const Invocation& invocation, const Environment& outside, O
     const Environment environment = with_read_only(outside, invocation.flags.read_only);
     Globals globals = invocation.flags.globals;
     globals.change.dry_run = only_plans(invocation);
+    for (const Error& warning : invocation.named.warnings) output.warn(warning);
     // Here, so that no command can forget it. Those that change something only at times ask for themselves.
     if (command.group == Group::change && !globals.change.dry_run)
         if (const Result<void> allowed = changes::changes_allowed(environment); !allowed)
@@ -180,6 +182,7 @@ ExitCode run_command(const Invocation& invocation, const Environment& outside, O
     const Hint::Renderer renderer(
         [&](const Hint& hint) { return render_hint(hint, command, context.globals(), name_in(environment)); });
     if (const Result<void> valid = read_values(invocation); !valid) return failed(valid.error(), command, {}, output);
+    if (const std::optional<Error> warning = unused_tls_flags(context.globals())) output.warn(*warning);
     const Result<ExitCode> result =
         visit_named_systems(invocation, context).and_then([&] { return invocation.spec.run(context); });
     if (!result) {
@@ -219,6 +222,8 @@ ExitCode run_with_result(const Result<Invocation>& parsed, const Environment& en
     FinishedCommand finished;
     finished.exit_code = run_if_valid(parsed, environment, output);
     output.collect_into(nullptr);
+    finished.warnings = output.warnings();
+    finished.notes = output.plan_notes();
     if (parsed) {
         finished.name = parsed->command->name;
         finished.is_dry_run = only_plans(*parsed);

@@ -41,6 +41,7 @@ inline constexpr const char* two_masters = "TWO_MASTERS";
 // A request may or may not have been applied. The error's code says what broke.
 inline constexpr const char* uncertain = "UNCERTAIN";
 inline constexpr const char* unknown_command = "UNKNOWN_COMMAND";
+inline constexpr const char* unknown_config_key = "UNKNOWN_CONFIG_KEY";
 inline constexpr const char* unrelated = "UNRELATED";
 inline constexpr const char* wrong_passphrase = "WRONG_PASSPHRASE";
 inline constexpr const char* wrongpass = "WRONGPASS";

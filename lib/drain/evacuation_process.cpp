@@ -1,6 +1,7 @@
 #include "drain/evacuation_process.h"
 
 #include "base/platform.h"
+#include "base/reasons.h"
 #include "base/text.h"
 #include "drain/drain_checks.h"
 
@@ -79,7 +80,8 @@ EvacuationReport read_evacuation_report(int status, const std::string& output, c
     report.from = text_at(last, "from");
     report.to = text_at(last, "to");
     for (const Json& warning : last.value("warnings", Json::array()))
-        report.warnings.push_back(reported_error(warning));
+        // This process has read the same configuration file, and has warned already.
+        if (text_at(warning, "code") != reasons::unknown_config_key) report.warnings.push_back(reported_error(warning));
     if (succeeded) return report;
 
     const Json listed = last.value("errors", Json::array());

@@ -130,6 +130,10 @@ Members result_members() {
 Members change_result_members() {
     Json details = array(Json{{"type", "object"}});
     details["description"] = "the documents that --json prints, without the events";
+    const Json backup = object({{"id", text("the ID of a backup that a `backup` command has stored")},
+                                {"path", text()},
+                                {"namespace", text_or_null()},
+                                {"instance", text()}});
     return {
         {"command", text_or_null("null if the command line is invalid")},
         {"outcome", one_of({"done", "noop", "planned", "refused", "failed", "rolled-back", "incomplete", "unknown"})},
@@ -144,6 +148,8 @@ Members change_result_members() {
         {"lostBytes", integer_or_null("bytes of acknowledged writes; null if unknown or not measured")},
         {"errors", array(ref("Error"))},
         {"warnings", array(ref("Error"))},
+        {"notes", array(text("a note of the plan"))},
+        {"backups", array(backup)},
         {"details", details}};
 }
 

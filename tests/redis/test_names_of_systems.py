@@ -112,6 +112,28 @@ class Named(Asking):
         self.assertIn(self.other.address, self.named("status", "orders", REDISCTL_CONFIG=str(elsewhere)).out)
         self.assertIn("missing.yaml", self.named("status", "orders", "--config", "missing.yaml", code=2).err)
 
+    def test_an_unknown_top_level_key_is_a_warning(self):
+        systems = "systems:\n  cache: {<<: *shared, host: *address}\n"
+        anchors = f"shared: &shared {{dir: ~/backups}}\nhosts:\n  cache: &address '{self.other.address}'\n"
+        self.write(anchors + systems)
+        self.assertEqual(self.named("ping", "cache").err, "")
+        for key, hint in ("read-only", "REDISCTL_READ_ONLY=1"), ("defualt", "'default'"), ("timeout", "each system"):
+            self.write(f"{key}: true\n{anchors}{systems}")
+            for words in ["ping", "cache"], ["status", "-A"]:
+                self.assertRegex(self.named(*words).err, rf"\Aredisctl: warning: .*line 1.*'{key}'.*\n.*hint: .*{hint}.*\n\Z")
+        self.assertEqual(self.named("__complete", "ping", "cache", "").err, "")
+        self.write("read-only: true\n")
+        self.assertIn("REDISCTL_READ_ONLY=1", self.named("status", code=2).err)
+
+    def test_certificate_flags_without_tls_are_a_warning(self):
+        self.write(f"systems: {{cache: {{host: {self.other.address}, cacert: ~/password}}}}")
+        for flags in ["--cacert", self.home / "password"], ["--sni", "cache"], ["--insecure"]:
+            answer = self.named("ping", "--host", self.other.address, *flags)
+            self.assertRegex(answer.err, rf"\Aredisctl: warning: .*{flags[0]}\n.*hint: redisctl ping .*--tls.*\n\Z")
+        for words in ["ping", "cache"], ["status", "-A"]:
+            self.assertRegex(self.named(*words).err, r"\Aredisctl: warning: .*'cache'.*--cacert\n.*hint: .*tls: true.*\n\Z")
+        self.assertEqual(self.named("__complete", "ping", "cache", "").err, "")
+
     def test_what_is_wrong_is_told_with_its_line(self):
         cases = [("systems:\n  orders:\n    hots: db1\n", "has an unknown flag 'hots'; did you mean 'host'?", "line 3"),
                  ("systems:\n  orders: db1\n", "system 'orders' has no flags", "line 2"),
