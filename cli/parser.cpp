@@ -400,9 +400,10 @@ Result<Invocation> parse_command(const Command& command, std::span<const char* c
     if (invocation.default_system == DefaultSystem::applied && has_other_target &&
         has_other_target(globals, environment))
         return parse_command(command, args, commands, environment, DefaultSystem::ignored);
-    if (invocation.flags.prints_result && command.group != Group::change)
+    const bool has_result = command.group == Group::change || command.kind == "Backup" || command.kind == "BackupCheck";
+    if (invocation.flags.prints_result && !has_result)
         return fail(ErrorCode::usage, fmt::format("-o result cannot be used with {}", command.name),
-                    "that format is for commands that change an instance", "use --json");
+                    "that format is for commands that change an instance, or make or verify a backup", "use --json");
     if (invocation.has_address_argument && globals.hosts.size() == 1)
         record_instance_argument(invocation, net::to_string(globals.hosts.front()));
     if (!invocation.label_argument.empty()) record_instance_argument(invocation, invocation.label_argument);
