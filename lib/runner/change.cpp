@@ -9,6 +9,7 @@
 #include "kube/own_user.h"
 #include "runner/change_event.h"
 #include "runner/final_state.h"
+#include "runner/home_drift.h"
 #include "runner/instance_argument.h"
 #include "runner/instance_lock.h"
 #include "runner/new_findings.h"
@@ -47,6 +48,11 @@ OperationResult result_for(const std::string& operation, const Plan& plan) {
 // switch.
 bool needs_watchdog(const Plan& plan) {
     return plan.mode == Mode::planned && !plan.from.empty() && commit_step(plan) != nullptr;
+}
+
+// A migration's new master belongs to another system.
+bool sets_master(const Plan& plan) {
+    return !plan.to.empty() && plan.replica.empty() && plan.master.empty() && plan.new_nodes.empty();
 }
 
 // If redisctl was kept from reading any node, the failed checks are only consequences, and their hints would mislead.
@@ -153,6 +159,7 @@ Result<Ended> Change::run(Plan plan, const Proposal& proposal, const std::vector
         const std::string& what = proposal.what.empty() ? command() : proposal.what;
         return refuse(with_read_error(refused_by(what, plan.checks), state_));
     }
+    if (is_dry_run() && sets_master(plan)) record_home_drift(context_, before_, plan.to);
     if (is_dry_run()) return Ended();
 
     Held held;
@@ -201,6 +208,8 @@ Result<Ended> Change::run(Plan plan, const Proposal& proposal, const std::vector
     if (context_.in_kubernetes() && result_.report.changed)
         user.emplace(*context_.client(), Deadline::after(Millis(5'000)));
     check_findings(plan, proposal);
+    const bool has_new_master = result_.report.committed || result_.report.outcome == Outcome::done;
+    if (has_new_master && sets_master(plan)) record_home_drift(context_, before_, plan.to);
     if (proposal.describe) proposal.describe(result_);
     if (plan.engine.empty() && parent_ == nullptr)
         observe_master_afterwards(client, before_, proposal.restarts_nodes, result_);
