@@ -24,6 +24,7 @@
 #include "observe/observe.h"
 #include "observe/sentinels.h"
 #include "rules/broken_replicas.h"
+#include "runner/home_drift.h"
 #include "session/identity.h"
 #include "session/journal_directory.h"
 #include "session/node_container.h"
@@ -97,6 +98,9 @@ class Switch {
             if (const auto* nothing = std::get_if<decision::NothingToDo>(&next)) {
                 if (!nothing->note.empty()) context_.messages().note(nothing->note);
                 if (!options_.failed.empty()) warn_of_stale_services(state, state.masters.current);
+                // A repeated command reports the master and the warning that its first run did.
+                if (!options_.from.empty() || !options_.failed.empty()) result_.to = state.masters.current;
+                changes::record_home_drift(context_, state, state.masters.current);
                 return restore_scripts(state);
             }
             if (std::holds_alternative<decision::AlreadyReplaced>(next))
