@@ -101,9 +101,9 @@ Result<ExitCode> print(Context& context, const FlushPlan& plan, const Flushed& f
         std::optional<Error> error;
         item["nodes"].push_back(node_json(node, &node == &plan.nodes.front(), flushed, error));
         if (done && !unknown && node.stays_disconnected()) {
-            context.messages().note(
-                fmt::format("warning: {} was already disconnected, and keeps its keys until it has resynced; see: {}",
-                            printable(node.node->name), Hint("status")));
+            const std::string message =
+                fmt::format("{} was already disconnected, and keeps its keys until it has resynced", node.node->name);
+            context.messages().warn({ErrorCode::conflict, message, "", Hint("status"), "REPLICA_LINK_DOWN"});
             error.reset();
         }
         answered.count(error);

@@ -72,8 +72,7 @@ Result<ExitCode> run_version(Context& context, bool client_only) {
         if (servers)
             asked = std::move(*servers);
         else
-            context.output().note(
-                fmt::format("no server was contacted, because {}: {}", servers.error().message, servers.error().hint));
+            context.output().note("no server was contacted, because " + servers.error().message, servers.error().hint);
     }
     output::Document document("Version", context.kube_context());
     document.set("client", fields_of(client_version_fields).json);

@@ -117,8 +117,8 @@ Result<void> check_selecting_services(Context& context, const ReachRequest& requ
         // Earlier versions of the Role redisctl-reach lack this permission, and must still work.
         if (services.error().code != ErrorCode::forbidden) return fail(services.error());
         context.messages().note(
-            fmt::format("a Service with publishNotReadyAddresses could select the test client: {}; {}",
-                        services.error().message, services.error().hint));
+            "a Service with publishNotReadyAddresses could select the test client: " + services.error().message,
+            services.error().hint);
         return {};
     }
     const kube::Labels labels = kube::meta_of(job["spec"]["template"]).labels;

@@ -287,8 +287,9 @@ class Adding {
         if ((of_the_account || is_policy) && error.code == ErrorCode::forbidden) {
             const char* effect = is_policy ? "a restored instance will be open to all pods"
                                            : "pods that depend on them will not start without them";
-            context_.messages().note(
-                fmt::format("{} were not saved ({}): {}; {}", resource.plural, effect, error.message, error.hint));
+            const std::string message =
+                fmt::format("{} were not saved ({}): {}", resource.plural, effect, error.message);
+            context_.messages().warn({error.code, message, "", error.hint, "OBJECTS_NOT_SAVED"});
             return {};
         }
         if (!first_) first_ = error;
@@ -302,11 +303,13 @@ class Adding {
         for (auto& [plural, items] : lists_)
             for (json& object : items) objects.push_back(&object);
         PasswordsInUse in_use = passwords_in_use(context_, state_);
+        const auto warn = [this](const std::string& message) {
+            context_.messages().warn({ErrorCode::conflict, message, "", "", "PASSWORD_NOT_HIDDEN"});
+        };
         if (!in_use.complete)
-            context_.messages().note(
-                "not every server reported its passwords, so a password in an unusual place may not be hidden");
+            warn("not every server reported its passwords, so a password in an unusual place may not be hidden");
         for (const std::string& object : hide_passwords(objects, std::move(in_use)))
-            context_.messages().note(fmt::format(
+            warn(fmt::format(
                 "{} contains a password that no server uses; it was treated as a placeholder and saved unchanged",
                 printable(object)));
     }

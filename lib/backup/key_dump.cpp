@@ -179,8 +179,9 @@ bool needs_key_dump(const BackupSource& source) {
 
 Result<void> dump_keys_as_rdb(Context& context, const BackupSource& source, const fleet::Waiting& waiting,
                               storage::FileWriter& file, backup::Manifest& manifest) {
-    context.messages().note(fmt::format("{} has no link to its master, so this backup may lack recent writes ({})",
-                                        source.node->name, model::describe_data(*source.state->view)));
+    const std::string message = fmt::format("{} has no link to its master, so this backup may lack recent writes ({})",
+                                            source.node->name, model::describe_data(*source.state->view));
+    context.messages().warn({ErrorCode::conflict, message, "", "", "REPLICA_LINK_DOWN"});
     const TimePoint began = SteadyClock::now();
     manifest.time = rfc3339_now();
     TRY_ASSIGN(const redis::RdbFacts facts, KeyDump(context, source, waiting, file).run());

@@ -186,7 +186,7 @@ Result<std::optional<SettingsSet>> set_everywhere(Context& context, changes::Cha
     if (!ended) return std::nullopt;
     const changes::Report& report = ended->report;
     if (report.outcome == changes::Outcome::refused) return fail(report.errors.front());
-    for (const Error& warning : report.warnings) context.messages().note("warning: " + printable(warning.message));
+    for (const Error& warning : report.warnings) context.messages().warn(warning);
     const bool failed = std::ranges::any_of(changes, [](const SettingChange& one) { return one.error.has_value(); });
     set.others = failed || !set.not_rewritten.empty() ? ended->new_findings : report.errors;
     if (report.outcome == changes::Outcome::rolled_back)

@@ -103,7 +103,8 @@ class Drill {
         expect(options_.expected, report_);
         compare(report_, read_all(context_.environment()));
         if (const Result<void> saved = save(context_.environment(), report_); !saved)
-            context_.messages().note("cannot save the report: " + saved.error().message);
+            context_.messages().warn(
+                {saved.error().code, "cannot save the report: " + saved.error().message, "", "", "REPORT_NOT_SAVED"});
         return std::move(report_);
     }
 

@@ -46,8 +46,8 @@ void follow_service(Context& context, const InstanceState& state, const std::str
         changes::move_to_service(client, begin_plan(state, "attach", master), *move, unmoved_service_timeout);
     if (moved || moved.error().code == ErrorCode::interrupted) return;
     const Error& error = moved.error();
-    context.messages().note(fmt::format("{}: {}", error.message, error.cause));
-    for (const std::string_view line : split(error.hint, '\n')) context.messages().note(line);
+    const std::string message = fmt::format("{}: {}", error.message, error.cause);
+    context.messages().warn({error.code, message, "", error.hint, error.reason});
 }
 
 }  // namespace redisctl::failover

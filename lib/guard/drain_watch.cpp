@@ -248,9 +248,7 @@ std::vector<Alarm> DrainWatch::alarms() const {
 
 void DrainWatch::note_once(const std::string& what, const Error& why) {
     if (!noted_.insert(what).second) return;
-    context_.messages().note(fmt::format("{}: {}", what, why.message));
-    for (const std::string_view line : split(why.hint, '\n'))
-        if (!line.empty()) context_.messages().note(line);
+    context_.messages().note(fmt::format("{}: {}", what, why.message), why.hint);
 }
 
 void DrainWatch::wait_for_evacuation() {

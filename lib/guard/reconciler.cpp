@@ -268,8 +268,7 @@ void Reconciler::report_fencing(const InstanceState& state, const NodeState& mas
     // Every restart of a replica would be logged twice, and one that stays away has its own alarm.
     if (logged_can_fence_.has_value() && std::ranges::any_of(state.nodes, &NodeState::error)) return;
     if (std::exchange(logged_can_fence_, can_fence) == can_fence) return;
-    context_.messages().note(forecast.message);
-    if (!forecast.hint.empty()) context_.messages().note("to change that: " + forecast.hint);
+    context_.messages().note(forecast.message, forecast.hint.empty() ? "" : "to change that: " + forecast.hint);
 }
 
 void Reconciler::store_record() {

@@ -235,7 +235,8 @@ class SnapshotRestore {
         if (std::ranges::any_of(checks, changes::refuses)) return fail(changes::refused_by("the restore", checks));
         for (const changes::Check& check : checks)
             if (check.verdict == changes::Verdict::warn)
-                context_.messages().note(fmt::format("warning: {}: {}", check.name, printable(check.value)));
+                context_.messages().warn({ErrorCode::conflict, fmt::format("{}: {}", check.name, check.value), "",
+                                          check.hint, "CHECK_WARNING"});
         return {};
     }
 

@@ -79,9 +79,10 @@ Result<void> save_returned_master(Context& context, const InstanceState& state, 
                           error.cause.empty() ? error.message : error.message + ": " + error.cause, Hint("heal"),
                           data_at_risk_reason});
     }
-    if (!saved->file.empty())
-        context.messages().note(
-            fmt::format("{} came back with data that {} may lack; it is saved in {}", node, master, saved->file));
+    if (saved->file.empty()) return {};
+    const std::string message =
+        fmt::format("{} came back with data that {} may lack; it is saved in {}", node, master, saved->file);
+    context.messages().warn({ErrorCode::conflict, message, "", "", "DATA_SAVED"});
     return {};
 }
 

@@ -83,11 +83,13 @@ Result<std::unique_ptr<Lock>> lock_instance(Context& context, const InstanceStat
     }
     auto lease = LeaseLock::acquire(*context.client(), plan.ns, plan.instance, holder, shared_takeover);
     if (!lease && (!options.is_optional || lease.error().code != ErrorCode::forbidden)) return fail(lease.error());
-    if (lease)
+    if (lease) {
         set->locks.push_back(std::move(*lease));
-    else
-        context.messages().note(fmt::format("{} is not locked, so concurrent changes are possible: {}",
-                                            plan.full_name(), printable(lease.error().message)));
+        return set;
+    }
+    const std::string message = fmt::format("{} is not locked, so concurrent changes are possible: {}",
+                                            plan.full_name(), lease.error().message);
+    context.messages().warn({ErrorCode::forbidden, message, "", "", "NOT_LOCKED"});
     return set;
 }
 

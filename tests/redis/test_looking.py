@@ -134,7 +134,7 @@ class Looking(Asking):
     def test_version_without_a_kubeconfig_is_this_program_s(self):
         answer = self.ask("version")
         self.assertRegex(answer.out, r"redisctl +\d+\.\d+\.\d+ \(\S+\)\n")
-        self.assertRegex(answer.err, "^redisctl: no server was contacted, because no kubeconfig was found: .*--host HOST:PORT")
+        self.assertRegex(answer.err, "^redisctl: no server was contacted, because no kubeconfig was found\nredisctl:   hint: (?s:.*)--host HOST:PORT")
         self.assertEqual(self.document("version", "Version")["items"], [])
 
     def test_connections_are_named(self):

@@ -423,8 +423,8 @@ class Recorder {
         const bool is_repeated = std::exchange(last_note_, error.message) == error.message && !repeat_note_.passed();
         if (is_repeated || error.code == ErrorCode::interrupted) return;
         repeat_note_ = Deadline::after(minutes(1));
-        context_->messages().note(
-            printable("warning: " + error.message + (error.cause.empty() ? "" : ": " + error.cause)));
+        const std::string message = error.cause.empty() ? error.message : error.message + ": " + error.cause;
+        context_->messages().warn({error.code, message, "", "", error.reason});
     }
 
     Context* context_;
