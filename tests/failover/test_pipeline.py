@@ -1,4 +1,6 @@
 """What a pipeline reads: one ChangeResult, whatever the outcome. kube/test_contract runs every changing command that way."""
+from pathlib import Path
+
 import dying
 from changing import PASSWORD, Changing
 from program import redisctl
@@ -31,6 +33,15 @@ class Results(Changing):
         for words, code in (["failover", "--yes"], 5), (["flush", "--all"], 6), (["flush"], 2), (["failover", "--unknown"], 2), (["status"], 2):
             result = self.result(*words, *hosts, code=code)
             self.assertEqual((result["outcome"], result["changed"], len(result["errors"])), ("refused", False, 1), result)
+
+    def test_a_backup_has_its_findings_and_its_damage_is_an_error(self):
+        hosts = self.hosts(self.system("rdbchecksum no"))
+        result = self.result("backup rdb", *hosts, "--dir", self.state)
+        self.assertIn("BACKUP_NO_CHECKSUM", [warning["code"] for warning in result["warnings"]])
+        Path(result["backups"][0]["path"]).write_text("damaged")
+        verified = self.result("backup verify", "--dir", self.state, code=1)
+        self.assertEqual((verified["outcome"], verified["changed"], verified["errors"][0]["code"]), ("failed", False, "CHECK_FAILED"))
+        self.assertEqual(self.result("backup rdb", *hosts, "--stdout", code=2)["outcome"], "refused")
 
 
 class DefaultSystem(Changing):

@@ -2,6 +2,7 @@
 import contextlib
 import json
 import os
+import re
 import signal
 import time
 
@@ -30,7 +31,7 @@ class Contract(Changing):
         self.command, self.scenario = command, SCENARIOS[command](self)
         self.untouched = self.observe()
         planned = self.check_dry_run()
-        self.check_result(self.confirmed("--dry-run"), "planned")
+        self.check_warnings_of_the_plan()
         self.check_consent()
         if command in LONG_RUNNING:
             return
@@ -95,7 +96,24 @@ class Contract(Changing):
         self.fits(result, "ChangeResult", answer)
         self.assertEqual((result["command"], result["outcome"], result["exitCode"]), (self.command, outcome, answer.code), answer)
         self.assertEqual(result["changed"], outcome not in ("planned", "refused"), answer)
+        self.assertEqual(unreported_warnings(answer.err, result), [], answer)
         return answer
+
+    def check_warnings_of_the_plan(self):
+        """The configuration file gives every command a warning on stderr, beside those of its checks."""
+        config = self.state / "config.yaml"
+        config.write_text("unknown: 1\nsystems: {}\n")
+        words = self.confirmed("--dry-run", "--config", config, *(["--override", "latency"] if self.command in SWITCHING else []))
+        screen = redisctl(*self.command.split(), *words, env=self.environment(self.scenario.env))
+        self.assertEqual(screen.err.count("unknown key"), 1, screen)
+        result = self.check_result(words, "planned").document
+        self.assertEqual(unreported_warnings(screen.out + screen.err, result), [], screen)
+
+    def check_home_drift(self, result):
+        status = self.start("status", *self.scenario.target).finish().document
+        has_drifted = "HOME_DRIFT" in [finding["code"] for finding in status["findings"]]
+        codes = [warning["code"] for warning in result["warnings"]]
+        self.assertEqual("HOME_DRIFT" in codes[:1], has_drifted, result["warnings"])
 
     def check_consent(self):
         if self.command == "shell":  # it has no JSON output
@@ -193,6 +211,8 @@ class Contract(Changing):
     def check_run(self, planned):
         answer = self.check_result(self.confirmed(), "rolled-back" if self.command == "abort" else "done")
         self.assertEqual(answer.code, 0, answer)
+        if self.scenario.cluster:
+            self.check_home_drift(answer.document)
         self.assertEqual({entry["running"] for entry in self.history()}, {False})
         if self.command in CONTINUING:
             return self.assert_journals_closed()
@@ -202,6 +222,15 @@ class Contract(Changing):
         # A rollout also reports the pods that it has to attach again.
         self.assertEqual([step for step in run if not step.startswith("attach-")], planned or run, answer)
         return None
+
+
+def unreported_warnings(screen, result):
+    """The lines that warn a person, but whose check or sentence is not in `warnings`. The check `latency` differs from run to run."""
+    messages = [warning["message"] for warning in result["warnings"]]
+    sentences = re.findall(r"(?m)^redisctl: warning: (.*)", screen)
+    checks = re.findall(r"(?m)^(?:warning|overridden): ([\w-]+)", screen)
+    named = {re.split("[: ]", message)[0] for message in messages} | {"latency"}
+    return [sentence for sentence in sentences if sentence not in messages] + [check for check in checks if check not in named]
 
 
 def documents_in(text):
