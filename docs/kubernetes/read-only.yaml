@@ -10,7 +10,6 @@
 #   user monitor on >PASSWORD -@all +info +role +ping +client|setname +sentinel|masters +sentinel|master +sentinel|replicas +sentinel|slaves +sentinel|sentinels +sentinel|ckquorum +sentinel|myid
 #
 # 2. Store that user's password, and create the account. Outside the default namespace, also change the subject below.
-#    A final newline would become part of the password.
 #
 #   tr -d '\n' < password | kubectl create secret generic redisctl-monitor -n default --from-file=password=/dev/stdin
 #   kubectl apply -n default -f docs/kubernetes/read-only.yaml
