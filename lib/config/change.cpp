@@ -169,7 +169,11 @@ Result<std::optional<SettingsSet>> set_everywhere(Context& context, changes::Cha
                 run.add_error(set.not_rewritten.emplace(node->name, written.error()).first->second);
         return Result<void>{};
     };
-    if (rewrite) tasks.push_back({.id = "rewrite", .why = "Save the configuration files.", .run = rewrite_files});
+    if (rewrite)
+        tasks.push_back({.id = "rewrite",
+                         .why = "Save the configuration files.",
+                         .prompt = changes::Task::Prompt::never,
+                         .run = rewrite_files});
 
     // A new password on all nodes locks this run out on purpose.
     const auto passwords = std::ranges::count(changes, "requirepass", &SettingChange::parameter);

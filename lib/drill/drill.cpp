@@ -87,6 +87,8 @@ class Drill {
         changes::Plan plan = change_.empty_plan();
         TRY_ASSIGN(const GuardFacts facts, gather_guard_facts(context_, subject_, options_, times_));
         TRY_ASSIGN(plan.checks, guards(facts, options_.overrides));
+        if (options_.fault == Fault::switchover && std::ranges::none_of(plan.checks, changes::refuses))
+            switch_ = plan_drill_switch(context_, change_);
         changes::Proposal proposal{
             .what = "the drill",
             .consent = {fmt::format("Clients of {} will temporarily lose their master. ", state().name)},
@@ -128,6 +130,8 @@ class Drill {
         std::vector<changes::Task> all = steps_of(options_, master(), times_);
         for (changes::Task& task : all) {
             task.run = std::bind_front(steps.at(task.id), this);
+            if (task.id == "baseline") task.prompt = changes::Task::Prompt::never;
+            if (task.id == "fault") task.outline = switch_.outline;
             if (task.id != "baseline" && task.id != "fault") task.kind = changes::Task::Kind::finishes;
         }
         return all;
@@ -200,7 +204,7 @@ class Drill {
     Result<void> make_fault(changes::TaskRun& run) {
         if (context_.in_kubernetes() && ends_master(options_.fault)) tracker_->follow(master().pod);
         began_ = SteadyClock::now();
-        TRY(fault_->begin());
+        TRY(fault_->begin(switch_.successor));
         run.mark_changed();
         has_fault_ = true;
         return times_.hold > Millis(0) ? Result<void>{} : hold(run);
@@ -285,6 +289,7 @@ class Drill {
     changes::Change change_;
     Subject subject_;
     Times times_{};
+    PlannedSwitch switch_;
     std::optional<AddressTracker> tracker_;
     std::vector<std::unique_ptr<fleet::Node>> others_;  // the targets of --client
     std::vector<std::unique_ptr<Client>> clients_;

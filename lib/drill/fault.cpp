@@ -16,7 +16,42 @@ namespace {
 
 constexpr Millis pod_deleted_in{10'000}, undone_in{10'000}, cut_again_in{500};
 
+failover::SwitchOptions drill_switch_options() {
+    failover::SwitchOptions options;
+    options.planned_only = true;
+    options.probe = false;
+    return options;
+}
+
+// A dry run needs no lock.
+class PreviewLock final : public changes::Lock {
+  public:
+    Result<void> check() override { return {}; }
+    void note(const std::string& /*text*/) override {}
+};
+
+class SwitchPreview final : public changes::ChangeObserver {
+  public:
+    bool is_dry_run() const override { return true; }
+    Result<void> planned(const changes::ShownPlan& shown) override {
+        const changes::Plan& plan = shown.plan;
+        if (!plan.engine.empty()) found = {plan.to, changes::outline_of(plan)};
+        return {};
+    }
+
+    PlannedSwitch found;
+};
+
 }  // namespace
+
+PlannedSwitch plan_drill_switch(Context& context, const changes::Change& drill) {
+    SwitchPreview preview;
+    // As a part of the drill, so that the checks do not take the drill's connections for another change.
+    PreviewLock lock;
+    changes::TaskRun parent(context.loop(), lock, nullptr, preview, drill.is_dry_run() ? "dry-run" : drill.id());
+    (void)switch_master(context, "switchover", drill_switch_options(), preview, &parent);
+    return preview.found;
+}
 
 FaultMaker::FaultMaker(Context& context, const Options& options, const Times& times, const InstanceState& state,
                        const fleet::Node& master, changes::TaskRun& run)
@@ -28,7 +63,7 @@ Result<void> FaultMaker::prepare() {
     return isolation_->prepare(times_.baseline + times_.hold);
 }
 
-Result<void> FaultMaker::begin() {
+Result<void> FaultMaker::begin(const std::string& successor) {
     // Check the role again: it may have changed during the prompt and the baseline.
     TRY_ASSIGN(const redis::Value role, ask_node(context_, master_, {"ROLE"}));
     if (role.elements.empty() || role.elements.front().text != "master")
@@ -40,7 +75,7 @@ Result<void> FaultMaker::begin() {
         shell_.emplace(std::move(shell));
     }
     if (!options_.fault_command.empty()) return {};
-    if (options_.fault == Fault::switchover) return switch_over();
+    if (options_.fault == Fault::switchover) return switch_over(successor);
     if (isolation_) return isolation_->begin(times_.hold);
     if (options_.fault == Fault::hang) {
         TRY(ask_node(context_, master_, {"CLIENT", "PAUSE", std::to_string(times_.hold.count())}));
@@ -56,10 +91,9 @@ Result<void> FaultMaker::begin() {
     return {};
 }
 
-Result<void> FaultMaker::switch_over() {
-    failover::SwitchOptions options;
-    options.planned_only = true;
-    options.probe = false;
+Result<void> FaultMaker::switch_over(const std::string& successor) {
+    failover::SwitchOptions options = drill_switch_options();
+    options.promote = successor;
     // The report of the drill is the only output.
     changes::ChangeObserver observer;
     TRY_ASSIGN(const changes::Ended ended, switch_master(context_, "switchover", options, observer, &run_));

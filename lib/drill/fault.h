@@ -8,13 +8,24 @@
 #include "drill/plan.h"
 #include "drill/shell_fault.h"
 #include "fleet/node.h"
+#include "runner/change.h"
 #include "runner/task_run.h"
 #include "session/context.h"
 
 #include <functional>
 #include <optional>
+#include <string>
+#include <vector>
 
 namespace redisctl::drill {
+
+struct PlannedSwitch {
+    std::string successor;
+    std::vector<changes::OutlineLine> outline;
+};
+
+// What `drill switch` will do, from a dry run. Empty if no switch can be planned; the fault then reports why.
+PlannedSwitch plan_drill_switch(Context& context, const changes::Change& drill);
 
 class FaultMaker {
   public:
@@ -24,8 +35,9 @@ class FaultMaker {
 
     // Sets up the fault's prerequisites before the clients start. Errors: refused, if the fault is impossible here.
     Result<void> prepare();
+    // `successor`: the replica that a switch promotes; empty: the best one.
     // Errors: those of the injection; the master is then unchanged.
-    Result<void> begin();
+    Result<void> begin(const std::string& successor);
     // Waits for the duration of the fault, or until `enough` returns true. Errors: interrupted; refused, if the user's
     // command failed.
     Result<void> last(const std::function<bool()>& enough);
@@ -35,7 +47,7 @@ class FaultMaker {
     void await_end();
 
   private:
-    Result<void> switch_over();
+    Result<void> switch_over(const std::string& successor);
     void await_pause();
 
     Context& context_;

@@ -32,7 +32,7 @@ class RecoveryObserver final : public PartObserver {
 
     bool is_dry_run() const override { return user_.is_dry_run(); }
     bool keeps_watching() const override { return true; }
-    Result<void> may_continue(const std::string& step) override { return user_.may_continue(step); }
+    Result<void> may_continue(const StepQuestion& question) override { return user_.may_continue(question); }
     Result<void> agree(const std::string& instance, const Consent& consent) override {
         return user_.agree(instance, consent);
     }

@@ -58,7 +58,7 @@ class Unattended final : public changes::PartObserver {
         return context_.fleet().check_authority();
     }
 
-    Result<void> may_continue(const std::string&) override {
+    Result<void> may_continue(const changes::StepQuestion&) override {
         log_.status.progressed_at = SteadyClock::now();
         return context_.fleet().check_authority();
     }

@@ -3,11 +3,14 @@
 #include "base/text.h"
 #include "output/ask.h"
 #include "report/consent.h"
+#include "report/outline_view.h"
 #include "report/plan_summary.h"
 #include "report/plan_view.h"
 #include "report/result_view.h"
 #include "report/sentences.h"
 #include "report/warnings.h"
+
+#include <fmt/core.h>
 
 #include <algorithm>
 
@@ -28,6 +31,15 @@ Result<void> Console::planned(const changes::ShownPlan& plan) {
     first_failed_check_ = failed == plan.plan.checks.end() ? "" : failed->name;
     loss_reason_ = plan.plan.loss_reason;
     return print_plan(plan);
+}
+
+Result<void> Console::resuming(const changes::Plan& plan, std::span<const changes::Step> steps) {
+    if (!prints_text() || !changes::is_outlined(plan)) return {};
+    const std::string outline = outline_text(changes::outline_of(plan, steps), output_.settings().out);
+    if (outline.empty()) return {};
+    const std::string title = fmt::format("Resume {} on {}", plan.command, place_text(plan.full_name(), plan.context));
+    return output_.write(screen_lines(output_, "", title, output::Tone::strong) +
+                         "Plan (what is already done is skipped):\n" + outline);
 }
 
 Result<void> Console::print_plan(const changes::ShownPlan& plan) {
@@ -64,16 +76,39 @@ Result<void> Console::agree(const std::string& instance, const changes::Consent&
     return ask(instance, consent, "", plan_question_);
 }
 
-Result<void> Console::may_continue(const std::string& step) {
-    if (!flags.step) return {};
+std::string Console::question_text(const changes::StepQuestion& question) const {
+    const output::Terminal& terminal = output_.settings().out;
+    const bool is_block = !question.together_because.empty();
+    std::string text = is_block ? fmt::format("These run together, because {}:\n", question.together_because) : "";
+    if (!question.outline.empty() && !is_verbose(output_)) {
+        if (is_block) return text + outline_text(question.outline, terminal);
+        const std::string& why = question.steps.front().why;
+        text = screen_lines(output_, "Next step: ", why);
+        return question.outline.front().text == why ? text : text + outline_commands(question.outline, "  ", terminal);
+    }
+    for (const changes::StepQuestion::Item& step : question.steps) {
+        const std::string id = is_verbose(output_) ? step.id + ": " : "";
+        text += fmt::format("{}: {}{}\n", progress_.position_of(step.id), id, printable(step.why));
+        for (const std::string& line : step.lines) text += "  " + printable(line) + "\n";
+    }
+    return text;
+}
+
+Result<void> Console::confirm_step(const std::string& text, const std::string& step) {
     // The lock renews itself only while the loop runs.
     const auto run_loop = [this] { (void)context_.loop().pause(Deadline::after(Millis(20))); };
-    const std::string id = step.substr(0, step.find(": "));
-    const bool hides_id = id != step && !is_verbose(output_);
-    const std::string text = progress_.position_of(id) + (hides_id ? step.substr(id.size()) : ": " + step);
-    TRY_ASSIGN(const bool yes, ask_yes_no(text + "\nContinue?", step_needs_terminal, run_loop));
+    TRY_ASSIGN(const bool yes, ask_yes_no(text + "Continue?", step_needs_terminal, run_loop));
     if (yes) return {};
-    return fail(Error{ErrorCode::refused, "interrupted before this step: " + id, "", "", "NOT_CONFIRMED"});
+    return fail(Error{ErrorCode::refused, "interrupted before this step: " + step, "", "", "NOT_CONFIRMED"});
+}
+
+Result<void> Console::may_continue(const changes::StepQuestion& question) {
+    if (!flags.step || question.steps.empty()) return {};
+    return confirm_step(question_text(question), question.steps.front().id);
+}
+
+Result<void> Console::may_continue(const std::string& step) {
+    return flags.step ? confirm_step(fmt::format("Next step: {}\n", step), step) : Result<void>{};
 }
 
 void Console::step(const std::string& operation, int seq, const changes::StepReport& report, const std::string& what) {

@@ -10,6 +10,7 @@
 #include "session/context.h"
 
 #include <functional>
+#include <span>
 #include <string>
 #include <utility>
 
@@ -22,8 +23,11 @@ class Console : public changes::ChangeObserver {
 
     bool is_dry_run() const override { return flags.dry_run; }
     Result<void> planned(const changes::ShownPlan& plan) override;
+    Result<void> resuming(const changes::Plan& plan, std::span<const changes::Step> steps) override;
     Result<void> agree(const std::string& instance, const changes::Consent& consent) override;
-    Result<void> may_continue(const std::string& step) override;
+    Result<void> may_continue(const changes::StepQuestion& question) override;
+    // For a command that has one step, and no plan.
+    Result<void> may_continue(const std::string& step);
     void step(const std::string& operation, int seq, const changes::StepReport& report,
               const std::string& what) override;
     void progress(const std::string& text) override { output_.progress(text); }
@@ -46,6 +50,8 @@ class Console : public changes::ChangeObserver {
     output::Output& output_;
 
   private:
+    std::string question_text(const changes::StepQuestion& question) const;
+    Result<void> confirm_step(const std::string& text, const std::string& step);
     void drop_shown_cause(Error& error) const;
     bool repeats_loss_warning(const changes::OperationResult& result) const;
 

@@ -1,6 +1,7 @@
 #include "report/milestones.h"
 
 #include "base/text.h"
+#include "changes/plan/outline.h"
 #include "report/sentences.h"
 
 #include <fmt/core.h>
@@ -49,7 +50,6 @@ Milestone routing_milestone(const changes::Plan& plan) {
     if (!services.empty()) subjects.push_back(service_list({services.begin(), services.end()}));
     if (subjects.empty()) return {};
     const char* verb = has_sentinels || services.size() > 1 ? "point" : "points";
-    milestone.planned = fmt::format("Point {} to {}.", name_list(subjects), plan.to);
     milestone.reached = fmt::format("{} {} to {}", capitalized(name_list(subjects)), verb, plan.to);
     return milestone;
 }
@@ -67,16 +67,13 @@ Milestone replication_milestone(const changes::Plan& plan) {
         }
     std::ranges::sort(replicas, natural_less);
     const char* verb = replicas.size() == 1 ? "replicates" : "replicate";
-    milestone.planned = fmt::format("Make {} replicate from {}.", name_list(replicas), plan.to);
     milestone.reached = fmt::format("{} {} from {}", name_list(replicas), verb, plan.to);
     return milestone;
 }
 
 Milestone single_milestone(const changes::Step& step, const changes::Plan& plan) {
-    if (promotes_target(step)) return {fmt::format("Promote {}.", plan.to), "Promoted " + plan.to, {step.id}};
-    // The step also succeeds if there is nothing to save, or after --discard. The result says what was saved.
-    if (has_action<changes::SaveDivergentWrites>(step)) return {step.why, "", {step.id}};
-    if (is_worth_a_line(step, plan)) return {step.why, step.why, {step.id}};
+    if (promotes_target(step)) return {"Promoted " + plan.to, {step.id}};
+    if (is_worth_a_line(step, plan)) return {step.why, {step.id}};
     return {};
 }
 
@@ -84,8 +81,7 @@ Milestone single_milestone(const changes::Step& step, const changes::Plan& plan)
 
 std::vector<Milestone> milestones_of(const changes::ShownPlan& shown) {
     const changes::Plan& plan = shown.plan;
-    const bool is_grouped = !plan.engine.empty() || plan.command == "heal";
-    if (!is_grouped || !shown.steps.empty()) return {};
+    if (!changes::is_outlined(plan) || !shown.steps.empty()) return {};
     const std::vector<Milestone> groups{routing_milestone(plan), replication_milestone(plan)};
     std::vector<Milestone> milestones;
     std::set<std::string> passed;

@@ -10,8 +10,7 @@
 namespace redisctl {
 
 struct Milestone {
-    std::string planned;          // "Promote redis-1."
-    std::string reached;          // "Promoted redis-1"; empty if only the result can tell
+    std::string reached;          // "Promoted redis-1"
     std::set<std::string> steps;  // it is reached when all of these have succeeded
 };
 

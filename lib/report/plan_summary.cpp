@@ -40,7 +40,8 @@ std::string plan_subject(const changes::ShownPlan& shown) {
 std::string outage_sentences(const changes::Plan& plan) {
     std::string text;
     for (const std::string_view whole : split(plan.expected_outage, ';')) {
-        std::string clause(trim(whole.substr(0, whole.find(", then all clients"))));
+        std::string clause(trim(whole.substr(0, whole.find(", then "))));
+        if (clause.starts_with("they resume")) continue;
         if (clause.ends_with("the first of them triggers"))
             clause = "new connections through Services can briefly get READONLY";
         if (!text.empty()) text += "\n";
@@ -63,14 +64,14 @@ bool has_same_result(const changes::Check& a, const changes::Check& b) {
 }
 
 // One sentence for all nodes on which the check has this result.
-std::string check_sentence(const changes::Check& check, const changes::Plan& plan) {
+std::string check_sentence(const changes::Check& check, const changes::Plan& plan, bool is_brief) {
     std::vector<std::string> nodes;
     for (const changes::Check& other : plan.checks)
         if (!other.node.empty() && has_same_result(check, other)) nodes.push_back(other.node);
     std::string text = check.name;
     if (!nodes.empty()) text += " on " + name_list(nodes);
     text += ": " + check.value;
-    if (!check.limit.empty()) text += fmt::format(" (expected: {})", check.limit);
+    if (!check.limit.empty() && !is_brief) text += fmt::format(" (expected: {})", check.limit);
     return text;
 }
 
@@ -103,7 +104,7 @@ std::string plan_impact(const output::Output& output, const changes::Plan& plan)
     return text;
 }
 
-std::string check_summary(const output::Output& output, const changes::Plan& plan) {
+std::string check_summary(const output::Output& output, const changes::Plan& plan, bool is_brief) {
     const bool is_refused = std::ranges::any_of(plan.checks, changes::refuses);
     std::string warnings;
     std::string failures;
@@ -112,14 +113,15 @@ std::string check_summary(const output::Output& output, const changes::Plan& pla
     };
     for (const changes::Check& check : plan.checks) {
         if (check.is_ok()) continue;
-        const std::string sentence = check_sentence(check, plan);
+        const std::string sentence = check_sentence(check, plan, is_brief);
         if (changes::refuses(check)) {
             add_once(failures, screen_lines(output, "failed: ", sentence, output::Tone::bad));
             continue;
         }
         const char* label = check.overridden ? "overridden: " : "warning: ";
         add_once(warnings, screen_lines(output, label, sentence, output::Tone::warn));
-        if (!is_refused && !check.hint.empty()) add_once(warnings, screen_lines(output, "  hint: ", check.hint));
+        if (!is_refused && !is_brief && !check.hint.empty())
+            add_once(warnings, screen_lines(output, "  hint: ", check.hint));
     }
     return check_count(plan) + warnings + failures;
 }

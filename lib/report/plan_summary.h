@@ -14,7 +14,8 @@ std::string plan_heading(const output::Output& output, const changes::ShownPlan&
 std::string plan_impact(const output::Output& output, const changes::Plan& plan);
 
 // The number of checks, and each one that did not pass. A refused plan has no hints: its error gives the next command.
-std::string check_summary(const output::Output& output, const changes::Plan& plan);
+// `is_brief`: without limits and hints.
+std::string check_summary(const output::Output& output, const changes::Plan& plan, bool is_brief = false);
 
 // "Promote redis-1?"
 std::string plan_question(const changes::Plan& plan);

@@ -2,9 +2,10 @@
 
 #include "base/json_values.h"
 #include "base/text.h"
+#include "changes/plan/outline.h"
 #include "output/document.h"
 #include "output/wrapping.h"
-#include "report/milestones.h"
+#include "report/outline_view.h"
 #include "report/plan_summary.h"
 #include "report/result_view.h"
 #include "report/sentences.h"
@@ -15,6 +16,9 @@
 #include <algorithm>
 #include <optional>
 #include <utility>
+
+#include <sys/ioctl.h>
+#include <unistd.h>
 
 namespace redisctl {
 
@@ -82,6 +86,7 @@ std::string text_of_listed(std::span<const changes::Task> steps, PlanDetail deta
     int number = 0;
     for (const changes::Task& step : steps) {
         text += numbered(++number, step, detail, terminal);
+        text += outline_commands(step.outline, "       ", terminal);
         if (detail == PlanDetail::summary) continue;
         for (const std::string& line : step.lines) text += plan_lines("       do    ", printable(line), terminal);
     }
@@ -118,30 +123,29 @@ std::string point_of_no_return(const Plan& plan) {
 
 std::string step_listing(const output::Output& output, const changes::ShownPlan& shown, bool only_plan) {
     const Plan& plan = shown.plan;
-    const std::vector<Milestone> milestones = milestones_of(shown);
-    if (!milestones.empty() && !is_verbose(output)) {
-        // The heading says what a planned switch does.
-        const bool is_routine = !plan.engine.empty() && plan.mode == changes::Mode::planned;
-        if (is_routine && !only_plan) return {};
-        std::string text = "Plan (-v shows every check and command):\n";
-        for (const Milestone& milestone : milestones) text += screen_lines(output, "  - ", milestone.planned);
-        return text;
-    }
     // The commands of a plan that can never run might be run by hand.
     const auto is_final = [](const Check& check) { return changes::refuses(check) && !check.overridable; };
+    const bool can_run = std::ranges::none_of(plan.checks, is_final);
+    if (shown.steps.empty() && changes::is_outlined(plan) && can_run && !is_verbose(output)) {
+        const std::string outline = outline_text(changes::outline_of(plan), output.settings().out);
+        if (!outline.empty()) return "Plan (-v shows every check and command):\n" + outline;
+    }
     PlanDetail detail = PlanDetail::summary;
-    if (only_plan && std::ranges::none_of(plan.checks, is_final)) detail = PlanDetail::commands;
+    if (only_plan && can_run) detail = PlanDetail::commands;
     if (is_verbose(output)) detail = PlanDetail::commands_and_ids;
     if (!shown.steps.empty()) return text_of_listed(shown.steps, detail, output.settings().out);
     return text_of_steps(plan, detail, output.settings().out) + point_of_no_return(plan);
 }
 
-std::string note_listing(const output::Output& output, const Plan& plan) {
+std::string note_listing(const output::Output& output, const Plan& plan, bool is_brief = false) {
     std::string text;
     for (const std::string& note : plan.notes) {
         // This note is true of every switch under Sentinels, and asks nothing of the user.
         const bool is_about_watchdog = note.starts_with("if redisctl is killed");
-        if (!is_about_watchdog || is_verbose(output)) text += screen_lines(output, "note: ", note);
+        if (is_about_watchdog && !is_verbose(output)) continue;
+        // A note states its fact first, and any advice after a semicolon: "…; to prevent that, use …".
+        if (is_brief && note.starts_with("to ")) continue;
+        text += screen_lines(output, "note: ", is_brief ? note.substr(0, note.find("; ")) : note);
     }
     return text;
 }
@@ -178,11 +182,37 @@ Result<void> print_table(output::Output& output, Table table) {
     return output.write("\n");
 }
 
+// 0: unknown.
+size_t rows_of_stdout() {
+    winsize size{};
+    return ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 ? size.ws_row : 0;
+}
+
+// Whether the question of a switch would push the start of its plan off the terminal.
+bool overflows_terminal(const output::Output& output, const changes::ShownPlan& shown) {
+    constexpr size_t rows_of_command_and_question = 2;
+    const size_t rows = output.settings().out.tty ? rows_of_stdout() : 0;
+    const bool wants_details = is_verbose(output) || output.settings().format == output::Format::wide;
+    if (rows == 0 || wants_details) return false;
+    const std::string text = plan_heading(output, shown) + plan_impact(output, shown.plan) +
+                             check_summary(output, shown.plan) + step_listing(output, shown, false) +
+                             note_listing(output, shown.plan);
+    return static_cast<size_t>(std::ranges::count(text, '\n')) + rows_of_command_and_question > rows;
+}
+
+// Every command and every risk, but no advice.
+std::string brief_switch_plan(const output::Output& output, const Plan& plan) {
+    return plan_impact(output, plan) + check_summary(output, plan, true) +
+           "Plan (shortened to fit; -v shows every check, command and hint):\n" +
+           brief_outline_text(changes::outline_of(plan), output.settings().out) + note_listing(output, plan, true);
+}
+
 Result<void> print_plan(output::Output& output, const changes::ShownPlan& shown, bool only_plan) {
     const Plan& plan = shown.plan;
     const bool is_refused = std::ranges::any_of(plan.checks, changes::refuses);
     TRY(output.write(plan_heading(output, shown)));
     if (is_refused && !plan.engine.empty() && !is_verbose(output)) return show_checks(output, plan);
+    if (!plan.engine.empty() && overflows_terminal(output, shown)) return output.write(brief_switch_plan(output, plan));
 
     // The notes of a heal are its diagnosis, which explains the rest.
     const bool notes_come_first = plan.command == "heal";

@@ -9,7 +9,7 @@
 
 namespace redisctl {
 
-// Text output has the nodes, the impact, the checks that did not pass, and the steps or milestones. A dry run
+// Text output has the nodes, the impact, the checks that did not pass, and the steps or their outline. A dry run
 // (`only_plan`) adds the commands of the steps. -v shows all checks, candidates, step IDs and commands.
 // Structured output is the Plan for a dry run, and otherwise nothing. With -o name nothing is shown.
 Result<void> show_plan(output::Output& output, const changes::ShownPlan& plan, bool only_plan);

@@ -51,7 +51,7 @@ void ProgressView::expect(const changes::ShownPlan& shown) {
     };
     std::ranges::for_each(shown.steps, add);
     if (shown.steps.empty()) std::ranges::for_each(shown.plan.steps, add);
-    // A part can use the same IDs as the whole change, but only the whole one asks before its steps.
+    // A part can use the same IDs as the whole change, whose numbers must stay.
     for (size_t i = 0; i < ids.size(); i++)
         positions_.try_emplace(ids[i], fmt::format("Step {} of {}", i + 1, ids.size()));
 }
@@ -67,12 +67,14 @@ std::vector<output::Cell> ProgressView::lines_for(const std::string& operation, 
     const std::string& sentence = sentences.try_emplace(report.id, "step " + report.id).first->second;
     // After a failure the milestones may be false: a Sentinel can have promoted another replica.
     if (report.status == failed) milestones.clear();
+    if (report.status == failed && report.error && report.error->code == ErrorCode::interrupted)
+        return {{"- Interrupted: " + sentence, output::Tone::warn}};
     const bool has_succeeded = report.status == done || report.status == already;
     if (milestones.empty() || !has_succeeded) return step_lines(report.status, sentence);
     std::vector<output::Cell> lines;
     for (Milestone& milestone : milestones) {
         const bool is_reached = milestone.steps.erase(report.id) > 0 && milestone.steps.empty();
-        if (is_reached && !milestone.reached.empty()) lines.emplace_back("✓ " + milestone.reached, output::Tone::good);
+        if (is_reached) lines.emplace_back("✓ " + milestone.reached, output::Tone::good);
     }
     return lines;
 }

@@ -215,6 +215,7 @@ std::vector<changes::Task> Restore::tasks(bool has_keys, const std::string& fold
                          .why = "Back up the current data, so that it can be restored.",
                          .lines = {"PSYNC ? -1, to " + safety_dir_},
                          .kind = changes::Task::Kind::reads,
+                         .prompt = changes::Task::Prompt::always,
                          .run = call(&Restore::save_current_data)});
     if (empties) {
         const bool flushes = !target_ || target_->has_flush;

@@ -24,6 +24,7 @@
 #include <algorithm>
 #include <memory>
 #include <set>
+#include <span>
 #include <utility>
 
 namespace redisctl::changes {
@@ -80,6 +81,13 @@ SystemId system_to_change(const Plan& plan, const InstanceState& state) {
     return system;
 }
 
+// The steps that a resumed run considers. It skips those whose result is in place.
+std::span<const Step> steps_left(const Plan& plan, const Recorded& resumed) {
+    const auto commit = std::ranges::find_if(plan.steps, &Step::commits);
+    if (!resumed.promoted || commit == plan.steps.end()) return plan.steps;
+    return {commit + 1, plan.steps.end()};
+}
+
 // The journals that a change of `system` closes: those that its command has named, and the replaceable ones.
 std::vector<Recorded> superseded_in(const Environment& environment, const SystemId& system,
                                     std::vector<Recorded> named) {
@@ -105,7 +113,7 @@ Change::Change(Context& context, std::string command, ChangeObserver& observer, 
     : context_(context), observer_(observer), parent_(parent), id_(new_operation()) {
     result_.command = std::move(command);
     // Other changes wait for connections that are named after an operation.
-    context_.begin_operation(is_dry_run() ? "dry-run" : parent_ != nullptr ? parent_->operation() : id_);
+    context_.begin_operation(parent_ != nullptr ? parent_->operation() : is_dry_run() ? "dry-run" : id_);
 }
 
 void Change::resume(Recorded recorded, Continue how) {
@@ -161,6 +169,8 @@ Result<Ended> Change::run(Plan plan, const Proposal& proposal, const std::vector
     }
     if (is_dry_run() && sets_master(plan)) record_home_drift(context_, before_, plan.to);
     if (is_dry_run()) return Ended();
+    // Writes may be blocked, so a closed stdout must not stop the resume.
+    if (is_stored && how_ == Continue::forward) (void)observer_.resuming(plan, steps_left(plan, *resumed_));
 
     Held held;
     Result<void> ready = confirm(plan, proposal);

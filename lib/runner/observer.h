@@ -5,7 +5,9 @@
 #include "base/result.h"
 #include "changes/executor/executor.h"
 #include "runner/documents.h"
+#include "runner/step_questions.h"
 
+#include <span>
 #include <string>
 
 namespace redisctl::changes {
@@ -28,10 +30,12 @@ class ChangeObserver {
 
     // Errors: those of the output.
     virtual Result<void> planned(const ShownPlan&) { return {}; }
+    // Replaces planned() for a stored plan. `steps` are those that may still run. Errors: those of the output.
+    virtual Result<void> resuming(const Plan&, std::span<const Step> /*steps*/) { return {}; }
     // Errors: refused; interrupted.
     virtual Result<void> agree(const std::string& /*instance*/, const Consent&) { return {}; }
-    // Before each step. Errors: refused (NOT_CONFIRMED); interrupted.
-    virtual Result<void> may_continue(const std::string& /*step*/) { return {}; }
+    // Before each step, also one that needs no question. Errors: refused (NOT_CONFIRMED); interrupted.
+    virtual Result<void> may_continue(const StepQuestion&) { return {}; }
 
     // `what` describes a step that has just started.
     virtual void step(const std::string& /*operation*/, int /*seq*/, const StepReport&, const std::string& /*what*/) {}

@@ -14,6 +14,7 @@
 #include "runner/proof.h"
 #include "runner/returned_clients.h"
 #include "runner/skipped_work.h"
+#include "runner/step_questions.h"
 
 #include <fmt/core.h>
 
@@ -30,8 +31,12 @@ namespace {
 // Passes the executor's steps on to the change's observer.
 class StepReporter final : public Observer {
   public:
-    StepReporter(ChangeObserver& observer, std::string operation, std::optional<Millis> sync_timeout)
-        : observer_(observer), operation_(std::move(operation)), sync_timeout_(sync_timeout) {}
+    StepReporter(ChangeObserver& observer, PlanQuestions questions, std::string operation,
+                 std::optional<Millis> sync_timeout)
+        : observer_(observer),
+          questions_(std::move(questions)),
+          operation_(std::move(operation)),
+          sync_timeout_(sync_timeout) {}
 
     void on(const Step& step, const StepReport& report) override {
         const std::optional<Millis> longest = longest_wait(step);
@@ -45,13 +50,7 @@ class StepReporter final : public Observer {
         if (closes_clients && report.status == StepStatus::started && before_closing) before_closing();
     }
 
-    bool may_continue(const Step& step) override {
-        std::string what = fmt::format("{}: {}", step.id, step.why);
-        for (const std::string& line : lines_of(step.action)) what += "\n  " + line;
-        if (step.reroutes || step.opens_window)
-            what += "\nThis step interrupts writes, so the remaining steps follow without a question.";
-        return observer_.may_continue(what).has_value();
-    }
+    bool may_continue(const Step& step) override { return observer_.may_continue(questions_.before(step)).has_value(); }
 
     void progress(const std::string& text) override { observer_.progress(text); }
 
@@ -65,6 +64,7 @@ class StepReporter final : public Observer {
 
   private:
     ChangeObserver& observer_;
+    PlanQuestions questions_;
     const std::string operation_;
     const std::optional<Millis> sync_timeout_;
     int seq_ = 0;
@@ -229,7 +229,8 @@ StepsEnded run_plan_steps(const PlanRun& run, Plan& plan, OperationResult& resul
     const interrupt::Patience until_second_signal(2);
     const bool is_switch = !plan.engine.empty(), is_emergency = plan.mode == Mode::emergency;
     const std::string first_record_holder = is_emergency ? plan.to : plan.from;
-    StepReporter reporter(run.observer, result.operation, run.sync_timeout);
+    const std::set<std::string> begun = run.resumed ? run.resumed->intended : std::set<std::string>{};
+    StepReporter reporter(run.observer, PlanQuestions(plan, begun), result.operation, run.sync_timeout);
     if (is_switch && !run.resumed) {
         store_switch_record(client, first_record_holder, plan, connection);
         // A record written on a replica is not replicated, so write it again after the promotion.
@@ -237,7 +238,6 @@ StepsEnded run_plan_steps(const PlanRun& run, Plan& plan, OperationResult& resul
     }
     ReturnedClients returned(client, plan.from);
     reporter.before_closing = [&] { returned.observe(); };
-    const std::set<std::string> begun = run.resumed ? run.resumed->intended : std::set<std::string>{};
     Report& report = result.report;
     Readings known = readings_of(run.resumed);
     if (const NodeState* old = run.state.node(plan.from); old != nullptr && old->clients)

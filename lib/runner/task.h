@@ -3,6 +3,7 @@
 #pragma once
 
 #include "base/result.h"
+#include "changes/plan/outline.h"
 
 #include <cstdint>
 #include <functional>
@@ -19,12 +20,21 @@ struct Task {
         reads,     // changes nothing
         finishes,  // runs without a question once the change has started, also after a failure or a signal
     };
+    // Whether --step asks before the task.
+    enum class Prompt : uint8_t {
+        by_kind,  // only if it is of the kind `changes`
+        always,
+        never,    // a probe, or bookkeeping
+        by_part,  // it runs a switch, which asks when its commands are known
+    };
 
     std::string id, why;
     std::vector<std::string> lines = {};  // what is sent
     std::string node = {};                // empty: none, or several
     Kind kind = Kind::changes;
     bool no_return = false;
+    Prompt prompt = Prompt::by_kind;
+    std::vector<OutlineLine> outline = {};  // of a switch that the task runs, if that is planned in advance
     std::function<Result<void>(TaskRun&)> run = {};
     // If this task or a later one fails. The change is rolled back if every task that changed something has one.
     std::function<Result<void>()> undo = {};

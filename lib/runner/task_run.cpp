@@ -17,12 +17,13 @@ TaskRun::TaskRun(net::Loop& loop, Lock& lock, Journal* journal, ChangeObserver& 
 
 Report TaskRun::run_all(std::span<const Task> tasks) {
     std::vector<const Task*> changed;
+    TaskQuestions questions(tasks);
     bool started = false;
     for (const Task& task : tasks) {
         const bool finishes = started && task.kind == Task::Kind::finishes;
         if (!report_.errors.empty() && !finishes) continue;
         task_changed_ = false;
-        Result<void> done = finishes ? Result<void>{} : may_start(task);
+        Result<void> done = finishes ? Result<void>{} : may_start(task, questions.before(task));
         started = started || done.has_value();
         if (done) done = run_one(task);
         if (task_changed_) changed.push_back(&task);
@@ -39,10 +40,12 @@ Report TaskRun::run_all(std::span<const Task> tasks) {
 }
 
 Result<void> TaskRun::may_start(const Task& task) {
+    return may_start(task, TaskQuestions({&task, 1}).before(task));
+}
+
+Result<void> TaskRun::may_start(const Task& task, const StepQuestion& question) {
     if (interrupt::count() > 0) return fail(ErrorCode::interrupted, "interrupted before this step: " + task.id);
-    std::string what = fmt::format("{}: {}", task.id, task.why);
-    for (const std::string& line : task.lines) what += "\n  " + line;
-    return observer_.may_continue(what);
+    return observer_.may_continue(question);
 }
 
 Result<void> TaskRun::run_one(const Task& task) {

@@ -33,7 +33,7 @@ class TaskRun {
     void add_error(Error error) { deferred_.push_back(std::move(error)); }
     void add_warning(Error warning) { report_.warnings.push_back(std::move(warning)); }
 
-    // Asks the user if --step is set. Errors: declined, or interrupted.
+    // For a task that is not in the list: asks the user if --step is set. Errors: declined, or interrupted.
     Result<void> may_start(const Task& task);
     // Also for a repair that the running task finds necessary: it is reported as a step of its own.
     Result<void> run_one(const Task& task);
@@ -51,6 +51,7 @@ class TaskRun {
     const std::string& operation() const { return operation_; }
 
   private:
+    Result<void> may_start(const Task& task, const StepQuestion& question);
     bool roll_back(const std::vector<const Task*>& changed);
     void report(const Task& task, StepStatus status, TimePoint started, const Result<void>& result);
 

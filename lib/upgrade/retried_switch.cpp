@@ -7,17 +7,38 @@
 
 namespace redisctl {
 
+namespace {
+
+// With --step, the switch asks instead of its task, because only its own plan has the commands.
+class AskingPartObserver final : public changes::PartObserver {
+  public:
+    explicit AskingPartObserver(changes::ChangeObserver& user) : PartObserver(user), user_(user) {}
+
+    Result<void> may_continue(const changes::StepQuestion& question) override {
+        answer = user_.may_continue(question);
+        return answer;
+    }
+
+    Result<void> answer;
+
+  private:
+    changes::ChangeObserver& user_;
+};
+
+}  // namespace
+
 Result<changes::Report> switch_with_retry(Context& context, failover::SwitchOptions options, bool watched,
                                           changes::TaskRun& parent, changes::ChangeObserver& observer) {
     constexpr Millis sentinels_hear_in{10'000};  // the interval of their INFO
     constexpr int switch_tries = 3;
     using enum changes::Outcome;
     options.planned_only = true;
-    changes::PartObserver of_switch(observer);
+    AskingPartObserver of_switch(observer);
     for (int tries = 1;; tries++) {
         TRY_ASSIGN(const changes::Ended ended, switch_master(context, "switchover", options, of_switch, &parent));
         if (!ended) return fail(ErrorCode::internal, "the switchover was planned but not run");
-        TRY(observer.part_ended(*ended));
+        if (of_switch.answer || ended->report.changed) TRY(observer.part_ended(*ended));
+        TRY(of_switch.answer);
         if (ended->report.committed) parent.mark_changed();
         const bool too_early = watched && (ended->report.outcome == rolled_back || ended->report.outcome == refused);
         if (!too_early || tries == switch_tries || interrupt::count() > 0) return ended->report;

@@ -121,6 +121,7 @@ class Roll {
             const changes::Task back{.id = "return-home",
                                      .why = "Switch back to the chart's initial master pod.",
                                      .node = home_,
+                                     .prompt = changes::Task::Prompt::by_part,
                                      .run = [this](changes::TaskRun& inner) { return return_home(inner); }};
             TRY(run.may_start(back));
             TRY(run.run_one(back));
@@ -439,6 +440,7 @@ std::vector<changes::Task> roll_tasks(Context& context, const InstanceState& sta
         tasks.push_back({.id = "save-state",
                          .why = "Save the current state for use by `upgrade verify` and `upgrade rollback`.",
                          .lines = {"write a file next to the operation journals"},
+                         .prompt = changes::Task::Prompt::never,
                          .run = call(&Roll::save)});
     changes::Task hold{.id = "hold",
                        .why = "Set the image in the pod template, and pause automatic pod replacement.",
@@ -472,6 +474,7 @@ std::vector<changes::Task> roll_tasks(Context& context, const InstanceState& sta
                                                 restarts ? "" : " that has the new image"),
                              .lines = {"redisctl switchover (run automatically)"},
                              .node = node,
+                             .prompt = changes::Task::Prompt::by_part,
                              .run = call(&Roll::switch_away)});
         const kube::Pod* pod = pod_of(state, node);
         tasks.push_back(
@@ -489,6 +492,7 @@ std::vector<changes::Task> roll_tasks(Context& context, const InstanceState& sta
                          .why = "Switch back to the chart's initial master pod.",
                          .lines = {fmt::format("redisctl switchover --promote {} (run automatically)", home)},
                          .node = home,
+                         .prompt = changes::Task::Prompt::by_part,
                          .run = call(&Roll::return_home)});
     if (!restarts) tasks.push_back(std::move(release));
     tasks.push_back({.id = "verify",

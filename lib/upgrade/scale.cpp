@@ -87,6 +87,7 @@ class Scale {
                  .why = fmt::format("Switch over from {}, whose pod will be removed, to a remaining replica.", master),
                  .lines = {"redisctl switchover (run automatically)"},
                  .node = master,
+                 .prompt = changes::Task::Prompt::by_part,
                  .run = [this, &state](changes::TaskRun& run) { return switch_away(run, state); }});
         all.push_back(
             {.id = "scale",

@@ -242,13 +242,13 @@ class Stopped(Upgrading):
             with Keyboard(words, environment(XDG_STATE_HOME=self.state, TERM="xterm")) as keyboard:
                 keyboard.wait_for("updateStrategy OnDelete", "Continue?")
                 keyboard.type("y\r")
-                keyboard.wait_for("redisctl switchover (run automatically)", "Continue?")
+                keyboard.wait_for("These run together", "plain-0> FAILOVER TO", "Continue?")
                 keyboard.type("n\r")
-                keyboard.wait_for("interrupted before this step: switch")
+                keyboard.wait_for("interrupted before this step")
                 self.assertEqual(keyboard.end(), 9)
             self.assertEqual((self.images()["plain-0"], self.redis.roles()["plain-0"], self.strategy(), self.redis.lease()["holder"]), (OLD, "master", "OnDelete", ""))
             with Keyboard([*words, "-v"], environment(XDG_STATE_HOME=self.state, TERM="xterm")) as keyboard:
-                for question in ": hold: ", ": switch: ", ": replace-plain-0: ", ": return-home: ", ": give-back: ", ": verify: ":
+                for question in ": hold: ", ": hand-over: ", ": replace-plain-0: ", ": hand-over: ", ": give-back: ":
                     keyboard.wait_for(question, "Continue?")
                     keyboard.type("y\r")
                 self.assertEqual(keyboard.end(), 0)

@@ -119,12 +119,9 @@ class Golden(ScreenTest):
         self.check("heal-plan", "heal --keep redis-0 --yes", 1)
         self.check("heal-apply", "heal --keep redis-0 --apply")
 
-    def test_each_question_of_step_has_its_number(self) -> None:
+    def test_step(self) -> None:
         self.install("sb")
-        screen = self.screen("failover --step")
-        numbers = re.findall(r"(?m)^Step (\d+) of \d+: [A-Z]", screen)
-        self.assertEqual(numbers[:2], ["1", "2"], screen)
-        self.assertEqual(len(numbers), screen.count("Continue?"), screen)
+        self.check("failover-step", "failover --promote redis-1 --step --yes")
 
     def test_watch_says_that_it_cuts_the_screen(self) -> None:
         self.install("sb")

@@ -19,8 +19,9 @@ struct TaskFixture final : changes::ChangeObserver, changes::Lock {
         return is_lost ? fail(changes::lock_lost("shop", "")) : Result<void>{};
     }
     void note(const std::string&) override {}
-    Result<void> may_continue(const std::string& step) override {
-        return !declined.empty() && step.starts_with(declined) ? fail(ErrorCode::refused, "declined") : Result<void>{};
+    Result<void> may_continue(const changes::StepQuestion& question) override {
+        const bool is_declined = !question.steps.empty() && question.steps.front().id == declined;
+        return is_declined ? fail(ErrorCode::refused, "declined") : Result<void>{};
     }
 
     changes::Task task(const std::string& id, changes::Task::Kind kind = changes::Task::Kind::changes,

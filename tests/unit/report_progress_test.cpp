@@ -49,3 +49,9 @@ TEST_CASE_FIXTURE(RunningSwitch, "After a failed step, no milestone of the origi
     CHECK(report("link", done) == "✓ Link to redis-2.\n");
     CHECK(report("route", undone) == "- Undone: Route.\n");
 }
+
+TEST_CASE_FIXTURE(RunningSwitch, "A step that a signal has cut short has not failed") {
+    const Error signal{ErrorCode::interrupted, "stopped during route", {}, {}, {}};
+    const auto lines = view.lines_for("operation", {"route", "", changes::StepStatus::failed, {}, signal}, "");
+    CHECK(lines.at(0).text == "- Interrupted: Route.");
+}

@@ -62,6 +62,10 @@ Error unmet_condition_error(const Step& step, const Holds& holds, std::string_vi
                  holds.truth == Truth::no ? "" : reasons::uncertain};
 }
 
+Error stopped_during(const Step& step) {
+    return {ErrorCode::interrupted, fmt::format("stopped during {}", step.id), {}, {}, {}};
+}
+
 bool needs_later_steps_undone(const Step& step) {
     return std::ranges::any_of(step.undo,
                                [](const Action& action) { return assumptions_of(action).later_steps_undone; });
@@ -115,7 +119,7 @@ class PlanExecution {
                 continue;
             }
             if (!stop && interrupt::count() > 0 && stops_at_signal(step)) {
-                stop = Error{ErrorCode::interrupted, fmt::format("stopped during {}", step.id), {}, {}, {}};
+                stop = stopped_during(step);
                 if (report_.committed) {
                     report_.errors.push_back(std::move(*stop).with_hint(Hint("resume")));
                     break;
@@ -384,8 +388,14 @@ class PlanExecution {
         if (done && step.commits) report_.committed = true;
         if (done) unanswered_.erase(step.id);
         notify(step, done ? StepStatus::done : StepStatus::failed, took(),
-               done ? std::nullopt : std::optional(done.error()));
+               done ? std::nullopt : std::optional(reported_error(step, done.error())));
         return done;
+    }
+
+    // A wait that a signal has cut short has an unmet condition, but nothing is wrong.
+    Error reported_error(const Step& step, const Error& error) const {
+        const bool is_cut_short = stops_at_signal(step) || error.reason == still_syncing_reason;
+        return interrupt::count() > 0 && is_cut_short ? stopped_during(step) : error;
     }
 
     // Retries while the result is unknown, so that a broken connection is reopened.
