@@ -12,12 +12,12 @@
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>
+#include <sys/ioctl.h>
 
 #include <algorithm>
 #include <optional>
 #include <utility>
 
-#include <sys/ioctl.h>
 #include <unistd.h>
 
 namespace redisctl {

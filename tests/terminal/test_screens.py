@@ -32,7 +32,7 @@ class Screens(Asking):
             self.assertLessEqual(len(lines), 25, "\n".join(lines))
             self.assertLessEqual(max(map(len, lines)), COLUMNS, "\n".join(lines))
             text = "\n".join(lines)
-            self.assertIn("- Promote ", text)
+            self.assertRegex(text, r"Promote +\S+> FAILOVER TO ")
             self.assertNotIn("hand-over", text)
             verbose = screen(*words, "-v")
             # A word that is longer than the line stays whole.
