@@ -75,7 +75,8 @@ Result<SaveSettings> save_settings(Context& context, const SaveFlags& flags) {
         return fail(ErrorCode::usage, "--retain-for must be longer than 0", {}, Hint::again("--retain-for", "30d"));
     if (settings.retention.deletes() && !changes::changes_allowed(context.environment())) {
         settings.retention = {};
-        context.output().note("warning: read-only mode: no older backup is deleted");
+        context.messages().warn(
+            {ErrorCode::refused, "read-only mode: no older backup is deleted", "", "", "READ_ONLY"});
     }
     if (flags.idle) settings.waiting.idle = *flags.idle;
     TRY_ASSIGN(settings.encodings, encodings_of(flags));

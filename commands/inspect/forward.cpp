@@ -47,9 +47,10 @@ class Forwarding {
         TRY_ASSIGN(const ForwardTarget lead, first_forward_target(context_));
         TRY(listen(wanted, lead.is_sentinel() ? kUsualSentinelPort : kUsualPort, *lead.node));
         if (!changes::changes_allowed(context_.environment()))
-            context_.output().note(
-                "warning: read-only mode does not apply to the clients of this port: it carries "
-                "every command, including writes");
+            context_.messages().warn({ErrorCode::refused,
+                                      "read-only mode does not apply to the clients of this port: it carries every "
+                                      "command, including writes",
+                                      "", "", "READ_ONLY"});
         TRY(go_to(lead, true));
         while (!context_.output().closed()) {
             // The event loop relays traffic during both the pause and the poll.

@@ -21,6 +21,11 @@ Error warning_of_check(const changes::Check& check) {
     return {ErrorCode::conflict, fmt::format("{}: {}", check.name, check.value), cause, check.hint, "CHECK_WARNING"};
 }
 
+Error warning_of_loss(const changes::Plan& plan) {
+    const char* effect = plan.loss_bound ? "writes are discarded" : "data loss is possible";
+    return {ErrorCode::conflict, fmt::format("{}: {}", effect, plan.loss_reason), "", "", "DATA_LOSS"};
+}
+
 // A result may repeat a check under the code of its finding, without the check's name.
 bool repeats_warning(const Json& listed, const Error& warning) {
     const std::string message = text_at(listed, "message");
@@ -39,6 +44,8 @@ std::ptrdiff_t rank_of_warning(const Json& warning) {
 void record_plan_warnings(output::Messages& messages, const changes::Plan& plan) {
     for (const changes::Check& check : plan.checks)
         if (check.verdict == changes::Verdict::warn) messages.record_warning({"", check.node, warning_of_check(check)});
+    const bool may_lose_data = plan.loss_bound ? *plan.loss_bound > 0 : plan.mode == changes::Mode::emergency;
+    if (may_lose_data) messages.record_warning({"", "", warning_of_loss(plan)});
     for (const std::string& note : plan.notes) messages.record_plan_note(note);
 }
 
