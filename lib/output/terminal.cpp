@@ -20,6 +20,11 @@ size_t columns_of(int fd) {
     return ::ioctl(fd, TIOCGWINSZ, &size) == 0 ? size.ws_col : 0;
 }
 
+size_t rows_of(int fd) {
+    winsize size{};
+    return ::ioctl(fd, TIOCGWINSZ, &size) == 0 ? size.ws_row : 0;
+}
+
 std::string paint(std::string_view text, Tone tone, const Terminal& terminal) {
     if (!terminal.color || tone == Tone::plain || text.empty()) return std::string(text);
     std::string_view code;

@@ -23,6 +23,7 @@ Terminal look_at(int fd, ColorWhen when, const Environment& environment);
 
 // 0 where it is no terminal.
 size_t columns_of(int fd);
+size_t rows_of(int fd);
 
 // The text in its tone where the terminal shows colours, else as it is.
 std::string paint(std::string_view text, Tone tone, const Terminal& terminal);

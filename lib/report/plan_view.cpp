@@ -12,13 +12,10 @@
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>
-#include <sys/ioctl.h>
 
 #include <algorithm>
 #include <optional>
 #include <utility>
-
-#include <unistd.h>
 
 namespace redisctl {
 
@@ -182,16 +179,10 @@ Result<void> print_table(output::Output& output, Table table) {
     return output.write("\n");
 }
 
-// 0: unknown.
-size_t rows_of_stdout() {
-    winsize size{};
-    return ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 ? size.ws_row : 0;
-}
-
 // Whether the question of a switch would push the start of its plan off the terminal.
 bool overflows_terminal(const output::Output& output, const changes::ShownPlan& shown) {
     constexpr size_t rows_of_command_and_question = 2;
-    const size_t rows = output.settings().out.tty ? rows_of_stdout() : 0;
+    const size_t rows = output.settings().out.tty ? output::rows_of(output.settings().out_fd) : 0;
     const bool wants_details = is_verbose(output) || output.settings().format == output::Format::wide;
     if (rows == 0 || wants_details) return false;
     const std::string text = plan_heading(output, shown) + plan_impact(output, shown.plan) +

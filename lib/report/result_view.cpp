@@ -31,7 +31,7 @@ std::string sentence_of(const changes::OperationResult& result) {
             if (result.from.empty()) return "rolled back: the original state is restored";
             return result.mode == changes::Mode::emergency
                        ? std::string("rolled back: there is no new master, and all temporary settings are removed")
-                       : fmt::format("rolled back: {} is the master again, and all temporary settings are removed",
+                       : fmt::format("rolled back: {} is the master, and all temporary settings are removed",
                                      result.from);
         case Outcome::incomplete:
             if (result.report.superseded) return "superseded: the operation is closed, and blocks no other change";

@@ -162,6 +162,8 @@ Result<Ended> Change::run(Plan plan, const Proposal& proposal, const std::vector
     result_ = result_for(id_, plan);
     // The checks of a stored plan passed when it started.
     const bool is_stored = resumed_ && tasks.empty();
+    if (is_stored && is_dry_run() && how_ == Continue::backward)
+        plan.notes.insert(plan.notes.begin(), "abort runs none of these steps: it undoes those that have run");
     if (!is_stored || is_dry_run()) TRY(observer_.planned({plan, tasks, proposal.about, proposal.baseline}));
     if (!is_stored && std::ranges::any_of(plan.checks, refuses)) {
         const std::string& what = proposal.what.empty() ? command() : proposal.what;
