@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace redisctl::cli {
@@ -15,19 +16,30 @@ namespace {
 // The instances of each namespace that a node argument names.
 using InventoryByNamespace = std::map<std::string, fleet::Inventory>;
 
-std::vector<std::string*> node_values(Invocation& invocation) {
-    std::vector<std::string*> values;
-    const auto add_all = [&](std::vector<std::string>& list) {
-        for (std::string& value : list) values.push_back(&value);
+// A word of the command line that names a node, after a prefix such as "master=".
+struct NodeValue {
+    std::string* word;
+    size_t start = 0;
+
+    std::string name() const { return word->substr(start); }
+};
+
+std::vector<NodeValue> node_values(Invocation& invocation) {
+    std::vector<NodeValue> values;
+    const auto add_all = [&](std::vector<std::string>& words, std::string_view prefix = {}) {
+        for (std::string& word : words)
+            if (word.starts_with(prefix)) values.push_back({&word, prefix.size()});
     };
     add_all(invocation.flags.globals.nodes);
     for (const Positional& place : invocation.spec.positionals)
         if (is_node_placeholder(place.name)) add_all(*place.target);
     for (const Option& option : invocation.spec.options) {
+        auto* const* list = std::get_if<std::vector<std::string>*>(&option.target);
+        auto* const* text = std::get_if<std::string*>(&option.target);
+        if (list != nullptr && option.value == "CONDITION") add_all(**list, "master=");
         if (!is_node_placeholder(option.value)) continue;
-        if (auto* const* list = std::get_if<std::vector<std::string>*>(&option.target)) add_all(**list);
-        if (auto* const* text = std::get_if<std::string*>(&option.target); text != nullptr && !(*text)->empty())
-            values.push_back(*text);
+        if (list != nullptr) add_all(**list);
+        if (text != nullptr && !(*text)->empty()) values.push_back({*text});
     }
     return values;
 }
@@ -41,8 +53,8 @@ bool looks_like_pod_name(const std::string& name) {
 // the value can be POD/CONTAINER.
 InventoryByNamespace list_prefixes(Invocation& invocation, const Environment& environment) {
     InventoryByNamespace namespaces;
-    for (const std::string* value : node_values(invocation)) {
-        const std::optional<QualifiedName> parts = split_qualified_node(*value);
+    for (const NodeValue& value : node_values(invocation)) {
+        const std::optional<QualifiedName> parts = split_qualified_node(value.name());
         if (!parts || namespaces.contains(parts->ns)) continue;
         Result<fleet::Inventory> listed = list_namespace(parts->ns, invocation.flags.globals, environment);
         if (listed || !looks_like_pod_name(parts->ns)) namespaces[parts->ns] = listed.value_or(fleet::Inventory());
@@ -78,16 +90,16 @@ Result<void> take_instance_argument(Invocation& invocation, const InventoryByNam
 Result<void> select_namespaces(Invocation& invocation, const InventoryByNamespace& namespaces) {
     Globals& globals = invocation.flags.globals;
     const std::string typed_ns = globals.ns;
-    for (std::string* value : node_values(invocation)) {
-        const std::optional<QualifiedName> parts = split_qualified_node(*value);
+    for (const NodeValue& value : node_values(invocation)) {
+        const std::optional<QualifiedName> parts = split_qualified_node(value.name());
         if (!parts || !namespaces.contains(parts->ns)) continue;
         if (!typed_ns.empty() && typed_ns != parts->ns) return fail(namespace_conflict(*parts, typed_ns, "-n"));
         globals.all_namespaces = namespaces.size() > 1;
         if (globals.all_namespaces) continue;
         if (globals.ns.empty()) globals.typed.insert(globals.typed.end(), {"--namespace", parts->ns});
         globals.ns = parts->ns;
-        std::ranges::replace(globals.own_typed, std::string(*value), parts->name);
-        *value = parts->name;
+        const std::string unqualified = value.word->substr(0, value.start) + parts->name;
+        std::ranges::replace(globals.own_typed, std::exchange(*value.word, unqualified), unqualified);
     }
     return {};
 }
@@ -100,7 +112,7 @@ Result<void> resolve_node_arguments(Invocation& invocation, const Environment& e
     const InventoryByNamespace namespaces = list_prefixes(invocation, environment);
     TRY(take_instance_argument(invocation, namespaces));
     TRY(select_namespaces(invocation, namespaces));
-    for (const std::string* value : node_values(invocation)) globals.named_nodes.push_back(*value);
+    for (const NodeValue& value : node_values(invocation)) globals.named_nodes.push_back(value.name());
     return {};
 }
 

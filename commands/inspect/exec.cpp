@@ -131,6 +131,7 @@ Result<ExitCode> run(Context& context, ExecOptions options) {
     const std::vector<fleet::Outcome> outcomes = context.ask(calls);
 
     output::Document document("Exec", context.kube_context());
+    if (seen.instances.size() > 1) document.name_instances();
     Answered answered;
     std::string text;
     std::vector<Json> items(seen.instances.size());

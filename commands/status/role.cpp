@@ -36,6 +36,7 @@ Result<ExitCode> run_role(Context& context, const std::vector<std::string>& node
     TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, nodes, context.globals().nodes));
     output::Document document("Role", context.kube_context());
     const std::vector<NodeColumn> columns = node_columns({"NODE", "ROLE", "MASTER", "LINK", "OFFSET", "REPLICAS"});
+    if (seen.instances.size() > 1) document.name_instances();
     Answered answered;
     for (const InstanceState& state : seen.instances) {
         Json item{{"instance", state.name}, {"namespace", text_or_null(state.ns)}, {"nodes", Json::array()}};

@@ -44,6 +44,8 @@ class Document {
     void add_error(ErrorItem item);
     // Somebody answered, and what others did not is among the findings: people are not told it again as errors.
     void tell_errors_once() { tells_errors_once_ = true; }
+    // The document covers several instances, so the text of each finding and error names its own.
+    void name_instances() { names_instances_ = true; }
     void add_table(Table table) { tables_.push_back(std::move(table)); }
     // A file for another program: with table and wide it is printed instead of tables, byte by byte, and findings go to
     // stderr.
@@ -60,6 +62,7 @@ class Document {
     const std::vector<Cell>& verdicts() const { return verdicts_; }
     const std::vector<ErrorItem>& errors() const { return errors_; }
     bool tells_errors_once() const { return tells_errors_once_; }
+    bool names_instances() const { return names_instances_; }
     const std::vector<Table>& tables() const { return tables_; }
     const std::string& text() const { return text_; }
     const std::vector<std::string>& names() const { return names_; }
@@ -73,7 +76,7 @@ class Document {
     std::vector<Table> tables_;
     std::vector<std::string> names_;
     std::string text_, if_empty_;
-    bool tells_errors_once_ = false;
+    bool tells_errors_once_ = false, names_instances_ = false;
 };
 
 }  // namespace redisctl::output

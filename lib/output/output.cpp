@@ -36,10 +36,13 @@ std::vector<Error> distinct_errors(const Document& document) {
         if (message.starts_with(item.node)) message.erase(0, item.node.size());
         const auto [entry, is_new] =
             index_of.try_emplace({item.instance, message, item.error.cause, item.error.hint}, errors.size());
-        if (is_new || item.node.empty())
-            errors.push_back(item.error);
-        else
+        if (!is_new && !item.node.empty()) {
             other_nodes[entry->second].push_back(item.node);
+            continue;
+        }
+        Error& error = errors.emplace_back(item.error);
+        if (document.names_instances() && error.message.find(item.instance) == std::string::npos)
+            error.message = item.instance + ": " + error.message;
     }
     for (const auto& [index, nodes] : other_nodes) errors[index].message += " (same on " + some_of(nodes) + ")";
     return errors;
@@ -57,8 +60,8 @@ Result<void> Output::print(Document& document) {
     bool beside = settings_.headers == Headers::shown && settings_.format != Format::name &&
                   !is_template(settings_.format) && document.text().empty();
     const bool is_verbose = settings_.verbosity == Verbosity::verbose;
-    const std::string findings =
-        render_findings(is_verbose ? document.findings() : document.summary(), beside ? settings_.out : settings_.err);
+    const std::string findings = render_findings(is_verbose ? document.findings() : document.summary(),
+                                                 beside ? settings_.out : settings_.err, document.names_instances());
     if (beside && !document.verdicts().empty()) {
         std::string verdicts;
         for (const Cell& line : document.verdicts())

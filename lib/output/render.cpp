@@ -56,9 +56,9 @@ std::string render(const Document& document, Format format, Headers headers, con
     return out;
 }
 
-std::string render_findings(const std::vector<Finding>& findings, const Terminal& terminal) {
+std::string render_findings(const std::vector<Finding>& findings, const Terminal& terminal, bool names_instances) {
     size_t severity_width = 0, code_width = 0;
-    bool several = false;
+    bool several = names_instances;
     for (const Finding& finding : findings) {
         severity_width = std::max(severity_width, severity_name(finding.severity).size());
         code_width = std::max(code_width, display_width(printable(finding.code)));

@@ -17,6 +17,7 @@ std::string render(const Document& document, Format format, Headers headers, con
 
 // "critical  REPLICA_LINK_DOWN  message" and an indented hint; the instance stands before the message when the findings
 // are about several.
-std::string render_findings(const std::vector<Finding>& findings, const Terminal& terminal);
+std::string render_findings(const std::vector<Finding>& findings, const Terminal& terminal,
+                            bool names_instances = false);
 
 }  // namespace redisctl::output

@@ -22,6 +22,7 @@ output::Document begin_document(std::string_view kind, const Context& context, c
 output::Document begin_document(std::string_view kind, const Context& context, const Observation& observation,
                                 SummarizeFindings summarize) {
     output::Document document(kind, context.kube_context());
+    if (observation.instances.size() > 1) document.name_instances();
     for (const InstanceState& state : observation.instances) {
         add_node_errors(document, state);
         for (const SentinelState& sentinel : state.sentinels)

@@ -14,6 +14,7 @@ namespace redisctl {
 Answered fill_rows(output::Document& document, const observe::Asked& asked, const FillRow& fill,
                    const FinishItem& finish) {
     Answered answered;
+    if (asked.found.inventory.instances.size() > 1) document.name_instances();
     for (size_t i = 0; i < asked.nodes.size();) {
         const fleet::Instance& instance = *asked.nodes[i].instance;
         Json item{{"instance", instance.name}, {"namespace", text_or_null(instance.ns)}, {"nodes", Json::array()}};

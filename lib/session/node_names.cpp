@@ -11,10 +11,11 @@
 namespace redisctl {
 
 Error unknown_node(const std::string& name, const std::vector<std::string>& known) {
+    const std::optional<std::string> meant = only_nearest(name, known);
     return {ErrorCode::not_found,
             fmt::format("no node named {}", printable(name)),
             known.empty() ? "no Redis node was found" : fmt::format("available nodes: {}", fmt::join(known, ", ")),
-            only_nearest(name, known).value_or(Hint("status")),
+            meant ? fmt::format("did you mean {}?", *meant) : Hint("status").text(),
             {}};
 }
 

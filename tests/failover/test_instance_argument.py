@@ -13,7 +13,7 @@ class InstanceArgument(Changing):
 
     def follow_first_hint(self, answer):
         hint = re.search(r"hint: .*?redisctl (.*)", answer.err)[1]
-        self.answer(*shlex.split(hint), code=0)
+        self.answer(*shlex.split(hint), "--yes", code=0)
 
     def test_a_replica_is_refused_and_the_hint_promotes_it(self):
         master, preferred, named = self.system()
@@ -25,6 +25,7 @@ class InstanceArgument(Changing):
                       ["switchover", named.address]):
             refused = self.answer(*words, "--yes", code=2)
             self.assertTrue(is_master(master))
+        self.assertNotIn("--yes", refused.err.partition("to leave the choice open")[0])
         self.follow_first_hint(refused)
         self.assertTrue(is_master(named))
 

@@ -121,6 +121,14 @@ class Names(SeveralInstances):
             self.assertEqual([f"{item['namespace']}/{node['name']}" for node in item["nodes"]], [pod])
         self.assertEqual(self.ask("ping -o name", *MASTERS[1:]).out.split(), MASTERS[1:])
 
+    def test_the_awaited_master_selects_its_instance(self):
+        self.assertEqual(self.ask(f"wait --for master={MASTERS[1]} -o name").out.split(), [NEIGHBOR])
+
+    def test_findings_and_errors_name_their_instance(self):
+        self.instances[TWIN][1].stop()
+        self.assertRegex(self.ask("replication-info -A", code=7).out, rf"(?m)^(critical|warning) .* {TWIN}: ")
+        self.assertIn(f"error: {TWIN}: ", self.ask("memory -A", code=7).err)
+
     def test_a_prefix_that_contradicts_the_namespace_flag(self):
         for line in (f"flush -n shop {TARGET} --all --confirm {NAME}", f"restart -n shop {MASTERS[0]} --yes"):
             self.assertIn("is not in namespace shop", self.ask(line, code=2).err)

@@ -120,7 +120,7 @@ class Snapshot(unittest.TestCase):
     def test_several_classes_and_none_is_the_default(self):
         self.system(classes=("one", "two"))
         error = self.refusal("WHICH_CLASS")
-        self.assertEqual((error["hint"].split(" --kube")[0], error["cause"]), ("redisctl snapshot create --class one", f"none is the default: one ({DRIVER}), two ({DRIVER})"))
+        self.assertEqual((error["hint"].split(" --kube")[0], error["cause"]), ("redisctl snapshot create --class NAME", f"none is the default: one ({DRIVER}), two ({DRIVER})"))
 
     def test_no_class_of_the_driver(self):
         self.system(classes=())
