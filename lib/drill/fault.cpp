@@ -35,7 +35,7 @@ class SwitchPreview final : public changes::ChangeObserver {
     bool is_dry_run() const override { return true; }
     Result<void> planned(const changes::ShownPlan& shown) override {
         const changes::Plan& plan = shown.plan;
-        if (!plan.engine.empty()) found = {plan.to, changes::outline_of(plan)};
+        if (plan.is_switch()) found = {plan.to, changes::outline_of(plan)};
         return {};
     }
 

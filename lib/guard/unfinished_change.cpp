@@ -30,7 +30,7 @@ bool is_run_by_guards(const changes::Plan& plan) {
 std::optional<changes::Continue> direction_for(const InstanceState& state, const changes::Plan& plan) {
     if (plan.command == own_command) return std::nullopt;
     const bool has_promoted = std::ranges::count(state.masters.claimed, plan.to) > 0;
-    return plan.engine.empty() || has_promoted ? changes::Continue::forward : changes::Continue::backward;
+    return !plan.is_switch() || has_promoted ? changes::Continue::forward : changes::Continue::backward;
 }
 
 struct LeftChange {

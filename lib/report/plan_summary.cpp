@@ -22,7 +22,7 @@ std::string target_with_lag(const changes::Plan& plan) {
 
 std::string plan_title(const changes::Plan& plan) {
     if (plan.command == "heal") return "Repair the replication of";
-    if (plan.engine.empty()) return fmt::format("Plan for {} on", plan.command);
+    if (!plan.is_switch()) return fmt::format("Plan for {} on", plan.command);
     return plan.mode == changes::Mode::emergency ? "Replace the failed master of" : "Switch the master of";
 }
 
@@ -91,7 +91,7 @@ std::string plan_heading(const output::Output& output, const changes::ShownPlan&
     std::string text = screen_lines(output, "", title, output::Tone::strong);
     if (const std::string subject = plan_subject(shown); !subject.empty()) text += screen_lines(output, "  ", subject);
     if (!is_verbose(output)) return text;
-    const std::string engine = plan.engine.empty() ? "" : ", engine " + plan.engine;
+    const std::string engine = plan.is_switch() ? ", engine " + plan.engine : "";
     return text + screen_lines(output, "  ", "system " + plan.system + engine);
 }
 
@@ -127,7 +127,7 @@ std::string check_summary(const output::Output& output, const changes::Plan& pla
 }
 
 std::string plan_question(const changes::Plan& plan) {
-    return plan.engine.empty() ? "Continue?" : fmt::format("Promote {}?", printable(plan.to));
+    return plan.is_switch() ? fmt::format("Promote {}?", printable(plan.to)) : "Continue?";
 }
 
 }  // namespace redisctl

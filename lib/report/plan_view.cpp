@@ -202,8 +202,8 @@ Result<void> print_plan(output::Output& output, const changes::ShownPlan& shown,
     const Plan& plan = shown.plan;
     const bool is_refused = std::ranges::any_of(plan.checks, changes::refuses);
     TRY(output.write(plan_heading(output, shown)));
-    if (is_refused && !plan.engine.empty() && !is_verbose(output)) return show_checks(output, plan);
-    if (!plan.engine.empty() && overflows_terminal(output, shown)) return output.write(brief_switch_plan(output, plan));
+    if (is_refused && plan.is_switch() && !is_verbose(output)) return show_checks(output, plan);
+    if (plan.is_switch() && overflows_terminal(output, shown)) return output.write(brief_switch_plan(output, plan));
 
     // The notes of a heal are its diagnosis, which explains the rest.
     const bool notes_come_first = plan.command == "heal";

@@ -223,7 +223,7 @@ Result<Ended> Change::run(Plan plan, const Proposal& proposal, const std::vector
     const bool has_new_master = result_.report.committed || result_.report.outcome == Outcome::done;
     if (has_new_master && sets_master(plan)) record_home_drift(context_, before_, plan.to);
     if (proposal.describe) proposal.describe(result_);
-    if (plan.engine.empty() && parent_ == nullptr)
+    if (!plan.is_switch() && parent_ == nullptr)
         observe_master_afterwards(client, before_, proposal.restarts_nodes, result_);
     const ChangeEvent event(context_, state_, result_, user ? user->name() : "");
 

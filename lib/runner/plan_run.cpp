@@ -127,7 +127,7 @@ void measure(InstanceClient& client, const Plan& plan, const FinalState& state, 
     const Report& report = result.report;
     measure_outage(report.readings, result);
     const bool emergency = plan.mode == Mode::emergency;
-    const bool planned_switch = !plan.engine.empty() && !emergency;
+    const bool planned_switch = plan.is_hand_over();
     if (planned_switch && !report.committed && report.outcome != Outcome::refused && !state.confirmed) {
         result.lost_reason = state.restarted
                                  ? fmt::format("{} was restarted", plan.from)
@@ -227,7 +227,7 @@ StepsEnded run_plan_steps(const PlanRun& run, Plan& plan, OperationResult& resul
 
     // The first signal stops at the next safe point. The second exits at once, and the journal records the step.
     const interrupt::Patience until_second_signal(2);
-    const bool is_switch = !plan.engine.empty(), is_emergency = plan.mode == Mode::emergency;
+    const bool is_switch = plan.is_switch(), is_emergency = plan.mode == Mode::emergency;
     const std::string first_record_holder = is_emergency ? plan.to : plan.from;
     const std::set<std::string> begun = run.resumed ? run.resumed->intended : std::set<std::string>{};
     StepReporter reporter(run.observer, PlanQuestions(plan, begun), result.operation, run.sync_timeout);

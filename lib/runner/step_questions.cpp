@@ -19,7 +19,7 @@ bool is_routine_task(const Task& task) {
 
 PlanQuestions::PlanQuestions(const Plan& plan, const std::set<std::string>& begun) : plan_(plan) {
     const std::span<const Step> steps = plan.steps;
-    if (!plan.engine.empty() && plan.mode == Mode::emergency) {
+    if (plan.kind() == PlanKind::emergency_switch) {
         block_reason_ = "writes fail until the failover ends";
         return;
     }
@@ -30,7 +30,7 @@ PlanQuestions::PlanQuestions(const Plan& plan, const std::set<std::string>& begu
         return;
     }
     // Under a coordinating Sentinel, the pause is a part of the promotion.
-    const bool pauses = affects_writes(*first) || !plan.engine.empty();
+    const bool pauses = affects_writes(*first) || plan.is_switch();
     block_reason_ = pauses ? "writes pause" : "the first cannot be undone";
     // A killed run may have left the writes blocked.
     const bool has_begun = std::any_of(first, steps.end(), [&](const Step& step) { return begun.contains(step.id); });

@@ -19,7 +19,7 @@ constexpr Millis reuse_during_outage{4'000};
 // The steps of an emergency failover accept an election of their target. Their undo would take its replicas away, and
 // point them at the failed master.
 std::optional<Supersession> supersession_of_undo(const Plan& plan, const ObservedRoles& roles) {
-    const bool replaces_failed_master = plan.mode == Mode::emergency && !plan.engine.empty();
+    const bool replaces_failed_master = plan.kind() == PlanKind::emergency_switch;
     if (!replaces_failed_master || plan.sentinels.empty() || !roles.is_master(plan.to)) return std::nullopt;
     return Supersession{plan.to + " was promoted outside this operation", ""};
 }

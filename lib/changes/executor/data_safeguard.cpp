@@ -73,7 +73,7 @@ bool is_saved_by_repair(const Plan& plan, const Readings& readings, const std::s
 // A failover goes on after a failed save, so the save must have happened.
 bool is_saved_by(const Plan& plan, const Readings& readings, const std::string& node, const redis::NodeView& view) {
     if (!has_save_step(plan, node)) return false;
-    if (plan.engine.empty()) return is_saved_by_repair(plan, readings, node);
+    if (!plan.is_switch()) return is_saved_by_repair(plan, readings, node);
     const bool takes_no_writes = view.role == redis::Role::replica || node == plan.from;
     return takes_no_writes && !is_new_process(plan, node, view) && has_saved_writes(readings, node);
 }
@@ -98,7 +98,7 @@ bool is_discarded_by(const Plan& plan, const NodeViews& views, std::string node)
     if (is_new_process(plan, node, *views.at(node)) || has_save_step(plan, node)) return false;
     for (size_t depth = 0; depth <= views.size(); depth++) {
         if (has_save_step(plan, node) || std::ranges::count(plan.unshared, node, &DivergentWrites::node) > 0)
-            return plan.engine.empty();
+            return !plan.is_switch();
         const auto view = views.find(node);
         if (view == views.end() || !view->second) break;
         node = upstream_of(plan, *view->second);
@@ -107,7 +107,7 @@ bool is_discarded_by(const Plan& plan, const NodeViews& views, std::string node)
 }
 
 bool may_be_ahead(const Plan& plan, const Readings& readings, const redis::NodeView& replica) {
-    if (plan.engine.empty()) return plan.mode == Mode::emergency;
+    if (!plan.is_switch()) return plan.mode == Mode::emergency;
     // A replica that already follows the target resyncs from it, with or without another REPLICAOF.
     const std::string upstream = upstream_of(plan, replica);
     if (upstream == plan.to) return false;
@@ -146,21 +146,21 @@ Result<void> check_attachment(const Plan& plan, const Readings& readings, const 
     if (!other) {
         // An undo restores the previous link. A failover has seen its new master, which may only be cut off from
         // redisctl. If its process has ended, however, it can come back empty.
-        const bool may_be_running = !plan.engine.empty() && !fleet::is_refused(other.error());
+        const bool may_be_running = plan.is_switch() && !fleet::is_refused(other.error());
         const bool awaits_save = !is_saved && has_save_step(plan, node);
         if (!has_own_writes && (is_undo || (may_be_running && !awaits_save))) return {};
         return fail(uncertain_error(message, "their data cannot be compared: " + other.error().message));
     }
     const bool is_unsaved = is_undo ? !has_saved_writes(readings, node) : !is_saved;
     const bool would_resync = !is_master && (!is_undo || serves_replicas(*other)) && would_lose_data(*own, *other);
-    if (plan.engine.empty() && has_save_step(plan, node)) {
+    if (!plan.is_switch() && has_save_step(plan, node)) {
         if (is_unsaved && would_resync) return fail(data_at_risk_error(plan, message, "its data is not saved"));
         if (is_undo && !serves_replicas(*other)) return {};
     }
     if (is_master && redis::is_emptied_copy(*other, *own) && is_saved_in_part(readings, node))
         return fail(data_at_risk_error(plan, message, fmt::format("{} was emptied after the save", source)));
     const DataExpectation expected{.source_restarted = is_new_process(plan, source, *other),
-                                   .needs_common_history = !plan.engine.empty() || is_new_process(plan, node, *own),
+                                   .needs_common_history = plan.is_switch() || is_new_process(plan, node, *own),
                                    .demotion_is_planned = !has_own_writes,
                                    .loss_is_accounted = is_master || is_saved || is_discarded_by(plan, views, node),
                                    .source_may_be_behind = may_be_ahead(plan, readings, *own)};
@@ -172,7 +172,7 @@ Result<void> check_attachment(const Plan& plan, const Readings& readings, const 
 // In a hand-over every linked node has the same data, and each further request would lengthen the write pause. A
 // migration overwrites its target on purpose.
 bool has_indirect_risks(const Plan& plan) {
-    const bool is_hand_over = !plan.engine.empty() && plan.mode == Mode::planned;
+    const bool is_hand_over = plan.is_hand_over();
     return !is_hand_over && plan.new_nodes.empty() && plan.baseline.run_ids.contains(plan.to);
 }
 

@@ -210,7 +210,7 @@ class PlanExecution {
 
     // With nothing to undo, `abort` succeeds only if the last step had no effect. For a switch, the promotion decides.
     const Step* last_step_if_none_has_undo() const {
-        if (!plan_.engine.empty()) return nullptr;
+        if (plan_.is_switch()) return nullptr;
         const Step* last = nullptr;
         for (const Step& step : plan_.steps) {
             if (!begun_.contains(step.id)) continue;
@@ -275,7 +275,7 @@ class PlanExecution {
 
     // After the promotion, a change that got no answer is sent once more as soon as the new master is reachable.
     bool is_worth_repeating(const Step& step, const Error& error) {
-        if (!report_.committed || new_master_died_ || plan_.engine.empty() || !is_changing(step.action)) return false;
+        if (!report_.committed || new_master_died_ || !plan_.is_switch() || !is_changing(step.action)) return false;
         if (actions_.is_superseded()) return false;
         // An operator may have set the same label first; the second run then finds the step already done.
         if (error.reason == reasons::patch_test) return true;
@@ -587,7 +587,7 @@ class PlanExecution {
         const bool is_final = report_.committed || (commit_step(plan_) == nullptr && plan_.new_nodes.empty());
         if (is_final && !awaited_replicas(plan_, step).empty()) return await_links(step);
         Result<void> performed = perform_when_loaded(step);
-        if (performed && step.commits && is_changing(step.action) && !plan_.engine.empty()) {
+        if (performed && step.commits && is_changing(step.action) && plan_.is_switch()) {
             report_.readings.promoted = true;
             journal_.note({{"record", "promoted"}});
         }
@@ -680,7 +680,7 @@ class PlanExecution {
         report_.superseded = !clean && !undo_unanswered_ && actions_.has_data_at_risk();
         if (clean)
             if (Result<void> ended = end_abandoned_changes(); !ended) return unknown(std::move(ended).error());
-        const Outcome unclean = undo_unanswered_ && !plan_.engine.empty() ? Outcome::unknown : Outcome::incomplete;
+        const Outcome unclean = undo_unanswered_ && plan_.is_switch() ? Outcome::unknown : Outcome::incomplete;
         report_.outcome = !clean ? unclean : report_.changed ? Outcome::rolled_back : Outcome::refused;
         if (clean) report_lasting_effects(failed);
         return std::move(report_);

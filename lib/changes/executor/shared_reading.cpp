@@ -58,7 +58,7 @@ SharedReadingClient::SharedReadingClient(InstanceClient& client, const Plan& pla
     : client_(client),
       may_read_all_(std::move(may_read_all)),
       request_(joint_request_of(plan)),
-      is_sharing_(plan.mode == Mode::planned && !plan.engine.empty() && plan.new_nodes.empty()) {}
+      is_sharing_(plan.kind() == PlanKind::planned_switch) {}
 
 InstanceClient& SharedReadingClient::direct() {
     reading_.reset();

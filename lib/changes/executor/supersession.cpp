@@ -66,9 +66,9 @@ class SupersessionRules {
     // heal demotes such nodes, or promotes them for a moment to read their data.
     bool is_expected_master(const std::string& node) const {
         // A failover reads them after its promotion, unless a Sentinel attaches the replicas.
-        if (!plan_.engine.empty() && !promoted_ && sentinel_failover_of(plan_) == nullptr) return false;
+        if (plan_.is_switch() && !promoted_ && sentinel_failover_of(plan_) == nullptr) return false;
         // A failover fences each replica that it promotes for a save, so an unfenced master is not one of those.
-        if (!plan_.engine.empty() && !view_of(node)->good_replicas) return false;
+        if (plan_.is_switch() && !view_of(node)->good_replicas) return false;
         const auto expects_it = [&](const Condition& condition) {
             const auto* role = std::get_if<RoleIs>(&condition);
             return role != nullptr && role->node == node && role->role == "master";
@@ -90,7 +90,7 @@ class SupersessionRules {
 
     bool can_undo() const {
         if (promoted_) return false;
-        if (plan_.engine.empty()) return true;
+        if (!plan_.is_switch()) return true;
         return roles_.is_master(plan_.from) && !old_master_has_new_history() && !roles_.is_master(plan_.to);
     }
 
@@ -196,7 +196,7 @@ std::vector<std::string> ObservedRoles::masters() const {
 }
 
 bool can_be_superseded(const Plan& plan) {
-    return plan.baseline.run_ids.contains(plan.to) && (plan.new_nodes.empty() || !plan.engine.empty());
+    return plan.baseline.run_ids.contains(plan.to) && plan.kind() != PlanKind::migration;
 }
 
 bool is_new_process(const Plan& plan, const std::string& node, const redis::NodeView& view) {
@@ -248,7 +248,7 @@ Error superseded_error(const Plan& plan, const Supersession& supersession, const
 bool restore_temporary_settings(InstanceClient& client, const Plan& plan, const std::set<std::string>& begun,
                                 const Supersession& supersession, const ObservedRoles& roles) {
     // The undo of heal would put back the leftovers that it has removed.
-    if (plan.engine.empty()) return false;
+    if (!plan.is_switch()) return false;
     const std::string& elected = supersession.elected;
     const auto keeps_fence = [&](const std::string& node) {
         const bool is_contested = elected.empty() ? roles.masters().size() > 1 : elected != node;

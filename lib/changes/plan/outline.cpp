@@ -188,7 +188,7 @@ class OutlineBuilder {
 
     void add_action(const PatchLabel& patch) {
         if (patch.key == kube::pod_name_label) return;  // only lets a selector name the pod
-        if (plan_.engine.empty()) return add_sentence();
+        if (!plan_.is_switch()) return add_sentence();
         if (step_->id.starts_with("unlabel-")) return;  // the other half of moving the label
         const std::string label = fmt::format("label {}={}", patch.key, patch.to);
         std::vector<std::string> services = services_that_follow_labels();
@@ -257,7 +257,7 @@ class OutlineBuilder {
 }  // namespace
 
 bool is_outlined(const Plan& plan) {
-    return !plan.engine.empty() || plan.command == "heal";
+    return plan.is_switch() || plan.command == "heal";
 }
 
 std::vector<OutlineLine> outline_of(const Plan& plan, std::span<const Step> steps) {
@@ -266,7 +266,7 @@ std::vector<OutlineLine> outline_of(const Plan& plan, std::span<const Step> step
 
 std::vector<OutlineLine> outline_of(const Plan& plan) {
     std::vector<OutlineLine> lines = outline_of(plan, plan.steps);
-    if (plan.engine.empty() || lines.empty()) return lines;
+    if (!plan.is_switch() || lines.empty()) return lines;
     const bool leads_clients = std::ranges::any_of(lines, [](const OutlineLine& line) {
         return line.purpose == Purpose::move_clients && line.subject != OutlineSubject::nodes;
     });

@@ -440,7 +440,25 @@ struct DivergentWrites {
     std::string file = {};  // the saved writes, or the whole dataset (.rdb); empty: nothing was saved
 };
 
+// Derived from a plan's engine, mode and nodes, so it is not stored.
+enum class PlanKind : uint8_t {
+    maintenance,       // no engine moves the master: a repair, or a change of settings, Sentinels or data
+    migration,         // the same for the two instances of a migration
+    planned_switch,    // a live master hands over to its replica
+    migration_switch,  // the same, to the other instance
+    emergency_switch,  // a replica replaces a failed master
+};
+
 struct Plan {
+    PlanKind kind() const {
+        const bool is_migration = !new_nodes.empty();
+        if (engine.empty()) return is_migration ? PlanKind::migration : PlanKind::maintenance;
+        if (mode == Mode::emergency) return PlanKind::emergency_switch;
+        return is_migration ? PlanKind::migration_switch : PlanKind::planned_switch;
+    }
+    bool is_switch() const { return kind() != PlanKind::maintenance && kind() != PlanKind::migration; }
+    bool is_hand_over() const { return kind() == PlanKind::planned_switch || kind() == PlanKind::migration_switch; }
+
     std::string command;  // failover, return-home, promote-replica …
     std::string instance, ns, system;
     std::string full_name() const { return ns.empty() ? instance : ns + "/" + instance; }

@@ -41,7 +41,7 @@ std::vector<std::string> recipients_of(const Step& step) {
 }
 
 bool can_be_postponed(const Plan& plan, const Step& step) {
-    if (plan.engine.empty() || !plan.new_nodes.empty()) return false;
+    if (!plan.is_switch() || plan.kind() == PlanKind::migration_switch) return false;
     if (std::holds_alternative<CloseClients>(step.action)) return false;
     // With min-replicas-to-write, a write needs the replicas.
     if (std::holds_alternative<WriteProbe>(step.action) || std::holds_alternative<ServiceProbe>(step.action))
@@ -54,7 +54,7 @@ bool can_be_postponed(const Plan& plan, const Step& step) {
 }
 
 bool precedes_redirection(const Plan& plan, const Step& step) {
-    if (!plan.engine.empty()) return true;
+    if (plan.is_switch()) return true;
     const auto redirects = [](const Step& later) {
         return is_route_patch(later.action) || std::holds_alternative<NotifySentinels>(later.action) ||
                later.id == "move-clients";
