@@ -88,7 +88,7 @@ void listed_snapshot_fields(Fields& out, const Listed& listed, int64_t now) {
 
 Result<std::vector<Listed>> find_snapshots(Context& context, const fleet::Inventory& inventory) {
     kube::Client& client = *context.client();
-    const std::string ns = context.globals().all_namespaces ? "" : client.config().ns;
+    const std::string ns = context.selected_namespace();
     const auto listing = kube::list_volume_snapshots(client, ns);
     auto snapshots = kube::await(client, *listing, Deadline::after(list_round));
     if (!snapshots) return fail(kube::snapshot_api_error(std::move(snapshots).error()));

@@ -64,7 +64,7 @@ bool may_instance_appear(Context& context) {
     kube::Client* client = context.client();
     std::string name = context.globals().instance;
     if (client == nullptr || name.empty()) return true;
-    std::string ns = context.globals().all_namespaces ? "" : client->config().ns;
+    std::string ns = context.selected_namespace();
     if (const size_t slash = name.find('/'); slash != std::string::npos) {
         ns = name.substr(0, slash);
         name.erase(0, slash + 1);

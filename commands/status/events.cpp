@@ -90,7 +90,7 @@ class Events {
         return {};
     }
 
-    std::string ns() const { return context_.globals().all_namespaces ? "" : context_.client()->config().ns; }
+    std::string ns() const { return context_.selected_namespace(); }
 
     // Of the instances found, the newest last.
     Result<std::vector<Told>> list() {

@@ -17,7 +17,7 @@ constexpr std::string_view pods = "pods", slices = "endpointslices";
 WatchSources::WatchSources(Context& context, Millis interval) : context_(context), interval_(interval) {
     kube::Client* client = context.client();
     if (client == nullptr) return;
-    const std::string ns = context.globals().all_namespaces ? "" : client->config().ns;
+    const std::string ns = context.selected_namespace();
     for (const auto& [resource, selector] : {std::pair{kube::resource::pods, context.globals().selector},
                                              std::pair{kube::resource::endpoint_slices, std::string()}})
         watches_.push_back(

@@ -182,8 +182,6 @@ Result<Ended> recover_replicas(Context& context, const Change& failover, ChangeO
                                const InstanceState& state, const ReplicaRecovery& recovery) {
     RecoveryObserver user(observer);
     Change change(context, failover.command(), user);
-    // The open connections have the failover's name.
-    if (!change.is_dry_run()) context.begin_operation(failover.id());
     change.examined(state);
     RecoveryTasks tasks(context, state, recovery, observer.keeps_watching());
     // Replicas that stop and start are what this change is for, and each task checks what it depends on.

@@ -127,7 +127,6 @@ bool Repairs::run_first(const Situation& situation, const std::vector<Action>& a
 
         before_start();
         const Result<void> done = std::visit([&](const auto& one) { return run(situation, one); }, next);
-        context_.begin_operation("guard");
         Attempt attempt{Deadline::after(done ? rule.after_success : quick_retry), std::nullopt};
         if (!done && !is_outdated_decision(done.error())) attempt = {Deadline::after(rule.after_failure), done.error()};
         attempts_.insert_or_assign(rule.key, std::move(attempt));
@@ -150,7 +149,6 @@ std::vector<Alarm> Repairs::failures(const Situation& situation, const std::vect
 bool Repairs::end_unfinished(const Situation& situation) {
     Unattended observer(context_, log_, situation);
     const Result<Unfinished> ended = end_unfinished_change(context_, situation.state, record_.holder, observer);
-    context_.begin_operation("guard");
     if (!ended) return false;
     may_be_unfinished_ = *ended != Unfinished::none;
     if (*ended == Unfinished::abandoned) record_.has_abandoned_change = true;

@@ -112,8 +112,7 @@ struct Change::Held {
 Change::Change(Context& context, std::string command, ChangeObserver& observer, TaskRun* parent)
     : context_(context), observer_(observer), parent_(parent), id_(new_operation()) {
     result_.command = std::move(command);
-    // Other changes wait for connections that are named after an operation.
-    context_.begin_operation(parent_ != nullptr ? parent_->operation() : is_dry_run() ? "dry-run" : id_);
+    name_connections();
 }
 
 void Change::resume(Recorded recorded, Continue how) {
@@ -121,7 +120,18 @@ void Change::resume(Recorded recorded, Continue how) {
     result_ = result_for(id_, recorded.plan);
     resumed_ = std::move(recorded);
     how_ = how;
-    if (!is_dry_run()) context_.begin_operation(id_);
+    name_connections();
+}
+
+std::string Change::outer_operation() const {
+    if (parent_ != nullptr) return parent_->operation();
+    return is_dry_run() ? "dry-run" : id_;
+}
+
+// Other changes wait for connections that are named after an operation. A caller that keeps watching has named its
+// connections itself: the pods' stop hooks recognize a guard by that name.
+void Change::name_connections() {
+    if (!observer_.keeps_watching()) context_.begin_operation(outer_operation());
 }
 
 void Change::examined(const InstanceState& state) {
@@ -190,7 +200,7 @@ Result<Ended> Change::run(Plan plan, const Proposal& proposal, const std::vector
             return save_all_of(context_, state_, node, directory);
         });
         client.hold(held.lock);
-        const std::string connection = context_.connection_name();
+        const std::string connection = "redisctl:" + outer_operation();
         const StepsEnded ended = run_plan_steps({client, observer_, state_, connection, *held.journal, resumed_, how_,
                                                  proposal.abandoned, proposal.sync_timeout},
                                                 plan, result_);

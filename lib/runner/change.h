@@ -96,6 +96,8 @@ class Change {
 
   private:
     struct Held;
+    std::string outer_operation() const;
+    void name_connections();
     Result<void> confirm(const Plan& plan, const Proposal& proposal);
     Result<void> acquire(const Plan& plan, const Proposal& proposal, bool has_tasks, Held& held);
     Result<void> open_journal(const Plan& plan, const Proposal& proposal, bool has_tasks, Held& held);

@@ -170,6 +170,8 @@ Result<Recorded> recorded_on_lease(Context& context, const InstanceState& state,
 // Targets the instance of the plan. Target flags that the user typed take precedence.
 void target_instance_of(Context& context, const Plan& plan) {
     if (!plan.new_nodes.empty()) context.add_system(plan.other);
+    // A guard has its target already. The caller verifies that the plan belongs to it.
+    if (context.in_kubernetes()) return;
     if (!plan.ns.empty()) return context.aim_at_instance(plan.context, plan.ns, plan.instance);
     context.aim_at_hosts(hosts_in(plan), addresses_in(plan.sentinels, 26379), plan.instance);
 }

@@ -13,6 +13,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <stdexcept>
 #include <utility>
 
 namespace redisctl {
@@ -156,6 +157,24 @@ output::Messages& Context::messages() {
 
 Context::~Context() = default;
 
+void Context::begin_operation(const std::string& operation) {
+    const std::string earlier_name = connection_name();
+    operation_ = operation;
+    if (!wiring_) return;
+    wiring_->fleet->keep_connections();
+    if (connection_name() != earlier_name) wiring_->fleet->rename(connection_name());
+}
+
+void Context::track_changes() {
+    tracks_changes_ = true;
+    if (wiring_) wiring_->fleet->track_changes();
+}
+
+// The client was made for the first target, and would go on reading that one.
+void Context::require_same_cluster(bool is_same) const {
+    if (wiring_ && !is_same) throw std::logic_error("the target's cluster was changed after its first observation");
+}
+
 // CLIENT SETNAME takes no space.
 std::string Context::connection_name() const {
     std::string name = "redisctl:" + (operation_.empty() ? command_ : operation_);
@@ -222,7 +241,7 @@ Result<fleet::Found> Context::find(Services services) {
                                   !globals_.instance.empty() ? globals_.instance : globals_.master_name);
     } else {
         fleet::Selection selection;
-        selection.ns = globals_.all_namespaces ? "" : wiring_->client->config().ns;
+        selection.ns = selected_namespace();
         selection.selector = globals_.selector;
         selection.pod_scope = pod_scope;
         selection.instance = globals_.instance;
@@ -324,6 +343,12 @@ std::vector<fleet::Outcome> Context::ask(std::span<const fleet::Call> calls) {
     return wiring_->fleet->exec(calls, first || deadline_.left() > at_least ? deadline_ : Deadline::after(at_least));
 }
 
+std::string Context::selected_namespace() const {
+    if (globals_.all_namespaces) return {};
+    // choose() may have selected one since the client was made.
+    return globals_.ns.empty() ? wiring_->client->config().ns : globals_.ns;
+}
+
 bool Context::in_kubernetes() const {
     return wiring_ && wiring_->client;
 }
@@ -381,6 +406,7 @@ std::string Context::server_certificate(const fleet::Node& node) {
 }
 
 void Context::aim_at_instance(const std::string& kube_context, const std::string& ns, const std::string& instance) {
+    require_same_cluster(kube_context.empty() || !globals_.context.empty() || kube_context == kube_context_);
     if (globals_.context.empty()) globals_.context = kube_context;
     if (globals_.ns.empty()) globals_.ns = ns;
     if (globals_.instance.empty()) globals_.instance = instance;
@@ -395,6 +421,7 @@ void Context::choose(const std::string& ns, const std::string& instance) {
 
 void Context::aim_at_hosts(const std::vector<net::HostPort>& hosts, const std::vector<net::HostPort>& sentinels,
                            const std::string& instance) {
+    require_same_cluster(!in_kubernetes());
     // The user may have named only the first system of a migration. Names that differ from the operation's refer to the
     // same servers.
     const auto known = [&](const net::HostPort& host) { return std::ranges::find(hosts, host) != hosts.end(); };
@@ -416,6 +443,7 @@ void Context::add_system(fleet::OtherSystem other) {
 }
 
 void Context::add_hosts(const std::vector<net::HostPort>& hosts, const std::vector<net::HostPort>& sentinels) {
+    require_same_cluster(!in_kubernetes());
     globals_.system_name.clear();
     for (const net::HostPort& sentinel : sentinels) {
         if (std::ranges::find(globals_.sentinels, sentinel) != globals_.sentinels.end()) continue;

@@ -48,15 +48,16 @@ class Context {
     enum class Services { listed, left_out };
     Result<fleet::Found> find(Services services = Services::left_out);
 
-    // Before find(): the target of an operation that is taken up again. What the user names himself stays.
+    // For the next find(): the target of an operation that is resumed. Flags that the user typed take precedence.
+    // The cluster cannot change after the first find(); an attempt is an internal error.
     void aim_at_instance(const std::string& kube_context, const std::string& ns, const std::string& instance);
     void aim_at_hosts(const std::vector<net::HostPort>& hosts, const std::vector<net::HostPort>& sentinels,
                       const std::string& instance);
 
-    // Before find(): these are a part of the target too, also for whoever goes on with the operation.
+    // For the next find(): these are a part of the target too, also for whoever goes on with the operation.
     void add_hosts(const std::vector<net::HostPort>& hosts, const std::vector<net::HostPort>& sentinels);
 
-    // Before find(): how long silent nodes are waited for, unless --timeout says it.
+    // For the next find(): how long silent nodes are waited for, unless --timeout says it.
     void answer_within(Millis timeout) { globals_.timeout = globals_.timeout.value_or(timeout); }
 
     // How observe::roles() makes one instance of the target and a second system. cli/run sets it.
@@ -68,7 +69,7 @@ class Context {
     // For the next find(): see fleet::Selection::pod_scope.
     std::string pod_scope;
 
-    // Before find(): a second system, which observe::roles() joins with the target.
+    // For the next find(): a second system, which observe::roles() joins with the target.
     // Nothing is given in it where both are plain hosts (add_hosts).
     void add_system(fleet::OtherSystem other);
     bool has_two_systems() const { return two_systems_; }
@@ -80,16 +81,16 @@ class Context {
     // Of plain hosts: Sentinels that nobody named; for the next find().
     void add_sentinels(std::vector<net::HostPort> sentinels, const std::string& master_name);
 
-    // Before find(), by a command that changes: connections stay open and are called redisctl:<operation>.
-    void begin_operation(const std::string& operation) { operation_ = operation; }
+    // From now on, connections stay open and are called redisctl:<operation>. Those of another name are closed.
+    void begin_operation(const std::string& operation);
 
-    // Before find(), for every changing command: see fleet::Fleet::track_changes.
-    void track_changes() { tracks_changes_ = true; }
+    // From now on: see fleet::Fleet::track_changes.
+    void track_changes();
     // What CLIENT LIST shows for this command's connections.
     std::string connection_name() const;
 
-    // Before find(), by a command that looks again and again until then: no look goes on for longer, and none takes
-    // more than a single one may.
+    // For the next find(), by a command that looks again and again until then: no look goes on for longer, and none
+    // takes more than a single one may.
     void look_until(std::optional<Deadline> end) { end_ = end; }
 
     // Asks over the fleet; after find(). The deadline is --timeout from the start of the command. Whoever is asked
@@ -104,6 +105,8 @@ class Context {
     // password comes from.
     const std::string& kube_context() const { return kube_context_; }
     bool in_kubernetes() const;
+    // In Kubernetes; empty with -A.
+    std::string selected_namespace() const;
     std::string_view route() const;
     std::string password_source(const fleet::Node& node) const;
     // The Secret and key that its password was read from; nullptr: none.
@@ -138,6 +141,7 @@ class Context {
     struct Wiring;
 
     Result<void> wire();
+    void require_same_cluster(bool is_same) const;
     bool renew_kubeconfig();
     void read_tcp_addresses(fleet::Instance& instance);
     Result<void> find_other(fleet::Found& found);

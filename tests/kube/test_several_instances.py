@@ -88,6 +88,14 @@ class Writes(SeveralInstances):
         self.ask(f"failover -A --promote {NAME}-1 --yes", code=3)
         self.assertEqual(self.api.changes_of_others(), others)
 
+    def test_a_choice_among_all_namespaces_reaches_that_namespace(self):
+        others = self.api.changes_of_others()
+        with self.terminal("config set hz 20 -A --yes") as terminal:
+            terminal.wait_for(f"1  {TARGET}", "Enter a number: ")
+            terminal.type("1\n")
+            self.assertEqual(terminal.end(), 0, terminal.shown)
+        self.assertEqual((self.instances[TARGET][0].command("CONFIG", "GET", "hz")[1], self.api.changes_of_others()), (b"20", others))
+
 
 class Names(SeveralInstances):
     def test_instance_names_are_accepted_back(self):
