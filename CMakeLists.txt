@@ -17,10 +17,10 @@ endforeach()
 
 # Code that waits for servers gains nothing from optimization, and -Og compiles in three quarters of the time of -Os.
 redisctl_unit(core     OPTIMIZE -Os FOLDERS base output kube fleet model restore report)
-redisctl_unit(changes  OPTIMIZE -Og USES_MODEL FOLDERS changes runner session rules observe failover doctor heal guard sentinels password)
+redisctl_unit(changes  OPTIMIZE -Og USES_MODEL FOLDERS changes runner session rules observe checks promotion attachment failover doctor heal guard sentinels password)
 redisctl_unit(commands OPTIMIZE -Og USES_MODEL FOLDERS commands cli)
 redisctl_unit(rollouts OPTIMIZE -Og USES_MODEL FOLDERS upgrade harden drain rebuild migrate config drill client_config)
-redisctl_unit(streams  OPTIMIZE -O2 FOLDERS net redis storage backup data_diff)
+redisctl_unit(streams  OPTIMIZE -O2 FOLDERS net redis storage backup_store backup data_diff)
 
 set(commit_command ${CMAKE_COMMAND} -DSOURCE=${CMAKE_SOURCE_DIR} -DOUTPUT=${CMAKE_BINARY_DIR}/generated/commit.h -P ${CMAKE_SOURCE_DIR}/cmake/commit.cmake)
 execute_process(COMMAND ${commit_command})

@@ -2,9 +2,9 @@
 
 #include "base/interrupt.h"
 #include "base/text.h"
+#include "checks/drain_checks.h"
 #include "commands/command.h"
 #include "commands/flags.h"
-#include "drain/drain_checks.h"
 #include "drain/evacuation_process.h"
 #include "failover/node_selection.h"
 #include "failover/switching.h"

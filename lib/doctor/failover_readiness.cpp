@@ -1,7 +1,7 @@
 #include "doctor/failover_readiness.h"
 
+#include "checks/check_table.h"
 #include "failover/candidates.h"
-#include "failover/checks/check_table.h"
 #include "failover/checks/reversal_checks.h"
 #include "rules/findings.h"
 

@@ -1,7 +1,7 @@
 #include "drain/drain_response.h"
 
 #include "changes/executor/data_safeguard.h"
-#include "drain/drain_checks.h"
+#include "checks/drain_checks.h"
 #include "model/hardening.h"
 
 #include <fmt/core.h>

@@ -3,7 +3,7 @@
 #include "base/platform.h"
 #include "base/reasons.h"
 #include "base/text.h"
-#include "drain/drain_checks.h"
+#include "checks/drain_checks.h"
 
 #include <fmt/core.h>
 #include <sys/wait.h>

@@ -1,6 +1,6 @@
 #include "failover/await_sentinels.h"
 
-#include "failover/checks/check_names.h"
+#include "checks/check_names.h"
 #include "observe/sentinels.h"
 #include "redis/node_view.h"
 

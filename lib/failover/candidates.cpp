@@ -1,7 +1,7 @@
 #include "failover/candidates.h"
 
 #include "base/text.h"
-#include "failover/checks/check_names.h"
+#include "checks/check_names.h"
 #include "failover/checks/pre_checks.h"
 #include "failover/checks/pre_checks_parts.h"
 #include "model/data_difference.h"

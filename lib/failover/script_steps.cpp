@@ -2,7 +2,7 @@
 
 #include "base/text.h"
 #include "changes/plan/steps.h"
-#include "failover/checks/check_names.h"
+#include "checks/check_names.h"
 #include "failover/checks/pre_checks_parts.h"
 #include "kube/api_error.h"
 #include "model/services.h"

@@ -3,7 +3,7 @@
 #include "base/interrupt.h"
 #include "base/text.h"
 #include "changes/lock/lease_lock.h"
-#include "drain/drain_checks.h"
+#include "checks/drain_checks.h"
 #include "failover/node_selection.h"
 #include "kube/changes.h"
 #include "kube/drain_signs.h"

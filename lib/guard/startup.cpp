@@ -1,7 +1,9 @@
 #include "guard/startup.h"
 
+#include "checks/instance_checks.h"
+#include "checks/verdicts.h"
 #include "failover/access_needed.h"
-#include "failover/checks/pre_checks_parts.h"
+#include "failover/switch_options.h"
 #include "guard/sentinel_master.h"
 #include "model/system_traits.h"
 #include "observe/guard_presence.h"

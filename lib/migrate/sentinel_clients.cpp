@@ -1,8 +1,7 @@
 #include "migrate/sentinel_clients.h"
 
 #include "base/text.h"
-#include "failover/checks/pre_checks.h"
-#include "failover/checks/pre_checks_parts.h"
+#include "checks/verdicts.h"
 #include "kube/spotahome.h"
 #include "migrate/watchers.h"
 #include "redis/client_list.h"

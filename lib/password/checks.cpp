@@ -1,7 +1,7 @@
 #include "base/reasons.h"
 #include "base/text.h"
-#include "failover/checks/pre_checks.h"
-#include "failover/checks/pre_checks_parts.h"
+#include "checks/instance_checks.h"
+#include "checks/verdicts.h"
 #include "password/plan.h"
 #include "rules/findings.h"
 

@@ -1,7 +1,8 @@
 #include "rebuild/rebuild_checks.h"
 
 #include "base/text.h"
-#include "failover/checks/pre_checks_parts.h"
+#include "checks/instance_checks.h"
+#include "checks/verdicts.h"
 #include "model/surviving_data.h"
 #include "rebuild/free_space.h"
 #include "redis/info_fields.h"

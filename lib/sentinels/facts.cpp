@@ -2,7 +2,7 @@
 
 #include "changes/executor/sentinel_conditions.h"
 #include "changes/plan/steps.h"
-#include "failover/checks/pre_checks_parts.h"
+#include "checks/verdicts.h"
 #include "redis/sentinel_view.h"
 
 #include <fmt/core.h>

@@ -2,8 +2,7 @@
 
 #include "base/text.h"
 #include "changes/plan/steps.h"
-#include "failover/checks/pre_checks.h"
-#include "failover/checks/pre_checks_parts.h"
+#include "checks/verdicts.h"
 #include "model/candidacy.h"
 #include "rules/findings.h"
 

@@ -1,7 +1,7 @@
 #include "sentinels/set.h"
 
 #include "base/text.h"
-#include "failover/checks/pre_checks_parts.h"
+#include "checks/verdicts.h"
 #include "rules/findings.h"
 
 #include <fmt/format.h>

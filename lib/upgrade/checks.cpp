@@ -1,8 +1,9 @@
 #include "upgrade/checks.h"
 
-#include "drain/drain_checks.h"
-#include "failover/checks/check_names.h"
-#include "failover/checks/pre_checks_parts.h"
+#include "checks/check_names.h"
+#include "checks/drain_checks.h"
+#include "checks/instance_checks.h"
+#include "checks/verdicts.h"
 #include "kube/revision.h"
 #include "model/home.h"
 #include "model/system.h"

@@ -1,7 +1,7 @@
 #include "upgrade/named_restart.h"
 
-#include "drain/drain_checks.h"
-#include "failover/checks/pre_checks_parts.h"
+#include "checks/drain_checks.h"
+#include "checks/verdicts.h"
 #include "rules/broken_replicas.h"
 #include "rules/worker_findings.h"
 

@@ -2,8 +2,9 @@
 
 #include "base/reasons.h"
 #include "base/text.h"
+#include "checks/verdicts.h"
 #include "failover/access_needed.h"
-#include "failover/checks/pre_checks.h"
+#include "failover/switch_options.h"
 #include "kube/changes.h"
 #include "kube/request.h"
 #include "model/addresses.h"

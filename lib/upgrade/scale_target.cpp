@@ -1,7 +1,8 @@
 #include "upgrade/scale_target.h"
 
 #include "base/text.h"
-#include "failover/checks/pre_checks_parts.h"
+#include "checks/instance_checks.h"
+#include "checks/verdicts.h"
 #include "kube/managed_by.h"
 #include "observe/operators.h"
 #include "session/node_container.h"

@@ -2,8 +2,8 @@
 
 #include "base/interrupt.h"
 #include "base/text.h"
-#include "failover/checks/check_names.h"
-#include "failover/checks/pre_checks_parts.h"
+#include "checks/check_names.h"
+#include "checks/verdicts.h"
 #include "kube/failover_template.h"
 #include "kube/managed_by.h"
 #include "kube/resource.h"

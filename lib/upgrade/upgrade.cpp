@@ -2,11 +2,12 @@
 
 #include "base/text.h"
 #include "changes/executor/sync/sync_watch.h"
+#include "checks/verdicts.h"
 #include "doctor/examine.h"
 #include "failover/access_needed.h"
 #include "failover/await_sentinels.h"
 #include "failover/candidates.h"
-#include "failover/checks/pre_checks.h"
+#include "failover/switch_options.h"
 #include "kube/managed_by.h"
 #include "kube/ownership.h"
 #include "kube/resource.h"

@@ -2,8 +2,8 @@
 
 #include "base/reasons.h"
 #include "base/text.h"
+#include "checks/check_names.h"
 #include "failover/candidates.h"
-#include "failover/checks/check_names.h"
 #include "failover/checks/pre_checks.h"
 #include "failover/checks/pre_checks_parts.h"
 #include "model/workers.h"

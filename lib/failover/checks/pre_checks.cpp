@@ -3,7 +3,7 @@
 #include "base/reasons.h"
 #include "base/text.h"
 #include "changes/plan/engines.h"
-#include "failover/checks/check_names.h"
+#include "checks/check_names.h"
 #include "failover/checks/pre_checks_parts.h"
 #include "failover/engine_choice.h"
 
@@ -47,25 +47,10 @@ void merge_unread_clients(Checks& checks) {
 
 }  // namespace
 
-Result<void> apply_overrides(std::vector<Check>& checks, const std::vector<std::string>& overrides,
-                             const std::vector<std::string_view>& names) {
-    for (const std::string& name : overrides) {
-        if (std::ranges::count(names, name) == 0) {
-            const bool known = std::ranges::count(checks, name, &Check::name) > 0;
-            const auto near = nearest(name, {names.begin(), names.end()});
-            return fail(ErrorCode::usage,
-                        known ? fmt::format("check {} cannot be overridden", name)
-                              : fmt::format("there is no check '{}'", printable(name)),
-                        fmt::format("--override accepts {}", fmt::join(names, ", ")),
-                        near && !known ? fmt::format("use --override {} instead", *near) : std::string());
-        }
-        for (Check& check : checks) {
-            if (check.name != name || !refuses(check)) continue;
-            check.verdict = Verdict::warn;
-            check.overridden = true;
-        }
-    }
-    return {};
+NodeState absent_node() {
+    NodeState node;
+    node.view = fail(ErrorCode::not_found, "there is no such node");
+    return node;
 }
 
 Result<std::vector<Check>> pre_checks(const InstanceState& state, const SwitchOptions& options,

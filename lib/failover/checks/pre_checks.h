@@ -4,7 +4,7 @@
 
 #include "base/result.h"
 #include "changes/plan/check.h"
-#include "failover/checks/check_table.h"
+#include "checks/verdicts.h"
 #include "failover/switch_options.h"
 #include "model/instance_state.h"
 
@@ -23,9 +23,5 @@ enum class Needs : uint8_t { master_and_target, all_nodes };
 // overridden.
 Result<std::vector<Check>> pre_checks(const InstanceState& state, const SwitchOptions& options,
                                       const std::string& target, Needs needs = Needs::master_and_target);
-
-// Applies overrides to checks; same errors. names: those that may be overridden.
-Result<void> apply_overrides(std::vector<Check>& checks, const std::vector<std::string>& overrides,
-                             const std::vector<std::string_view>& names = overridable_checks());
 
 }  // namespace redisctl::failover

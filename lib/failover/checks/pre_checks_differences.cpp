@@ -1,5 +1,5 @@
 // Checks that the target has the master's data, modules, commands and users.
-#include "failover/checks/check_names.h"
+#include "checks/check_names.h"
 #include "failover/checks/pre_checks_parts.h"
 #include "rules/comparison.h"
 #include "rules/links/links.h"

@@ -1,6 +1,6 @@
 #include "base/text.h"
 #include "changes/plan/steps.h"
-#include "failover/checks/check_names.h"
+#include "checks/check_names.h"
 #include "failover/checks/pre_checks_parts.h"
 #include "fleet/grouping.h"
 #include "kube/api_error.h"
@@ -121,49 +121,12 @@ void check_target_ports(const Pair& pair, Checks& out) {
 
 }  // namespace
 
-void check_permissions(const std::vector<kube::Review>& reviews, Checks& out) {
-    Verdicts permissions(out, "permissions", {}, "all granted");
-    std::vector<std::string> denied, unknown, rules;
-    for (const kube::Review& review : reviews) {
-        const std::string what = fmt::format("{} {}", review.access.verb, review.access.resource);
-        if (review.permission == kube::Permission::denied) {
-            denied.push_back(what);
-            rules.push_back(kube::rbac_rule(review.access));
-        }
-        if (review.permission == kube::Permission::unknown)
-            unknown.push_back(review.reason.empty() ? what : fmt::format("{} ({})", what, review.reason));
-    }
-    if (!denied.empty())
-        permissions.hint(fmt::format("add to the Role: {}", fmt::join(rules, ", ")))
-            .block(fmt::format("denied: {}", fmt::join(denied, ", ")));
-    else if (!unknown.empty())
-        permissions.unknown(fmt::format("{}", fmt::join(unknown, ", ")));
-    else
-        permissions.good_if(true, fmt::format("all {}", reviews.size()));
-}
-
 void check_services(const Pair& pair, Checks& out) {
     const std::optional<Error>& error = pair.state.kubernetes->services_error;
     if (!pair.options.move_services) return;
     if (!error) return check_target_ports(pair, out);
     Verdicts(out, check_names::services, {}, "readable, so that they can be routed to the new master", error->hint)
         .unknown(*error);
-}
-
-void check_credentials(const InstanceState& state, Checks& out) {
-    const auto left = state.kubernetes->credential_seconds;
-    Verdicts(out, "credentials", {}, fmt::format("valid for {}s", model::shortest_credential_seconds),
-             "log in to the cluster again")
-        .good_if(!left || *left >= model::shortest_credential_seconds,
-                 left ? fmt::format("valid for {}s", *left) : "no expiry reported");
-}
-
-void check_lock(const InstanceState& state, Checks& out) {
-    Verdicts lock(out, "lock", {}, "free",
-                  "another operation is running, or its process was killed less than 30 s ago: " + Hint("history"));
-    const auto& holder = state.kubernetes->lock_holder;
-    if (!holder) return lock.unknown(holder.error());
-    lock.good_if(holder->empty(), holder->empty() ? "free" : fmt::format("held by {}", printable(*holder)));
 }
 
 void check_kubernetes(const Pair& pair, Checks& out) {

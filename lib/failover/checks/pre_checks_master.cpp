@@ -150,14 +150,6 @@ void check_engine(const Pair& pair, Checks& out) {
 
 }  // namespace
 
-void check_loading(const std::string& check, const std::string& name, const NodeState& node, Checks& out) {
-    Verdicts loading(out, check, name, "not loading",
-                     "wait until it has loaded its data: " + Hint("info", "persistence"));
-    if (!node.view) return loading.unknown(node.view.error());
-    const auto is = node.view->loading;
-    loading.good_if(is ? std::optional(!*is) : std::nullopt, shown(is, "loading", "not loading"));
-}
-
 void check_master(const Pair& pair, Checks& out) {
     check_roles(pair, out);
     check_process("master-process", pair.master_name(), pair, out);

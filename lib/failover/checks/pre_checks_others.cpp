@@ -1,7 +1,7 @@
 // Checks about the nodes and pods that are neither the master nor the target. A switch does not need them, so they
 // refuse it only if one could be a second master, or if Kubernetes may be about to delete the master or the target.
 #include "base/text.h"
-#include "failover/checks/check_names.h"
+#include "checks/check_names.h"
 #include "failover/checks/pre_checks_parts.h"
 #include "fleet/grouping.h"
 #include "kube/rollout.h"
@@ -93,11 +93,6 @@ std::string why_cannot_follow(const NodeState& replica) {
     const bool is_refused = can == model::Ability::missing || can == model::Ability::denied;
     if (why.empty() && is_refused) why = "does not allow REPLICAOF";
     return why;
-}
-
-bool is_covered_by_master(const InstanceState& state, const NodeState& replica) {
-    const NodeState* master = state.only_master();
-    return master != nullptr && master->connections && !rules::why_not_replicating(replica).empty();
 }
 
 void check_other_nodes(const Pair& pair, Checks& out) {

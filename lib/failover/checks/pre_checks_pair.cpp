@@ -1,4 +1,4 @@
-#include "failover/checks/check_names.h"
+#include "checks/check_names.h"
 #include "failover/checks/pre_checks_parts.h"
 #include "failover/switch_steps.h"
 #include "model/replication.h"

@@ -1,5 +1,5 @@
 #include "changes/plan/engines.h"
-#include "failover/checks/check_names.h"
+#include "checks/check_names.h"
 #include "failover/checks/pre_checks_parts.h"
 #include "failover/engine_choice.h"
 #include "model/addresses.h"

@@ -1,6 +1,6 @@
 #include "base/reasons.h"
 #include "changes/plan/engines.h"
-#include "failover/checks/check_names.h"
+#include "checks/check_names.h"
 #include "failover/checks/pre_checks_parts.h"
 #include "model/hardening.h"
 
@@ -122,42 +122,6 @@ void check_replicas_agree(const InstanceState& state, const std::string& master,
     }
     Verdicts(out, "replicas-agree", {}, "at least half of the replicas replicate from the master", Hint("heal"))
         .good_if(others.size() * 2 <= replicas, join_or(others, "all"));
-}
-
-void check_other_operations(const InstanceState& state, Checks& out) {
-    Verdicts others(out, "other-redisctl", {}, "none running",
-                    "wait until the other operation ends; if its process was killed: " + Hint("resume"));
-    std::set<std::string> names;
-    std::string unread, repair = "CLIENT LIST must be available: check the configuration for rename-command";
-    for (const NodeState& node : state.nodes) {
-        if (!node.view) continue;
-        if (!node.connections) {
-            if (is_covered_by_master(state, node)) continue;
-            unread = fmt::format("{}: {}", node.name, shown(node.connections.error()));
-            if (node.connections.error().reason == reasons::noperm)
-                repair = fmt::format("ask an administrator to run: ACL SETUSER {} +client|list", node.own_user);
-            continue;
-        }
-        names.insert(node.connections->operations.begin(), node.connections->operations.end());
-    }
-    if (names.empty() && !unread.empty()) return others.hint(repair).unknown(unread);
-    others.block_if_any(names, "none", ", ");
-}
-
-void check_selection(const InstanceState& state, Checks& out) {
-    if (state.masters.unselected.empty()) return;
-    Verdicts(out, "selection", {}, "includes the master", fmt::format("replace -l with --instance {}", state.name))
-        .block(fmt::format("the label selector excludes {}", state.masters.unselected));
-}
-
-void check_cluster_mode(const InstanceState& state, Checks& out) {
-    std::vector<std::string> members;
-    for (const NodeState& node : state.nodes) {
-        if (node.view && (node.view->mode == "cluster" || redis::flag_of(node.info, "cluster_enabled") == true))
-            members.push_back(node.name);
-    }
-    Verdicts(out, "cluster-mode", {}, "off", "use redis-cli --cluster, and CLUSTER FAILOVER on the replica")
-        .block_if_any(members, "off", ", ");
 }
 
 void check_surroundings(const Pair& pair, Checks& out) {

@@ -2,7 +2,7 @@
 
 #include "base/hint.h"
 #include "base/text.h"
-#include "failover/checks/check_table.h"
+#include "checks/check_table.h"
 #include "failover/checks/pre_checks_parts.h"
 #include "fleet/grouping.h"
 #include "kube/managed_by.h"

@@ -1,7 +1,6 @@
-#include "failover/checks/pre_checks_parts.h"
+#include "checks/verdicts.h"
 
 #include "base/text.h"
-#include "failover/checks/pre_checks.h"
 
 #include <fmt/core.h>
 
@@ -59,10 +58,25 @@ const Verdicts& Verdicts::hint(std::string text) const {
     return *this;
 }
 
-NodeState absent_node() {
-    NodeState node;
-    node.view = fail(ErrorCode::not_found, "there is no such node");
-    return node;
+Result<void> apply_overrides(std::vector<Check>& checks, const std::vector<std::string>& overrides,
+                             const std::vector<std::string_view>& names) {
+    for (const std::string& name : overrides) {
+        if (std::ranges::count(names, name) == 0) {
+            const bool known = std::ranges::count(checks, name, &Check::name) > 0;
+            const auto near = nearest(name, {names.begin(), names.end()});
+            return fail(ErrorCode::usage,
+                        known ? fmt::format("check {} cannot be overridden", name)
+                              : fmt::format("there is no check '{}'", printable(name)),
+                        fmt::format("--override accepts {}", fmt::join(names, ", ")),
+                        near && !known ? fmt::format("use --override {} instead", *near) : std::string());
+        }
+        for (Check& check : checks) {
+            if (check.name != name || !refuses(check)) continue;
+            check.verdict = Verdict::warn;
+            check.overridden = true;
+        }
+    }
+    return {};
 }
 
 std::string shown(std::optional<bool> value, std::string_view yes, std::string_view no) {

@@ -1,4 +1,4 @@
-#include "failover/checks/check_table.h"
+#include "checks/check_table.h"
 
 #include <algorithm>
 #include <set>

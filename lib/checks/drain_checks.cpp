@@ -1,6 +1,6 @@
-#include "drain/drain_checks.h"
+#include "checks/drain_checks.h"
 
-#include "failover/checks/pre_checks_parts.h"
+#include "checks/verdicts.h"
 #include "model/home.h"
 #include "model/surviving_data.h"
 #include "model/system.h"
