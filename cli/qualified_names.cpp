@@ -1,7 +1,7 @@
 #include "cli/qualified_names.h"
 
 #include "base/text.h"
-#include "failover/node_selection.h"
+#include "promotion/node_selection.h"
 
 #include <fmt/core.h>
 

@@ -6,8 +6,8 @@
 #include "commands/command.h"
 #include "commands/flags.h"
 #include "drain/evacuation_process.h"
-#include "failover/node_selection.h"
 #include "failover/switching.h"
+#include "promotion/node_selection.h"
 #include "report/console.h"
 #include "report/result_view.h"
 

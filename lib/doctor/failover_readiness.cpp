@@ -1,8 +1,8 @@
 #include "doctor/failover_readiness.h"
 
 #include "checks/check_table.h"
-#include "failover/candidates.h"
-#include "failover/checks/reversal_checks.h"
+#include "promotion/candidates.h"
+#include "promotion/checks/reversal_checks.h"
 #include "rules/findings.h"
 
 #include <fmt/core.h>

@@ -4,13 +4,13 @@
 #include "checks/drain_checks.h"
 #include "checks/instance_checks.h"
 #include "checks/verdicts.h"
-#include "failover/candidates.h"
-#include "failover/node_selection.h"
-#include "failover/switch_options.h"
 #include "kube/drain_signs.h"
 #include "model/home.h"
 #include "observe/guard_presence.h"
 #include "observe/observe.h"
+#include "promotion/candidates.h"
+#include "promotion/node_selection.h"
+#include "promotion/switch_options.h"
 #include "rules/broken_replicas.h"
 
 #include <fmt/core.h>

@@ -1,8 +1,8 @@
 #include "drill/guards.h"
 
 #include "base/text.h"
-#include "failover/checks/pre_checks.h"
-#include "failover/checks/pre_checks_parts.h"
+#include "promotion/checks/pre_checks.h"
+#include "promotion/checks/pre_checks_parts.h"
 
 #include <fmt/core.h>
 

@@ -2,8 +2,8 @@
 
 #include "base/text.h"
 #include "changes/executor/live_instance_client.h"
-#include "failover/master_address.h"
-#include "failover/switch_input.h"
+#include "promotion/master_address.h"
+#include "promotion/switch_input.h"
 
 #include <fmt/core.h>
 

@@ -1,11 +1,6 @@
 #include "failover/decision.h"
 
 #include "base/text.h"
-#include "failover/await_sentinels.h"
-#include "failover/candidates.h"
-#include "failover/checks/emergency_checks.h"
-#include "failover/node_selection.h"
-#include "failover/script_steps.h"
 #include "failover/stale_names.h"
 #include "fleet/grouping.h"
 #include "model/masters.h"
@@ -14,6 +9,11 @@
 #include "model/surviving_data.h"
 #include "model/system.h"
 #include "model/workers.h"
+#include "promotion/await_sentinels.h"
+#include "promotion/candidates.h"
+#include "promotion/checks/emergency_checks.h"
+#include "promotion/node_selection.h"
+#include "promotion/script_steps.h"
 #include "rules/emergency_findings.h"
 
 #include <fmt/core.h>
@@ -281,30 +281,6 @@ Result<Decision> with_failed_master(const InstanceState& state, const SwitchRequ
 }
 
 }  // namespace
-
-void find_failed_master(InstanceState& state, const SwitchOptions& options) {
-    find_lost_master(state);
-    // A guard has recorded the master. The replicas that it has detached no longer show which node that was.
-    const bool is_named_by_guard = options.emergency_only && !options.failed.empty();
-    const bool is_open = !state.has_master() && state.node(state.masters.current) == nullptr;
-    if (is_named_by_guard && is_open && state.view_of(options.failed) == nullptr)
-        state.masters.current = options.failed;
-    if (!state.masters.current.empty()) return;
-    if (const NodeState* emptied = model::find_emptied_master(state).master) {
-        state.masters.current = emptied->name;
-        return;
-    }
-    if (state.has_master()) return;
-    state.masters.current = model::find_silent_master(state);
-    if (state.masters.current.empty() || options.failed.empty() || state.view_of(options.failed) != nullptr) return;
-    // Neither equal offsets in a chain nor detached replicas show which of several silent nodes was the master.
-    const auto is_followed = [&](const std::string& node) {
-        return std::ranges::count(state.nodes, node, &NodeState::master_node) > 0;
-    };
-    const bool is_guess = state.node(state.masters.current) != nullptr && !is_followed(state.masters.current);
-    if (is_followed(options.failed) || (is_guess && state.node(options.failed) != nullptr))
-        state.masters.current = options.failed;
-}
 
 const char* failure_of_master(const InstanceState& state) {
     if (state.masters.lost_role) return "was restarted and is no longer the master";

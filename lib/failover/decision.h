@@ -3,10 +3,11 @@
 
 #include "base/result.h"
 #include "base/time.h"
-#include "failover/election.h"
 #include "failover/replica_recovery.h"
-#include "failover/switch_plan.h"
 #include "model/instance_state.h"
+#include "promotion/election.h"
+#include "promotion/failed_master.h"
+#include "promotion/switch_plan.h"
 
 #include <map>
 #include <set>
@@ -70,10 +71,6 @@ struct SwitchProgress {
     std::set<std::string> recovery_steps = {};  // those of the recoveries so far, none of which is repeated
     bool may_recover = true;
 };
-
-// Sets masters.current where the roles alone do not show it: the master lost its role, came back empty under a new
-// address, or failed together with a replica that had replicas of its own.
-void find_failed_master(InstanceState& state, const SwitchOptions& options);
 
 // What has happened to the failed master: "is down".
 const char* failure_of_master(const InstanceState& state);

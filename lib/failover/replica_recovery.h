@@ -2,8 +2,8 @@
 // reconnect to its name, and in Bitnami's chart their own probes make them unready and then kill them. Pure.
 #pragma once
 
-#include "failover/script_steps.h"
 #include "model/instance_state.h"
+#include "promotion/script_steps.h"
 
 #include <set>
 #include <string>

@@ -3,13 +3,13 @@
 #include "base/hint.h"
 #include "base/reasons.h"
 #include "failover/attach_task.h"
-#include "failover/checks/reversal_checks.h"
-#include "failover/master_address.h"
 #include "fleet/grouping.h"
 #include "guard/outage.h"
 #include "model/role_labels.h"
 #include "model/services.h"
 #include "model/surviving_data.h"
+#include "promotion/checks/reversal_checks.h"
+#include "promotion/master_address.h"
 #include "redis/history.h"
 
 #include <fmt/core.h>

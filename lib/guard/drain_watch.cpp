@@ -4,11 +4,11 @@
 #include "base/text.h"
 #include "changes/lock/lease_lock.h"
 #include "checks/drain_checks.h"
-#include "failover/node_selection.h"
 #include "kube/changes.h"
 #include "kube/drain_signs.h"
 #include "kube/lease.h"
 #include "kube/reads.h"
+#include "promotion/node_selection.h"
 #include "runner/change_event.h"
 
 #include <fmt/core.h>

@@ -2,12 +2,12 @@
 
 #include "base/hint.h"
 #include "base/reasons.h"
-#include "failover/candidates.h"
-#include "failover/checks/emergency_checks.h"
 #include "model/hardening.h"
 #include "model/self_fence.h"
 #include "model/surviving_data.h"
 #include "model/workers.h"
+#include "promotion/candidates.h"
+#include "promotion/checks/emergency_checks.h"
 #include "rules/broken_replicas.h"
 #include "rules/emergency_findings.h"
 

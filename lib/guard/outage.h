@@ -1,8 +1,8 @@
 // The guard's decision while the recorded master is silent, has restarted, or has lost its role. Pure.
 #pragma once
 
-#include "failover/switch_options.h"
 #include "guard/decision.h"
+#include "promotion/switch_options.h"
 
 namespace redisctl::guard {
 

@@ -2,12 +2,12 @@
 
 #include "checks/instance_checks.h"
 #include "checks/verdicts.h"
-#include "failover/access_needed.h"
-#include "failover/switch_options.h"
 #include "guard/sentinel_master.h"
 #include "model/system_traits.h"
 #include "observe/guard_presence.h"
 #include "observe/observe.h"
+#include "promotion/access_needed.h"
+#include "promotion/switch_options.h"
 #include "runner/change.h"
 
 #include <fmt/core.h>

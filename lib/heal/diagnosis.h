@@ -6,8 +6,8 @@
 #include "changes/plan/check.h"
 #include "changes/plan/journal.h"
 #include "changes/plan/plan.h"
-#include "failover/switch_options.h"
 #include "model/instance_state.h"
+#include "promotion/switch_options.h"
 
 #include <optional>
 #include <string>

@@ -2,13 +2,6 @@
 
 #include "changes/executor/sync/sync_watch.h"
 #include "changes/plan/steps.h"
-#include "failover/checks/reversal_checks.h"
-#include "failover/master_address.h"
-#include "failover/planner.h"
-#include "failover/save_steps.h"
-#include "failover/script_steps.h"
-#include "failover/switch_input.h"
-#include "failover/switch_steps.h"
 #include "fleet/grouping.h"
 #include "heal/loss_estimate.h"
 #include "model/home.h"
@@ -16,6 +9,13 @@
 #include "model/role_labels.h"
 #include "model/services.h"
 #include "model/system_traits.h"
+#include "promotion/checks/reversal_checks.h"
+#include "promotion/master_address.h"
+#include "promotion/planner.h"
+#include "promotion/save_steps.h"
+#include "promotion/script_steps.h"
+#include "promotion/switch_input.h"
+#include "promotion/switch_steps.h"
 #include "redis/history.h"
 
 #include <fmt/format.h>

@@ -1,9 +1,9 @@
 #include "heal/promotion_checks.h"
 
-#include "failover/checks/emergency_checks.h"
 #include "model/data_ranking.h"
 #include "model/role_labels.h"
 #include "model/surviving_data.h"
+#include "promotion/checks/emergency_checks.h"
 #include "rules/emergency_findings.h"
 
 #include <fmt/core.h>

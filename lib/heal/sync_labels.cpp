@@ -2,12 +2,12 @@
 
 #include "changes/lock/lease_lock.h"
 #include "changes/plan/steps.h"
-#include "failover/checks/pre_checks.h"
-#include "failover/checks/pre_checks_parts.h"
 #include "kube/access_review.h"
 #include "model/role_labels.h"
 #include "model/services.h"
 #include "observe/roles.h"
+#include "promotion/checks/pre_checks.h"
+#include "promotion/checks/pre_checks_parts.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

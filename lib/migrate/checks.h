@@ -4,11 +4,11 @@
 #include "base/result.h"
 #include "changes/plan/check.h"
 #include "changes/plan/plan.h"
-#include "failover/switch_options.h"
 #include "migrate/lacking.h"
 #include "migrate/logins.h"
 #include "migrate/sides.h"
 #include "model/instance_state.h"
+#include "promotion/switch_options.h"
 
 #include <cstdint>
 #include <optional>

@@ -5,11 +5,6 @@
 #include "changes/plan/journal.h"
 #include "checks/check_names.h"
 #include "checks/verdicts.h"
-#include "failover/access_needed.h"
-#include "failover/await_sentinels.h"
-#include "failover/engine_choice.h"
-#include "failover/switch_options.h"
-#include "failover/switch_steps.h"
 #include "fleet/relay_port.h"
 #include "kube/reads.h"
 #include "kube/request.h"
@@ -31,6 +26,11 @@
 #include "migrate/watchers.h"
 #include "observe/measurements.h"
 #include "observe/observe.h"
+#include "promotion/access_needed.h"
+#include "promotion/await_sentinels.h"
+#include "promotion/engine_choice.h"
+#include "promotion/switch_options.h"
+#include "promotion/switch_steps.h"
 #include "session/identity.h"
 
 #include <fmt/core.h>

@@ -3,7 +3,7 @@
 
 #include "base/result.h"
 #include "base/time.h"
-#include "failover/switch_options.h"
+#include "promotion/switch_options.h"
 #include "runner/change.h"
 #include "runner/observer.h"
 #include "session/context.h"

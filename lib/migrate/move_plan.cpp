@@ -2,13 +2,13 @@
 
 #include "changes/plan/engines.h"
 #include "changes/plan/steps.h"
-#include "failover/engine_choice.h"
-#include "failover/master_address.h"
-#include "failover/planner.h"
-#include "failover/switch_input.h"
 #include "migrate/checks.h"
 #include "migrate/led_systems.h"
 #include "migrate/temporary_settings.h"
+#include "promotion/engine_choice.h"
+#include "promotion/master_address.h"
+#include "promotion/planner.h"
+#include "promotion/switch_input.h"
 
 #include <fmt/core.h>
 

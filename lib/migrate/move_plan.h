@@ -2,13 +2,13 @@
 #pragma once
 
 #include "changes/plan/plan.h"
-#include "failover/switch_options.h"
 #include "migrate/history.h"
 #include "migrate/logins.h"
 #include "migrate/services.h"
 #include "migrate/watchers.h"
 #include "model/instance_state.h"
 #include "net/endpoint.h"
+#include "promotion/switch_options.h"
 
 #include <optional>
 #include <string>

@@ -1,14 +1,14 @@
 #include "migrate/plans.h"
 
 #include "changes/plan/steps.h"
-#include "failover/master_address.h"
-#include "failover/switch_input.h"
 #include "migrate/checks.h"
 #include "migrate/inherited.h"
 #include "migrate/led_systems.h"
 #include "migrate/services.h"
 #include "migrate/temporary_settings.h"
 #include "migrate/watchers.h"
+#include "promotion/master_address.h"
+#include "promotion/switch_input.h"
 #include "redis/node_view.h"
 
 #include <fmt/core.h>

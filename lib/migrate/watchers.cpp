@@ -2,8 +2,8 @@
 
 #include "changes/executor/sentinel_conditions.h"
 #include "changes/plan/steps.h"
-#include "failover/switch_input.h"
 #include "model/addresses.h"
+#include "promotion/switch_input.h"
 
 #include <fmt/core.h>
 

@@ -1,10 +1,10 @@
 // Redis does not replicate ACL users, so they are copied from one process to the others.
 #include "base/text.h"
 #include "changes/plan/steps.h"
-#include "failover/access_needed.h"
-#include "failover/switch_input.h"
 #include "observe/observe.h"
 #include "password/change.h"
+#include "promotion/access_needed.h"
+#include "promotion/switch_input.h"
 #include "session/node_names.h"
 
 #include <fmt/format.h>

@@ -2,8 +2,8 @@
 
 #include "base/shell_words.h"
 #include "changes/plan/steps.h"
-#include "failover/switch_input.h"
 #include "model/system_traits.h"
+#include "promotion/switch_input.h"
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>

@@ -4,9 +4,9 @@
 
 #include "changes/plan/check.h"
 #include "changes/plan/plan.h"
-#include "failover/switch_options.h"
 #include "fleet/node.h"
 #include "model/instance_state.h"
+#include "promotion/switch_options.h"
 #include "redis/acl.h"
 
 #include <cstddef>

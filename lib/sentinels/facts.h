@@ -4,9 +4,9 @@
 #include "base/time.h"
 #include "changes/plan/check.h"
 #include "changes/plan/plan.h"
-#include "failover/switch_options.h"
 #include "model/instance_state.h"
 #include "model/sentinel_group.h"
+#include "promotion/switch_options.h"
 
 #include <map>
 #include <optional>

@@ -4,8 +4,8 @@
 
 #include "changes/plan/journal.h"
 #include "client.h"
-#include "failover/switch_options.h"
 #include "model/instance_state.h"
+#include "promotion/switch_options.h"
 #include "runner/change.h"
 
 #include <optional>

@@ -1,4 +1,4 @@
-#include "failover/access_needed.h"
+#include "promotion/access_needed.h"
 #include "tests/unit/healthy_instance.h"
 
 #include <doctest/doctest.h>

@@ -1,4 +1,4 @@
-#include "failover/candidates.h"
+#include "promotion/candidates.h"
 #include "tests/unit/healthy_instance.h"
 
 #include <doctest/doctest.h>

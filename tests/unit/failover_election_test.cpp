@@ -1,8 +1,8 @@
-#include "failover/checks/emergency_checks.h"
-#include "failover/election.h"
-#include "failover/planner.h"
-#include "failover/switch_input.h"
 #include "model/masters.h"
+#include "promotion/checks/emergency_checks.h"
+#include "promotion/election.h"
+#include "promotion/planner.h"
+#include "promotion/switch_input.h"
 #include "tests/unit/healthy_instance.h"
 
 #include <doctest/doctest.h>

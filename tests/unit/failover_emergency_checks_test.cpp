@@ -1,4 +1,4 @@
-#include "failover/checks/emergency_checks.h"
+#include "promotion/checks/emergency_checks.h"
 #include "tests/unit/healthy_instance.h"
 
 #include <doctest/doctest.h>

@@ -1,4 +1,4 @@
-#include "failover/master_address.h"
+#include "promotion/master_address.h"
 #include "tests/support/world.h"
 
 #include <doctest/doctest.h>

@@ -1,4 +1,4 @@
-#include "failover/planner.h"
+#include "promotion/planner.h"
 
 #include <doctest/doctest.h>
 #include <fmt/core.h>

@@ -1,7 +1,7 @@
-#include "failover/checks/pre_checks.h"
-#include "failover/engine_choice.h"
-#include "failover/planner.h"
-#include "failover/switch_input.h"
+#include "promotion/checks/pre_checks.h"
+#include "promotion/engine_choice.h"
+#include "promotion/planner.h"
+#include "promotion/switch_input.h"
 #include "tests/unit/healthy_instance.h"
 
 #include <doctest/doctest.h>

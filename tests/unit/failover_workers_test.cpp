@@ -1,9 +1,9 @@
 #include "base/text.h"
-#include "failover/checks/emergency_checks.h"
 #include "failover/decision.h"
 #include "failover/replica_recovery.h"
-#include "failover/switch_plan.h"
 #include "kube/objects.h"
+#include "promotion/checks/emergency_checks.h"
+#include "promotion/switch_plan.h"
 #include "rules/causes.h"
 #include "tests/unit/healthy_instance.h"
 

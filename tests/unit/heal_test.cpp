@@ -1,7 +1,7 @@
-#include "failover/planner.h"
 #include "heal/diagnosis.h"
 #include "heal/heal_planner.h"
 #include "heal/resync.h"
+#include "promotion/planner.h"
 #include "tests/unit/healthy_instance.h"
 
 #include <doctest/doctest.h>

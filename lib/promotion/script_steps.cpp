@@ -1,0 +1,220 @@
+#include "promotion/script_steps.h"
+
+#include "base/text.h"
+#include "changes/plan/steps.h"
+#include "checks/check_names.h"
+#include "kube/api_error.h"
+#include "model/services.h"
+#include "promotion/checks/pre_checks_parts.h"
+#include "rules/pod_scripts.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+namespace redisctl::failover {
+
+namespace {
+
+using rules::DependentProbe;
+using rules::ScriptFile;
+
+// After a pod has changed, the kubelet updates its mounted files within about a second.
+constexpr int64_t kubelet_update_ms = 1'500;
+
+const kube::Pod* pod_of_node(const InstanceState& state, const std::string& node) {
+    const std::optional<size_t> index = state.index_of(node);
+    return index ? kube::pod_named(state.pods, state.nodes[*index].pod) : nullptr;
+}
+
+// The RBAC rules that patching this ConfigMap lacks.
+std::set<std::string> missing_script_rules(const InstanceState& state, const std::string& config_map) {
+    std::set<std::string> rules;
+    for (const kube::Review& review : state.kubernetes->script_reviews) {
+        const bool is_needed = review.access.resource == "pods" || review.access.name == config_map;
+        if (is_needed && review.permission == kube::Permission::denied) rules.insert(kube::rbac_rule(review.access));
+    }
+    return rules;
+}
+
+// Adds the file to the patch of its ConfigMap.
+void add_script_file(const InstanceState& state, std::vector<PatchScripts>& patches, const ScriptFile& file,
+                     PatchScripts how) {
+    auto patch = std::ranges::find(patches, file.config_map, &PatchScripts::config_map);
+    if (patch == patches.end()) {
+        how.ns = state.ns;
+        how.config_map = file.config_map;
+        for (const kube::Pod* pod : state.pods)
+            if (std::ranges::count(pod->volumes, file.config_map, &kube::Volume::config_map) > 0)
+                how.pods.push_back(pod->meta.name);
+        patch = patches.insert(patches.end(), std::move(how));
+    }
+    if (std::ranges::count(patch->files, file.name) == 0) patch->files.push_back(file.name);
+}
+
+PatchScripts script_change(std::string line, std::string annotation, std::string value) {
+    PatchScripts patch;
+    patch.line = std::move(line);
+    patch.annotation = std::move(annotation);
+    patch.value = std::move(value);
+    return patch;
+}
+
+std::string present_line(const InstanceState& state, const ScriptFile& file) {
+    return added_line(state.scripts.at(file.config_map)->at(file.name));
+}
+
+Step& add_script_step(Plan& plan, const std::string& id, std::string why, const PatchScripts& patch) {
+    Step& step = add_step(plan, id + "-" + patch.config_map, std::move(why), "", patch);
+    step.after = {ScriptsHave{patch.config_map, patch.files, patch.line}};
+    return step;
+}
+
+}  // namespace
+
+ScriptPatches script_patches(const InstanceState& state, const std::string& master) {
+    ScriptPatches patches;
+    const kube::Pod* pod = pod_of_node(state, master);
+    if (pod == nullptr || !state.kubernetes) return patches;
+    const auto is_permitted = [&](const ScriptFile& file) {
+        return missing_script_rules(state, file.config_map).empty();
+    };
+    // Only a changed annotation makes the kubelet update the files, and the old one stays when Helm resets a ConfigMap.
+    const std::string new_value = fmt::format("{}@{}", pod->meta.name, pod->meta.resource_version);
+    const std::vector<DependentProbe> probes = rules::dependent_probes(state, *pod);
+    for (const DependentProbe& probe : probes) {
+        if (probe.is_suspended) continue;
+        if (!probe.obstacle.empty() || !is_permitted(probe.script)) {
+            patches.can_suspend_all = false;
+            patches.notes.push_back(fmt::format("the {} probe of {} cannot be suspended, and fails while {} is away",
+                                                probe.kind, master, printable(probe.host)));
+            continue;
+        }
+        add_script_file(state, patches.suspend, probe.script,
+                        script_change(rules::suspend_line, rules::probes_annotation, new_value));
+        patches.probe_timeout_ms = std::max(patches.probe_timeout_ms, 1'000 * probe.timeout_seconds);
+    }
+    if (const redis::NodeView* view = state.view_of(master)) {
+        patches.unchanged = {SameProcess{master, view->run_id}};
+        if (view->link_up == false) patches.unchanged.emplace_back(LinkIsDown{master});
+    }
+
+    // A restarted master then follows itself, and so keeps its data until it is promoted again.
+    const std::string& host = state.nodes[*state.index_of(master)].dns_name;
+    const std::vector<rules::StartScript> starts = rules::start_scripts(state, *pod);
+    for (const rules::StartScript& start : starts) {
+        const std::string line = fmt::format("export {}={}", start.variable, host);
+        if (host.empty() || present_line(state, start.script) == line) continue;
+        if (is_permitted(start.script))
+            add_script_file(state, patches.redirect, start.script,
+                            script_change(line, rules::start_annotation, new_value));
+        else
+            patches.notes.push_back(
+                fmt::format("you may not patch ConfigMap {}: if {} restarts, it resyncs from the initial master and "
+                            "loses its writes",
+                            start.script.config_map, master));
+    }
+
+    if (!probes.empty() || !starts.empty()) return patches;
+    for (const ScriptFile& file : rules::patched_scripts(state)) {
+        const bool is_probe = present_line(state, file) == rules::suspend_line;
+        add_script_file(state, patches.restore, file,
+                        script_change("", is_probe ? rules::probes_annotation : rules::start_annotation, ""));
+    }
+    return patches;
+}
+
+Millis ScriptPatches::settles_in() const {
+    return Millis(probe_timeout_ms + kubelet_update_ms);
+}
+
+bool is_killed_by_probe(const InstanceState& state, const NodeState& node) {
+    const kube::Pod* pod = kube::pod_named(state.pods, node.pod);
+    if (pod == nullptr || node.name == state.masters.current || node.view) return false;
+    if (node.terminating || node.worker.has_failed() || !model::is_gone(*node.error())) return false;
+    // The pod's status is older than the failed request, and counts a restart only when the new container runs.
+    const bool has_just_stopped = node.error()->code == ErrorCode::unreachable && !node.error()->in_tunnel;
+    const bool was_restarted = node.restarts > 0 || (pod->phase == "Running" && has_just_stopped);
+    const std::vector<DependentProbe> probes = rules::dependent_probes(state, *pod);
+    return was_restarted && std::ranges::count(probes, "liveness", &DependentProbe::kind) > 0;
+}
+
+bool has_replica_killed_by_probe(const InstanceState& state) {
+    return std::ranges::any_of(state.nodes, [&](const NodeState& node) { return is_killed_by_probe(state, node); });
+}
+
+void add_probe_suspension(Plan& plan, const ScriptPatches& patches) {
+    for (PatchScripts patch : patches.suspend) {
+        // While the old master is away, a probe that is already running can still have the pod killed.
+        const bool is_emergency = plan.mode == Mode::emergency;
+        if (is_emergency) patch.settle_ms = patches.settles_in().count();
+        Step& step = add_script_step(plan, "suspend-probes",
+                                     "Suspend the liveness and readiness checks that ping the initial master, so that "
+                                     "the kubelet does not kill the new master.",
+                                     patch);
+        plan.notes.push_back(fmt::format(
+            "a helm upgrade or a GitOps sync reverts the patch of ConfigMap {}, or fails on it; first run: {}",
+            patch.config_map, Hint("return-home")));
+        // Without a master the patch stays in any case: it keeps the replicas alive for the next attempt.
+        if (is_emergency) {
+            step.after.insert(step.after.end(), patches.unchanged.begin(), patches.unchanged.end());
+            step.timeout_ms = 1'000;
+            continue;
+        }
+        patch.line = patch.value = "";
+        step.undone = {ScriptsHave{patch.config_map, patch.files, ""}};
+        step.undo = {std::move(patch)};
+    }
+}
+
+void add_script_updates(Plan& plan, const ScriptPatches& patches) {
+    plan.notes.insert(plan.notes.end(), patches.notes.begin(), patches.notes.end());
+    for (const PatchScripts& patch : patches.redirect)
+        add_script_step(plan, "redirect-start",
+                        fmt::format("Make restarted pods replicate from {}, so that the initial master cannot erase "
+                                    "their data.",
+                                    plan.to),
+                        patch)
+            .essential = false;
+    for (const PatchScripts& patch : patches.restore)
+        add_script_step(plan, "restore-scripts", "Restore the scripts that an earlier failover has patched.", patch)
+            .essential = false;
+}
+
+void check_probes(const Pair& pair, Checks& out) {
+    const InstanceState& state = pair.state;
+    const kube::Pod* pod = pod_of_node(state, pair.target_name);
+    if (pod == nullptr) return;
+    // Readiness does not matter to clients that find the master without a Service.
+    const std::string kind = rules::replica_only_probe(state, *pod);
+    if (kind == "liveness" || (kind == "readiness" && !model::master_services(state).empty()))
+        return Verdicts(out, check_names::probes, pair.target_name, "probes that a master passes",
+                        "make the probe in the pod template accept role:master too")
+            .block(fmt::format("its {} probe requires master_link_status:up, which a master never reports", kind));
+    const std::vector<DependentProbe> probes = rules::dependent_probes(state, *pod);
+    if (probes.empty()) return;
+    Verdicts verdict(out, check_names::probes, pair.target_name, "no probe that fails while another pod is away");
+    for (const DependentProbe& probe : probes) {
+        const std::set<std::string> rules = missing_script_rules(state, probe.script.config_map);
+        if (probe.is_suspended || (probe.obstacle.empty() && rules.empty())) continue;
+        std::string obstacle = probe.obstacle, hint = rules::probe_remedy(state);
+        if (obstacle.empty()) {
+            obstacle = "you may not patch ConfigMap " + probe.script.config_map + " and the pods";
+            hint = fmt::format("add to the Role: {}\nor {}", fmt::join(rules, ", "), hint);
+        } else if (!probe.script.config_map.empty() && probe.script.name.empty()) {
+            hint = state.scripts.at(probe.script.config_map).error().hint;
+        }
+        const char* effect = probe.kind == "liveness" ? "the kubelet would kill" : "the Services would drop";
+        verdict.hint(hint).block(
+            fmt::format("its {} probe pings {}, so {} the new master while that pod is away; the probe cannot be "
+                        "suspended, because {}",
+                        probe.kind, printable(probe.host), effect, obstacle));
+        return;
+    }
+    verdict.good_if(true, "suspended while it is the master");
+}
+
+}  // namespace redisctl::failover
