@@ -1,6 +1,7 @@
 // The guard's alarms: the findings of `status`, and why the guard cannot repair them. Pure.
 #pragma once
 
+#include "attachment/alarm.h"
 #include "base/error.h"
 #include "base/time.h"
 #include "model/instance_state.h"
@@ -10,13 +11,6 @@
 #include <vector>
 
 namespace redisctl::guard {
-
-struct Alarm {
-    std::string node;  // or another subject, such as a Service; empty for a failed poll
-    Error error;
-    // A finding is raised only once it has lasted, and while no other alarm names its cause.
-    bool is_finding = false;
-};
 
 // The critical findings, under the codes that the guard has always used for them.
 std::vector<Alarm> alarms_from_findings(const InstanceState& state);

@@ -1,8 +1,8 @@
 #include "guard/decision.h"
 
+#include "attachment/attach_task.h"
 #include "base/hint.h"
 #include "base/reasons.h"
-#include "failover/attach_task.h"
 #include "fleet/grouping.h"
 #include "guard/outage.h"
 #include "model/role_labels.h"

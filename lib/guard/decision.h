@@ -1,9 +1,9 @@
 // What the guard does about one observation of an instance without Sentinels. Pure.
 #pragma once
 
+#include "attachment/master_tracking.h"
+#include "attachment/returning_nodes.h"
 #include "guard/alarms.h"
-#include "guard/master_tracking.h"
-#include "guard/returning_nodes.h"
 
 #include <optional>
 #include <string>

@@ -4,10 +4,10 @@
 
 #include "base/time.h"
 #include "changes/executor/executor.h"
-#include "drain/drain_response.h"
 #include "drain/evacuation_process.h"
 #include "fleet/node.h"
 #include "guard/alarms.h"
+#include "guard/drain_response.h"
 #include "guard/eviction_hold.h"
 #include "guard/own_pod.h"
 #include "model/guard_record.h"

@@ -7,7 +7,7 @@
 #pragma once
 
 #include "base/result.h"
-#include "drain/drain_response.h"
+#include "guard/drain_response.h"
 #include "guard/own_pod.h"
 #include "kube/client.h"
 #include "kube/objects.h"

@@ -1,9 +1,9 @@
 #include "upgrade/rolling_update.h"
 
+#include "attachment/attach.h"
+#include "attachment/attach_task.h"
+#include "attachment/master_tracking.h"
 #include "base/interrupt.h"
-#include "failover/attach_task.h"
-#include "guard/attach.h"
-#include "guard/master_tracking.h"
 #include "kube/changes.h"
 #include "model/home.h"
 #include "rules/broken_replicas.h"

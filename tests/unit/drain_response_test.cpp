@@ -1,4 +1,4 @@
-#include "drain/drain_response.h"
+#include "guard/drain_response.h"
 
 #include "healthy_instance.h"
 #include "model/hardening.h"

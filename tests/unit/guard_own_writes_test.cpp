@@ -1,4 +1,4 @@
-#include "guard/own_writes.h"
+#include "attachment/own_writes.h"
 
 #include <doctest/doctest.h>
 

@@ -1,9 +1,9 @@
-#include "guard/attach.h"
+#include "attachment/attach.h"
 
+#include "attachment/attach_task.h"
 #include "base/time.h"
 #include "changes/executor/clients/clients.h"
 #include "changes/executor/live_instance_client.h"
-#include "failover/attach_task.h"
 #include "redis/node_view.h"
 #include "runner/data_replacement.h"
 

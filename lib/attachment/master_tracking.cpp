@@ -1,4 +1,4 @@
-#include "guard/master_tracking.h"
+#include "attachment/master_tracking.h"
 
 #include "model/data_comparison.h"
 #include "model/hardening.h"

@@ -1,4 +1,4 @@
-#include "failover/attach_task.h"
+#include "attachment/attach_task.h"
 
 #include "base/text.h"
 #include "changes/executor/live_instance_client.h"

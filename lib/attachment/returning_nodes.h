@@ -2,9 +2,9 @@
 // of them can simply be attached to the recorded master. Pure.
 #pragma once
 
-#include "guard/alarms.h"
-#include "guard/master_tracking.h"
-#include "guard/own_writes.h"
+#include "attachment/alarm.h"
+#include "attachment/master_tracking.h"
+#include "attachment/own_writes.h"
 
 #include <optional>
 #include <string>

@@ -1,9 +1,9 @@
 // Attaches a node that has restarted with the wrong role. The caller holds the instance's lock.
 #pragma once
 
+#include "attachment/returning_nodes.h"
 #include "base/result.h"
 #include "changes/executor/attachment.h"
-#include "guard/returning_nodes.h"
 #include "session/context.h"
 
 namespace redisctl::guard {

@@ -1,4 +1,4 @@
-#include "guard/returning_nodes.h"
+#include "attachment/returning_nodes.h"
 
 #include "base/hint.h"
 #include "base/reasons.h"

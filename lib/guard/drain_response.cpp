@@ -1,4 +1,4 @@
-#include "drain/drain_response.h"
+#include "guard/drain_response.h"
 
 #include "changes/executor/data_safeguard.h"
 #include "checks/drain_checks.h"
