@@ -1,4 +1,4 @@
-#include "backup/catalog.h"
+#include "backup_store/catalog.h"
 #include "base/json_values.h"
 #include "base/text.h"
 #include "commands/command.h"

@@ -1,7 +1,7 @@
 #include "backup/backup_part.h"
-#include "backup/find.h"
 #include "backup/reapply.h"
 #include "backup/redact_objects.h"
+#include "backup_store/find.h"
 #include "base/reasons.h"
 #include "base/text.h"
 #include "commands/command.h"

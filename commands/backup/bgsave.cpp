@@ -1,5 +1,5 @@
 // `bgsave` and `aof-rewrite`: a server forks and writes all its data, and says how that went only when it is asked.
-#include "backup/background_saving.h"
+#include "backup_store/background_saving.h"
 #include "base/interrupt.h"
 #include "base/text.h"
 #include "commands/command.h"

@@ -1,6 +1,6 @@
 #include "backup/backup_part.h"
-#include "backup/check.h"
 #include "backup/redact_objects.h"
+#include "backup_store/check.h"
 #include "base/reasons.h"
 #include "base/text.h"
 #include "changes/executor/live_instance_client.h"

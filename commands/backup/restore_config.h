@@ -1,7 +1,7 @@
 // Settings of a backup, set back on every node of an instance or on none.
 #pragma once
 
-#include "backup/find.h"
+#include "backup_store/find.h"
 #include "base/exit_code.h"
 #include "base/result.h"
 #include "session/context.h"

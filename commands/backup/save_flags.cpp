@@ -1,6 +1,6 @@
 #include "commands/backup/save_flags.h"
 
-#include "backup/catalog.h"
+#include "backup_store/catalog.h"
 #include "base/json_values.h"
 #include "runner/read_only.h"
 

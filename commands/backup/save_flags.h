@@ -1,7 +1,7 @@
 // The flags and the output that all commands that make backups share.
 #pragma once
 
-#include "backup/backup_save.h"
+#include "backup_store/backup_save.h"
 #include "base/result.h"
 #include "base/time.h"
 #include "commands/command.h"

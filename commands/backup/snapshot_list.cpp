@@ -1,4 +1,4 @@
-#include "backup/snapshot_note.h"
+#include "backup_store/snapshot_note.h"
 #include "base/json_values.h"
 #include "base/text.h"
 #include "commands/command.h"

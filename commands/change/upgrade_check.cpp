@@ -1,5 +1,5 @@
-#include "backup/catalog.h"
-#include "backup/identity.h"
+#include "backup_store/catalog.h"
+#include "backup_store/identity.h"
 #include "base/json_values.h"
 #include "base/text.h"
 #include "base/time.h"

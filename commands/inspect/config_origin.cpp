@@ -4,8 +4,8 @@
 #include "commands/flags.h"
 #include "commands/inspect/unknown_names.h"
 #include "config/parameters.h"
-#include "config/sources.h"
 #include "observe/ask_each.h"
+#include "observe/config_sources.h"
 #include "report/node_rows.h"
 
 #include <fmt/core.h>

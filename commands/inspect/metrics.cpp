@@ -1,7 +1,7 @@
 #include "redis/metrics.h"
 
-#include "backup/catalog.h"
-#include "backup/identity.h"
+#include "backup_store/catalog.h"
+#include "backup_store/identity.h"
 #include "base/interrupt.h"
 #include "base/json_values.h"
 #include "base/text.h"

@@ -1,6 +1,6 @@
 #include "commands/inspect/prompt.h"
 
-#include "backup/private_folder.h"
+#include "backup_store/private_folder.h"
 #include "base/interrupt.h"
 #include "commands/inspect/forward_target.h"
 #include "fleet/relay.h"

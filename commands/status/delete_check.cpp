@@ -1,5 +1,5 @@
-#include "backup/catalog.h"
-#include "backup/identity.h"
+#include "backup_store/catalog.h"
+#include "backup_store/identity.h"
 #include "base/text.h"
 #include "commands/command.h"
 #include "commands/flags.h"

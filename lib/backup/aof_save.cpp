@@ -1,9 +1,9 @@
 #include "backup/aof_save.h"
 
-#include "backup/backup_receive.h"
-#include "backup/private_folder.h"
 #include "backup/recording/incr_file.h"
-#include "backup/transfer_progress.h"
+#include "backup_store/backup_receive.h"
+#include "backup_store/private_folder.h"
+#include "backup_store/transfer_progress.h"
 #include "base/interrupt.h"
 #include "base/text.h"
 #include "redis/info_fields.h"

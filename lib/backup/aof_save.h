@@ -2,8 +2,8 @@
 // the commands behind it, and the list of both (redis src/aof.c, "AOF manifest").
 #pragma once
 
-#include "backup/backup_source.h"
-#include "backup/backup_writer.h"
+#include "backup_store/backup_source.h"
+#include "backup_store/backup_writer.h"
 #include "base/result.h"
 #include "fleet/replication_client.h"
 #include "model/instance_state.h"

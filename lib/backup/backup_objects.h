@@ -1,7 +1,7 @@
 // The Kubernetes objects of an instance as parts of a backup: one v1 List a kind, to be applied again.
 #pragma once
 
-#include "backup/backup_writer.h"
+#include "backup_store/backup_writer.h"
 #include "base/result.h"
 #include "observe/roles.h"
 #include "redis/config_file.h"

@@ -1,8 +1,8 @@
 // Reads one file of a backup, and compares it with the manifest.
 #pragma once
 
-#include "backup/find.h"
-#include "backup/manifest.h"
+#include "backup_store/find.h"
+#include "backup_store/manifest.h"
 #include "base/result.h"
 #include "storage/storage.h"
 

@@ -2,7 +2,7 @@
 // sentinel.conf, as far as it tells.
 #pragma once
 
-#include "backup/backup_writer.h"
+#include "backup_store/backup_writer.h"
 #include "base/result.h"
 #include "observe/roles.h"
 #include "redis/config_file.h"

@@ -1,6 +1,6 @@
 #include "backup/make_snapshot.h"
 
-#include "backup/manifest.h"
+#include "backup_store/manifest.h"
 #include "base/reasons.h"
 #include "base/text.h"
 #include "kube/reads.h"

@@ -1,11 +1,11 @@
 // A VolumeSnapshot of the volume that holds a node's data, made after the data was brought to the disk.
 #pragma once
 
-#include "backup/backup_source.h"
-#include "backup/node_disk.h"
-#include "backup/node_volume.h"
 #include "backup/snapshot_class.h"
-#include "backup/snapshot_note.h"
+#include "backup_store/backup_source.h"
+#include "backup_store/node_disk.h"
+#include "backup_store/node_volume.h"
+#include "backup_store/snapshot_note.h"
 #include "base/result.h"
 #include "base/time.h"
 #include "kube/volume_claim.h"

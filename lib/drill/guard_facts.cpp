@@ -1,7 +1,7 @@
 #include "drill/guard_facts.h"
 
-#include "backup/catalog.h"
-#include "backup/identity.h"
+#include "backup_store/catalog.h"
+#include "backup_store/identity.h"
 #include "doctor/examine.h"
 #include "drill/address_tracker.h"
 #include "drill/mark.h"

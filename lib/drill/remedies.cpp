@@ -2,8 +2,8 @@
 
 #include "base/text.h"
 #include "config/change.h"
-#include "config/owner.h"
-#include "config/sources.h"
+#include "observe/config_owner.h"
+#include "observe/config_sources.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

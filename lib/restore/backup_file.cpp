@@ -1,6 +1,6 @@
 #include "restore/backup_file.h"
 
-#include "backup/check.h"
+#include "backup_store/check.h"
 #include "base/text.h"
 #include "redis/rdb_version.h"
 #include "redis/rdb_walk.h"

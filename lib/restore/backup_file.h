@@ -1,9 +1,9 @@
 // What is to be restored, read once from its begin to its end before anything is changed.
 #pragma once
 
-#include "backup/check.h"
-#include "backup/find.h"
-#include "backup/private_folder.h"
+#include "backup_store/check.h"
+#include "backup_store/find.h"
+#include "backup_store/private_folder.h"
 #include "base/result.h"
 #include "redis/rdb_facts.h"
 #include "redis/rdb_visitor.h"

@@ -1,6 +1,6 @@
 #include "restore/dumped_keys.h"
 
-#include "backup/aof_copy.h"
+#include "backup_store/aof_copy.h"
 #include "base/text.h"
 #include "redis/dump_payload.h"
 #include "redis/info_fields.h"

@@ -2,7 +2,7 @@
 // kept as the string values of another RDB, so that they can be checked and sent without being understood.
 #pragma once
 
-#include "backup/private_folder.h"
+#include "backup_store/private_folder.h"
 #include "base/result.h"
 #include "redis/rdb_facts.h"
 #include "redis/rdb_visitor.h"

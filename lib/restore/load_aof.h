@@ -1,7 +1,7 @@
 // What a server of ours holds when it has loaded an AOF, as an RDB.
 #pragma once
 
-#include "backup/aof_set.h"
+#include "backup_store/aof_set.h"
 #include "base/result.h"
 #include "base/time.h"
 #include "restore/server_program.h"

@@ -1,7 +1,7 @@
 #include "restore/loading.h"
 
-#include "backup/backup_receive.h"
-#include "backup/backup_save.h"
+#include "backup_store/backup_receive.h"
+#include "backup_store/backup_save.h"
 #include "base/text.h"
 #include "redis/info_fields.h"
 #include "storage/file.h"

@@ -1,7 +1,7 @@
 // What a restore asks of a temporary server that loads a backup, on this machine or in a pod.
 #pragma once
 
-#include "backup/find.h"
+#include "backup_store/find.h"
 #include "base/result.h"
 #include "changes/executor/sync/sync_watch.h"
 #include "fleet/fleet.h"

@@ -1,6 +1,6 @@
 #include "restore/pod_server.h"
 
-#include "backup/identity.h"
+#include "backup_store/identity.h"
 #include "base/interrupt.h"
 #include "base/new_password.h"
 #include "base/reasons.h"

@@ -4,8 +4,8 @@
 // hears of it, and it follows nobody.
 #pragma once
 
-#include "backup/find.h"
-#include "backup/snapshot_note.h"
+#include "backup_store/find.h"
+#include "backup_store/snapshot_note.h"
 #include "base/result.h"
 #include "base/time.h"
 #include "fleet/fleet.h"

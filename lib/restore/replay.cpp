@@ -1,6 +1,6 @@
 #include "restore/replay.h"
 
-#include "backup/transfer_progress.h"
+#include "backup_store/transfer_progress.h"
 #include "base/interrupt.h"
 #include "base/reasons.h"
 #include "base/text.h"

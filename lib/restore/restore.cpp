@@ -1,7 +1,7 @@
 #include "restore/restore.h"
 
-#include "backup/catalog.h"
-#include "backup/identity.h"
+#include "backup_store/catalog.h"
+#include "backup_store/identity.h"
 #include "base/reasons.h"
 #include "base/text.h"
 #include "model/system.h"

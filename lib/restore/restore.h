@@ -2,7 +2,7 @@
 // command of the group `restore` that writes keys says where its file is, and shares all the rest.
 #pragma once
 
-#include "backup/find.h"
+#include "backup_store/find.h"
 #include "base/result.h"
 #include "observe/roles.h"
 #include "restore/checks.h"

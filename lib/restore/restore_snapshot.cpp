@@ -1,9 +1,9 @@
 #include "restore/restore_snapshot.h"
 
-#include "backup/node_disk.h"
-#include "backup/node_volume.h"
-#include "backup/private_folder.h"
-#include "backup/snapshot_note.h"
+#include "backup_store/node_disk.h"
+#include "backup_store/node_volume.h"
+#include "backup_store/private_folder.h"
+#include "backup_store/snapshot_note.h"
 #include "base/text.h"
 #include "changes/plan/plan.h"
 #include "kube/pod_condition.h"

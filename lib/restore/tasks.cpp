@@ -1,6 +1,6 @@
 // The steps of a restore: safety backup, deleting the keys, writing those of the backup, and comparing.
-#include "backup/backup_save.h"
-#include "backup/backup_source.h"
+#include "backup_store/backup_save.h"
+#include "backup_store/backup_source.h"
 #include "base/interrupt.h"
 #include "base/reasons.h"
 #include "base/text.h"

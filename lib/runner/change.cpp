@@ -1,6 +1,6 @@
 #include "runner/change.h"
 
-#include "backup/backup_save.h"
+#include "backup_store/backup_save.h"
 #include "base/reasons.h"
 #include "changes/executor/live_instance_client.h"
 #include "changes/plan/replaceable.h"

@@ -1,6 +1,6 @@
 #include "runner/data_replacement.h"
 
-#include "backup/backup_save.h"
+#include "backup_store/backup_save.h"
 #include "base/sha256.h"
 #include "changes/executor/conditions.h"
 #include "changes/executor/data_safeguard.h"

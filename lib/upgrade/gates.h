@@ -1,7 +1,7 @@
 // What must hold before servers are upgraded, and after: values beside what they have to be. Pure.
 #pragma once
 
-#include "backup/catalog.h"
+#include "backup_store/catalog.h"
 #include "base/result.h"
 #include "base/time.h"
 #include "changes/plan/check.h"

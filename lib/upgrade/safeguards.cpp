@@ -1,7 +1,7 @@
 #include "upgrade/safeguards.h"
 
-#include "backup/catalog.h"
-#include "backup/identity.h"
+#include "backup_store/catalog.h"
+#include "backup_store/identity.h"
 #include "base/text.h"
 #include "upgrade/gates.h"
 

@@ -1,6 +1,6 @@
-#include "backup/backup_writer.h"
-#include "backup/catalog.h"
-#include "backup/check.h"
+#include "backup_store/backup_writer.h"
+#include "backup_store/catalog.h"
+#include "backup_store/check.h"
 #include "tests/support/temp_dir.h"
 
 #include <doctest/doctest.h>

@@ -1,7 +1,7 @@
-#include "backup/catalog.h"
-#include "backup/identity.h"
-#include "backup/manifest.h"
-#include "backup/retention.h"
+#include "backup_store/catalog.h"
+#include "backup_store/identity.h"
+#include "backup_store/manifest.h"
+#include "backup_store/retention.h"
 #include "base/sha256.h"
 #include "tests/support/temp_dir.h"
 

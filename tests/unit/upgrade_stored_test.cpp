@@ -1,6 +1,6 @@
 // What redisctl of 97d5470 stored, and what later ones make of it: each member is read, and stands in what they write.
-#include "backup/manifest.h"
-#include "backup/snapshot_note.h"
+#include "backup_store/manifest.h"
+#include "backup_store/snapshot_note.h"
 #include "changes/plan/journal.h"
 #include "upgrade/record.h"
 

@@ -1,6 +1,6 @@
 #include "backup/recording/buffer_space.h"
 
-#include "backup/private_folder.h"
+#include "backup_store/private_folder.h"
 
 #include <chrono>
 

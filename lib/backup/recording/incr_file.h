@@ -2,8 +2,8 @@
 // place at which it may end, which is between two commands and outside of every transaction.
 #pragma once
 
-#include "backup/manifest.h"
-#include "backup/private_folder.h"
+#include "backup_store/manifest.h"
+#include "backup_store/private_folder.h"
 #include "base/result.h"
 #include "redis/command_stream.h"
 #include "storage/file.h"

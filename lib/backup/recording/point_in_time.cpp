@@ -1,6 +1,6 @@
 #include "backup/recording/point_in_time.h"
 
-#include "backup/identity.h"
+#include "backup_store/identity.h"
 #include "base/text.h"
 
 #include <fmt/format.h>

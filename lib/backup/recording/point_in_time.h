@@ -1,8 +1,8 @@
 // Which recording can restore a given second. Times are Unix seconds.
 #pragma once
 
-#include "backup/find.h"
-#include "backup/manifest.h"
+#include "backup_store/find.h"
+#include "backup_store/manifest.h"
 #include "base/result.h"
 
 #include <cstdint>

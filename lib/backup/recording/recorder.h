@@ -4,8 +4,8 @@
 // recording of an earlier run.
 #pragma once
 
-#include "backup/backup_save.h"
-#include "backup/backup_source.h"
+#include "backup_store/backup_save.h"
+#include "backup_store/backup_source.h"
 #include "base/result.h"
 #include "base/time.h"
 #include "session/context.h"

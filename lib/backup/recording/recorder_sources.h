@@ -1,7 +1,7 @@
 // Finds the node that a recorder reads from, again and again, for as long as it runs.
 #pragma once
 
-#include "backup/backup_source.h"
+#include "backup_store/backup_source.h"
 #include "base/result.h"
 #include "base/time.h"
 #include "fleet/node.h"

@@ -1,6 +1,6 @@
 #include "backup/recording/recording.h"
 
-#include "backup/catalog.h"
+#include "backup_store/catalog.h"
 #include "base/text.h"
 
 #include <algorithm>

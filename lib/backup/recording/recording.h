@@ -3,9 +3,9 @@
 // A commit stores the segment first and then replaces the manifest, so the recording can be restored at any moment.
 #pragma once
 
-#include "backup/manifest.h"
-#include "backup/private_folder.h"
 #include "backup/recording/incr_file.h"
+#include "backup_store/manifest.h"
+#include "backup_store/private_folder.h"
 #include "base/result.h"
 #include "storage/file.h"
 #include "storage/storage.h"

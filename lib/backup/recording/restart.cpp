@@ -1,7 +1,7 @@
 #include "backup/recording/restart.h"
 
-#include "backup/catalog.h"
-#include "backup/identity.h"
+#include "backup_store/catalog.h"
+#include "backup_store/identity.h"
 #include "storage/encryption.h"
 #include "storage/file.h"
 

@@ -1,8 +1,8 @@
 // Finds the recording that a restarted recorder continues.
 #pragma once
 
-#include "backup/manifest.h"
 #include "backup/recording/recording.h"
+#include "backup_store/manifest.h"
 
 #include <memory>
 

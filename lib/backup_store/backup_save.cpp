@@ -1,0 +1,99 @@
+#include "backup_store/backup_save.h"
+
+#include "backup_store/backup_receive.h"
+#include "backup_store/catalog.h"
+#include "backup_store/identity.h"
+#include "backup_store/key_dump.h"
+#include "base/interrupt.h"
+
+#include <utility>
+
+namespace redisctl {
+
+using backup::Manifest;
+
+Result<void> prune_older(std::shared_ptr<storage::Storage> store, const std::string& directory,
+                         const backup::Retention& retention, bool dry_run, Saved& done) {
+    const Result<backup::Catalog> catalog = backup::read_catalog(std::move(store), directory);
+    // The real run creates a missing directory, but no bucket.
+    if (!catalog && dry_run && catalog.error().code == ErrorCode::not_found && !storage::is_url(directory)) return {};
+    TRY(catalog);
+    TRY_ASSIGN(backup::Pruning pruning, backup::plan_pruning(*catalog, done.manifest, retention));
+    done.findings = std::move(pruning.findings);
+    for (const backup::CatalogEntry& old : pruning.expired) {
+        if (!dry_run) TRY(backup::remove(*catalog, old));
+        done.deleted.push_back(old.path);
+    }
+    return pruning.unread ? fail(*pruning.unread) : Result<void>{};
+}
+
+Error not_restorable_error(const Saved& saved) {
+    const Manifest& manifest = saved.manifest;
+    return {ErrorCode::conflict, "the backup was saved, but cannot be relied on",
+            manifest.not_restorable + "; no older backup was deleted",
+            manifest.keys ? Hint("status") : Hint("backup verify", saved.path), "NOT_RESTORABLE"};
+}
+
+Result<backup::BackupWriter> begin_backup(Context& context, const InstanceState& state, const SaveSettings& settings) {
+    TRY_ASSIGN(auto store, backup::open_storage(context, settings.dir));
+    Manifest manifest = backup::manifest_for(context, state);
+    manifest.id = settings.id;
+    manifest.safety = settings.safety;
+    Result<backup::BackupWriter> writer = backup::BackupWriter::begin(
+        std::move(store), settings.dir, std::move(manifest), settings.encodings, settings.dry_run);
+    if (writer && settings.retention.deletes()) writer->list_files_before();
+    return writer;
+}
+
+Result<void> add_rdb(Context& context, const InstanceState& state, const BackupSource& source,
+                     const fleet::Waiting& waiting, backup::BackupWriter& into) {
+    if (!into.is_dry_run()) note_of_source(context, state, source);
+    Manifest& manifest = into.manifest();
+    TRY_ASSIGN(storage::FileWriter * file, into.create_rdb(backup::file_stem(manifest) + ".rdb"));
+    measure_data(context, source, manifest);
+    if (into.is_dry_run()) return {};
+    if (needs_key_dump(source)) return dump_keys_as_rdb(context, source, waiting, *file, manifest);
+    fleet::Snapshot snapshot = context.fleet().snapshot(*source.node, waiting);
+    auto received = receive_rdb(context, source, snapshot, fleet::SnapshotOf::rdb, *file, manifest);
+    return received ? Result<void>{} : fail(explained(context, std::move(received).error(), source));
+}
+
+Result<Saved> finish_backup(backup::BackupWriter& backup, const backup::Retention& retention) {
+    TRY(backup.keep());
+    const Manifest& manifest = backup.manifest();
+    Saved done{manifest, backup.manifest_path(), backup.manifest_path(), {}};
+    if (manifest.has_rdb()) done.path = storage::join(backup.folder(), manifest.file);
+    if (!manifest.not_restorable.empty()) {
+        done.not_deleted = not_restorable_error(done);
+    } else if (retention.deletes() && manifest.missing.empty()) {
+        const interrupt::Patience until_second_signal(2);  // as in BackupWriter::keep()
+        const Result<void> pruned = backup.files_before().and_then([&](const auto& files) {
+            const backup::Retention rules{retention.count, retention.age, files};
+            return prune_older(backup.store(), backup.folder(), rules, backup.is_dry_run(), done);
+        });
+        if (backup.is_dry_run()) TRY(pruned);
+        if (!pruned) done.not_deleted = pruned.error();
+    }
+    return done;
+}
+
+Result<Saved> save_rdb(Context& context, const InstanceState& state, const BackupSource& source,
+                       const SaveSettings& settings) {
+    TRY_ASSIGN(backup::BackupWriter backup, begin_backup(context, state, settings));
+    TRY(add_rdb(context, state, source, settings.waiting, backup));
+    TRY_ASSIGN(Saved done, finish_backup(backup, settings.retention));
+    done.why = source.why;
+    return done;
+}
+
+Result<std::string> save_all_of(Context& context, const InstanceState& state, const fleet::Node& node,
+                                const std::string& dir) {
+    NodeState source;
+    source.name = node.name;
+    TRY_ASSIGN(source.view, ask_node_view(context, node));
+    TRY_ASSIGN(Saved saved, save_rdb(context, state, {&node, &source, "its data is about to be discarded"},
+                                     {.dir = dir, .safety = true}));
+    return std::move(saved.path);
+}
+
+}  // namespace redisctl
