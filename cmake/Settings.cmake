@@ -13,12 +13,13 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
 endif()
 # Where files are compiled together, each sees the names of those before it. That one hides another's, or has a type
 # of its own in a class, is no mistake then; builds that compile each file by itself go on looking for both.
-if(CMAKE_UNITY_BUILD)
-  target_compile_options(redisctl_settings INTERFACE -Wno-shadow $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
+set(REDISCTL_UNITY_OPTIONS -Wno-shadow)
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  # By default g++ starts to collect its garbage at 128 MB, and in a large unit it does so many times.
+  list(APPEND REDISCTL_UNITY_OPTIONS -Wno-subobject-linkage --param=ggc-min-heapsize=1048576)
 endif()
-# By default g++ starts to collect its garbage at 128 MB, and in a large unit it does so many times.
-if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-  target_compile_options(redisctl_settings INTERFACE --param=ggc-min-heapsize=1048576)
+if(CMAKE_UNITY_BUILD)
+  target_compile_options(redisctl_settings INTERFACE ${REDISCTL_UNITY_OPTIONS})
 endif()
 # Only unreferenced sections are dropped; what is linked is what the program can reach.
 target_compile_options(redisctl_settings INTERFACE -ffunction-sections -fdata-sections)
