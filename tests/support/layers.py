@@ -1,4 +1,5 @@
 """Turns the names that tests/all accepts into jobs for the queue."""
+import functools
 import json
 import math
 import os
@@ -8,12 +9,15 @@ import sys
 from dataclasses import dataclass
 from pathlib import Path
 
+import changed_files
+import sampling
 from scheduler import Job, Pool
 
 SUPPORT = Path(__file__).resolve().parent
 TESTS = SUPPORT.parent
 WORKER = [sys.executable, str(SUPPORT / "worker.py")]
 DURATIONS = TESTS / "tiers" / "durations.txt"
+SAMPLED = TESTS / "tiers" / "sampled.txt"
 PATH_VARIABLES = ("REDISCTL_BUILD", "REDISCTL_DYING", "KUBE_CALLS", "REDISCTL_TEST_CHARTS", "REDISCTL_TEST_CACHE")
 
 
@@ -81,11 +85,13 @@ LAYERS = {
     "cluster": Layer(TESTS / "cluster", whole_modules=True, wrapper=IN_CLUSTER, pool=Pool("cluster", 3), limit_seconds=1800,
                      only_when_named=("test_worker_matrix", "test_unattended_run")),
 }
-# Both configure build/lint.
+# They all configure build/lint.
 LINTERS = Pool("linters", 1)
 COMMANDS = {job.name: job for job in (
     Job("lint", [str(TESTS / "lint")], pool=LINTERS, background=True),
     Job("standalone", [str(TESTS / "lint"), "--standalone"], pool=LINTERS, background=True),
+    Job("lint-all", [str(TESTS / "lint"), "--all"], pool=LINTERS, background=True),
+    Job("standalone-all", [str(TESTS / "lint"), "--all", "--standalone"], pool=LINTERS, background=True),
     Job("mutation-table", [str(TESTS / "mutation" / "score")], alone=True),
 )}
 
@@ -98,6 +104,29 @@ def entries_of(file: Path) -> list[str]:
     return [line for line in file.read_text().splitlines() if line and not line.startswith("#")]
 
 
+def recorded_durations() -> dict[str, float]:
+    return {name: float(seconds) for seconds, name in (entry.split(maxsplit=1) for entry in entries_of(DURATIONS))}
+
+
+def sample_seed() -> str:
+    """By default each commit has another sample, so that every module gets its turn."""
+    return os.environ.get("REDISCTL_SAMPLE_SEED") or changed_files.git("rev-parse", "--short", "HEAD").strip()
+
+
+@functools.cache
+def left_out_of_sample() -> list[str]:
+    modules = sampling.read_modules(entries_of(SAMPLED), recorded_durations())
+    chosen = sampling.choose(modules, changed_files.recent_changes(), sample_seed())
+    return [module.name for module in modules if module not in chosen]
+
+
+def sample() -> list[str]:
+    """The layers with long modules. Of a module that is left out, the tests that CI runs remain."""
+    left_out = left_out_of_sample()
+    of_ci = [entry for entry in expand("core-cluster") if entry.partition(".")[0] in left_out]
+    return [module for layer in ("cluster", "packages") for module in expand(layer) if module not in left_out] + of_ci
+
+
 def expand(part: str) -> list[str]:
     """A tier or a layer, as names of commands and as LAYER/MODULE[.Class[.test]]."""
     part = part.removeprefix("tests/").removesuffix(".py")  # as a shell completes it
@@ -106,9 +135,11 @@ def expand(part: str) -> list[str]:
     module = name.partition(".")[0]
     if part in COMMANDS or (layer in LAYERS and (LAYERS[layer].folder / f"{module}.py").exists()):
         return [part]
+    if part == "sample":
+        return sample()
     if layer in LAYERS and not name:
         return [f"{layer}/{module}" for module in LAYERS[layer].modules()]
-    if tier.exists() and tier != DURATIONS:
+    if tier.exists() and tier not in (DURATIONS, SAMPLED):
         return [each for entry in entries_of(tier) for each in expand(entry)]
     raise UnknownPart(part)
 
@@ -119,7 +150,7 @@ def jobs_of(parts: list[str]) -> list[Job]:
     for name, layer in LAYERS.items():
         if names := [entry.removeprefix(f"{name}/") for entry in entries if entry.startswith(f"{name}/")]:
             jobs += layer.jobs(names)
-    durations = {name: float(seconds) for seconds, name in (entry.split(maxsplit=1) for entry in entries_of(DURATIONS))}
+    durations = recorded_durations()
     for job in jobs:
         job.expected_seconds = durations.get(job.name, 0)
     return jobs

@@ -34,7 +34,9 @@ def report(outcome: Outcome, progress: str) -> None:
     print(f"{progress} {verdict:6} {outcome.seconds:4.0f} s  {outcome.job.name}", file=sys.stderr, flush=True)
     if failed:
         print(outcome.output, file=sys.stderr, flush=True)
-    if outcome.seconds >= LONG_JOB_SECONDS and (folder := results.directory()):
+    # The job of a cluster module has the module's name even if it runs only some of its tests.
+    is_partial = outcome.job.name.startswith("cluster/") and any("." in test for test in outcome.job.tests)
+    if outcome.seconds >= LONG_JOB_SECONDS and not is_partial and (folder := results.directory()):
         with (folder / "durations.txt").open("a") as durations:
             durations.write(f"{outcome.seconds:.0f} {outcome.job.name}\n")
 
@@ -165,6 +167,9 @@ def main(arguments: list[str]) -> int:
     if "--check" in arguments:
         return 0
     share_bytecode()
+    if "sample" in parts:
+        print(f"left out of the sample with REDISCTL_SAMPLE_SEED={layers.sample_seed()}; tests/all full runs them:", *layers.left_out_of_sample(),
+              sep="\n  ", file=sys.stderr, flush=True)
     file = results.directory() / results.QUEUE_FILE
     # .ci/run calls this several times, and its lists overlap.
     done = {result.name for result in results.read(file)}

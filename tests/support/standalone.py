@@ -1,4 +1,7 @@
-"""Checks that each C++ file compiles by itself, without a warning. Unity builds and the dev preset's precompiled headers hide a missing include."""
+"""Checks that each C++ file compiles by itself, without a warning. Unity builds and the dev preset's precompiled headers hide a missing include.
+
+usage: standalone.py FILE…     files that no target compiles are ignored
+"""
 import subprocess
 import sys
 import tempfile
@@ -6,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from scheduler import CORES
-from sources import BUILD, Passed, Source, all_sources, errors_of, inputs_of
+from sources import ROOT, Passed, Source, all_sources, errors_of, inputs_of
 
 # Parsing these takes most of a file's time. They are precompiled, and a file is given only those that it includes anyway.
 LARGE_HEADERS = ("chrono", "fmt/format.h", "nlohmann/json.hpp", "tl/expected.hpp", "model/instance_state.h", "changes/plan/plan.h", "session/context.h")
@@ -46,5 +49,7 @@ def check(sources: list[Source]) -> str:
 
 
 if __name__ == "__main__":
-    ours = [source for source in all_sources() if source.path.suffix == ".cpp" and not source.path.is_relative_to(BUILD)]
-    sys.exit(check(ours) or 0)
+    named = {ROOT / file for file in sys.argv[1:] if file.endswith(".cpp")}
+    selected = [source for source in all_sources() if source.path in named]
+    print(f"standalone: {len(selected)} files", flush=True)
+    sys.exit((selected and check(selected)) or 0)

@@ -1,0 +1,54 @@
+"""What has changed since a commit, for the linters and for the sample of long tests.
+
+usage: changed_files.py     prints the files that the linters check by default
+"""
+import re
+import subprocess
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+# Every file of this commit has passed the linters. Each release moves it.
+LAST_LINTED = "784b9901"
+LINT_SETTINGS = {".clang-format", ".clang-tidy", "tests/ruff.toml"}
+
+
+def git(*words: str) -> str:
+    return subprocess.run(["git", *words], cwd=ROOT, stdout=subprocess.PIPE, text=True, check=True).stdout
+
+
+def changed_lines(base: str) -> dict[str, int]:
+    """By file, including uncommitted and untracked ones. A file that was only moved has not changed."""
+    entries = re.findall(r"(\d+|-)\t(\d+|-)\t(?:\0[^\0]*\0)?([^\0]+)\0", git("diff", "--numstat", "-z", "-M", "-l0", base))
+    lines = {file: int(added.replace("-", "1")) + int(removed.replace("-", "0")) for added, removed, file in entries}
+    for file in filter(None, git("ls-files", "-z", "--others", "--exclude-standard").split("\0")):
+        lines[file] = 1 + (ROOT / file).read_bytes().count(b"\n")
+    return {file: count for file, count in lines.items() if count and (ROOT / file).is_file()}
+
+
+def recent_changes() -> dict[str, int]:
+    """Those that are not pushed yet, or else those since the last release."""
+    upstream = subprocess.run(["git", "merge-base", "HEAD", "@{upstream}"], cwd=ROOT, capture_output=True, text=True)
+    return (upstream.returncode == 0 and changed_lines(upstream.stdout.strip())) or changed_lines(LAST_LINTED)
+
+
+def source_for(header: str, sources: list[str]) -> str | None:
+    """A header is checked through its own source file, or else through the first one that includes it."""
+    own = header.removesuffix(".h") + ".cpp"
+    if own in sources:
+        return own
+    include = re.compile(rf'#include "(?:[^"]*/)?{re.escape(Path(header).name)}"')
+    return next((source for source in sources if include.search((ROOT / source).read_text())), None)
+
+
+def files_to_lint() -> list[str]:
+    everything = [file for file in git("ls-files", "--cached", "--others", "--exclude-standard").splitlines() if (ROOT / file).is_file()]
+    changed = set(changed_lines(LAST_LINTED))
+    if changed & LINT_SETTINGS:
+        return everything
+    sources = [file for file in everything if file.endswith(".cpp")]
+    through = {source_for(file, sources) for file in changed if file.endswith(".h")}
+    return sorted(changed | through - {None})
+
+
+if __name__ == "__main__":
+    print(*files_to_lint(), sep="\n")
