@@ -62,13 +62,9 @@ bool may_host_appear(const InstanceState& state, const std::string& name) {
 
 bool may_instance_appear(Context& context) {
     kube::Client* client = context.client();
-    std::string name = context.globals().instance;
+    const std::string& name = context.globals().instance;
     if (client == nullptr || name.empty()) return true;
-    std::string ns = context.selected_namespace();
-    if (const size_t slash = name.find('/'); slash != std::string::npos) {
-        ns = name.substr(0, slash);
-        name.erase(0, slash + 1);
-    }
+    const std::string ns = context.selected_namespace();
     const auto runs_redis = [](const kube::Pod& pod) {
         return !pod.meta.terminating && !fleet::processes(pod).empty();
     };
