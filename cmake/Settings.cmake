@@ -1,7 +1,11 @@
 # How our own code is compiled. Third-party headers come through imported targets, as SYSTEM.
 add_library(redisctl_settings INTERFACE)
 target_compile_features(redisctl_settings INTERFACE cxx_std_20)
+# An include names the directory without its layer: "model/lag.h".
 target_include_directories(redisctl_settings INTERFACE ${CMAKE_SOURCE_DIR} ${CMAKE_SOURCE_DIR}/lib)
+foreach(layer support instance engine features)
+  target_include_directories(redisctl_settings INTERFACE ${CMAKE_SOURCE_DIR}/lib/${layer})
+endforeach()
 target_compile_options(redisctl_settings INTERFACE
   -Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual -Wold-style-cast -Wimplicit-fallthrough
   -fno-strict-overflow -fstack-protector-strong)

@@ -16,10 +16,10 @@
 
 namespace redisctl::model {
 
-// Of lib/harden/start_hook.sh.
+// Of harden/start_hook.sh.
 inline constexpr int64_t start_hook_version = 1;
 inline constexpr int64_t default_start_hook_timeout = 30;  // seconds
-// Of lib/harden/stop_hook.sh.
+// Of harden/stop_hook.sh.
 inline constexpr int64_t stop_hook_version = 1;
 
 // On the master Services after `harden --apply`.
