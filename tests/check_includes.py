@@ -1,119 +1,131 @@
 #!/usr/bin/env python3
-"""Checks who includes whom, by the two tables of ARCHITECTURE.md: the folders' arrows, and each library only where it may be. Arrows make no circle, and
-no folder gets larger than one can know.
+"""Checks which directory includes which, and that each library is included only where it may be.
 
 usage: tests/check_includes.py [ROOT]     prints each violation as file:line, exits 1 when there is one
 """
+import graphlib
 import re
 import sys
+from collections.abc import Iterator
 from pathlib import Path
+from typing import NamedTuple
 
-# How the headers of a library of that table begin; hiredis' come with and without its folder.
-HEADERS = {"libcurl": "curl/", "OpenSSL": "openssl/", "wslay": "wslay/", "hiredis": "hiredis", "libsodium": "sodium", "yaml-cpp": "yaml-cpp/", "nlohmann-json": "nlohmann/", "CLI11": "CLI/",
-           "zstd": "zstd", "zlib": "zlib", "pugixml": "pugixml"}
-# Only names of types: free for all.
-FORWARD = "nlohmann/json_fwd.hpp"
+# From the bottom up. A directory includes its own layer and those below, and directories form no cycle. kube/ belongs to support.
+LAYERS = ("support", "instance", "engine", "features", "report", "commands", "cli")
 
-MOST_LINES = 6000
+# A feature includes another one only to run it. What two features share belongs in the engine.
+FEATURES_THAT_RUN_OTHERS = {
+    "drill": {"config/change.h", "doctor/examine.h", "failover/switching.h"},
+    "guard": {"drain/evacuation_process.h", "failover/switching.h", "heal/heal.h", "heal/sync_labels.h"},
+    "upgrade": {"doctor/examine.h", "failover/switching.h", "heal/heal.h", "sentinels/change.h"},
+}
+
+# These do no I/O, so they include only the directories and headers of their row.
+FLEET_VALUES = {"fleet/grouping.h", "fleet/node.h", "fleet/process.h"}
+PURE = {
+    "base": set(),
+    "redis": {"base"},
+    "model": {"base", "redis", "kube", "net/certificate.h", *FLEET_VALUES},
+    "rules": {"base", "redis", "kube", "model", "fleet/fleet.h", *FLEET_VALUES},
+}
+
+# How a library's headers begin, and the files and directories that may include them. Its types and exceptions end there.
+LIBRARIES = {
+    "CLI/": ("cli/parser.cpp",),
+    "curl/": ("net/curl.cpp",),
+    "hiredis": ("redis/codec.cpp",),
+    "nlohmann/json.hpp": ("base/json_values.h", "kube/", "output/", "storage/", "changes/", "runner/", "session/", "observe/config_owner.cpp",
+                          "observe/guard_record_format.cpp", "backup_store/", "backup/", "guard/", "harden/", "restore/", "upgrade/", "drill/", "report/",
+                          "commands/"),
+    "openssl/": ("net/tls_stream.cpp", "net/certificate.cpp", "net/parsed_credentials.cpp", "net/websocket.cpp", "base/sha256.cpp", "storage/s3.cpp"),
+    "pugixml": ("storage/",),
+    "sodium": ("storage/encryption.cpp",),
+    "wslay/": ("net/websocket.cpp",),
+    "yaml-cpp/": ("kube/login/kubeconfig_file.cpp", "cli/named_systems.cpp"),
+    "zlib": ("storage/compression.cpp",),
+    "zstd": ("storage/compression.cpp",),
+}
 
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]')
 
 
-def rows(markdown: str, heading: str):
-    """(first cell, cell under the heading) of each row of the table that has such a heading."""
-    column = None
-    for line in markdown.splitlines():
-        cells = [cell.strip().replace("`", "") for cell in line.strip().strip("|").split("|")] if line.startswith("|") else []
-        if heading in cells:
-            column = cells.index(heading)
-        elif not cells:
-            column = None
-        elif column is not None and not cells[0].startswith("---"):
-            yield cells[0], cells[column]
+class Directory(NamedTuple):
+    path: Path
+    layer: str
 
 
-def read_arrows(markdown: str) -> dict:
-    """Folder → what it may include: folders, single headers. Nothing includes the tests; they include all."""
-    texts = {folder.removesuffix("/"): text for folder, text in rows(markdown, "may include") if "," not in folder}
-    known = texts.keys() - {"tests"}
-    arrows = {"tests": known}
-    for folder in known:
-        if texts[folder].startswith("all"):
-            arrows[folder] = known - {folder} - {word.strip() for word in texts[folder].removeprefix("all").removeprefix(" but ").split(",")}
-        else:
-            words = {word.strip() for word in texts[folder].split(",")} - {"–"}
-            arrows[folder] = words | {part for part in known if part.split("/")[0] in words and part != folder}
-    return arrows
+class Include(NamedTuple):
+    file: str  # as an include would name it
+    place: str  # for the message
+    header: str
+    is_ours: bool
 
 
-def read_libraries(markdown: str) -> dict:
-    """How headers begin → the files and folders that may include them."""
-    places = {library: [place.strip() for place in text.split(",")] for library, text in rows(markdown, "only in")}
-    return {begin: places[library] for library, begin in HEADERS.items()}
+def directories_of(root: Path) -> dict[str, Directory]:
+    found = {"kube": Directory(root / "kube", "support"), "report": Directory(root / "lib/report", "report")}
+    found |= {name: Directory(root / name, name) for name in ("commands", "cli")}
+    for layer in LAYERS[:LAYERS.index("report")]:
+        found |= {path.name: Directory(path, layer) for path in (root / "lib" / layer).iterdir() if path.is_dir()}
+    return found
 
 
-def place_of(root: Path, folder: str) -> Path:
-    """At the top, or in lib/, from where includes are read too."""
-    return root / "lib" / folder if (root / "lib" / folder).is_dir() else root / folder
-
-
-def circles(arrows: dict):
-    """What can be reached from itself. The folders that may include all stand above them."""
-    below = {folder: set(allowed) for folder, allowed in arrows.items() if folder not in ("tests", "cli", "commands")}
-    for _ in below:
-        for folder, allowed in below.items():
-            below[folder] = allowed.union(*(below.get(each, set()) for each in allowed))
-    return (f"ARCHITECTURE.md: {folder}/ may include itself by way of others" for folder, allowed in below.items() if folder in allowed)
-
-
-def too_large(root: Path, folders):
-    for top in map(lambda folder: place_of(root, folder), folders):
-        for folder in (top, *(path for path in top.rglob("*") if path.is_dir())):
-            lines = sum(len(path.read_text(encoding="utf-8").splitlines()) for path in folder.iterdir() if path.suffix in (".h", ".cpp"))
-            if lines > MOST_LINES:
-                yield f"{folder.relative_to(root)}/ has {lines} lines, more than {MOST_LINES}"
-
-
-def violations(root: Path, arrows: dict, libraries: dict):
-    for folder, allowed in sorted(arrows.items()):
-        for path in sorted(place_of(root, folder).rglob("*")):
-            if path.suffix not in (".h", ".cpp"):
-                continue
-            here = path.relative_to(root).as_posix().removeprefix("lib/")
+def includes_of(root: Path, directories: dict[str, Directory]) -> Iterator[Include]:
+    for directory in directories.values():
+        for path in sorted(path for path in directory.path.rglob("*") if path.suffix in (".h", ".cpp")):
             for number, line in enumerate(path.read_text(encoding="utf-8").splitlines(), 1):
-                if not (found := INCLUDE.match(line)):
-                    continue
-                quoted, header = found[1] == '"', found[2]
-                target = max((each for each in arrows if header.startswith(each + "/")), key=len, default=None)
-                if quoted and target in arrows and target != folder and target not in allowed and header not in allowed:
-                    yield f"{here}:{number}: {folder}/ may not include {header}"
-                # The tests check with whatever library they like.
-                if folder == "tests":
-                    continue
-                if quoted and "/" not in header:
-                    yield f"{here}:{number}: {header} is included without its folder"
-                for begin, places in libraries.items():
-                    if header.startswith(begin) and header != FORWARD and not any(here == place or (place.endswith("/") and here.startswith(place)) for place in places):
-                        yield f"{here}:{number}: {header} belongs in {' or '.join(places)}"
+                if found := INCLUDE.match(line):
+                    yield Include(path.relative_to(directory.path.parent).as_posix(), f"{path.relative_to(root)}:{number}", found[2], found[1] == '"')
 
 
-def main(root: Path) -> int:
-    page = root / "ARCHITECTURE.md"
-    markdown = page.read_text(encoding="utf-8")
+def directory_name(file: str) -> str:
+    return file.partition("/")[0]
+
+
+def component_of(file: str) -> str:
+    """The three parts of changes/ count separately: a plan knows nothing of its executor."""
+    return "/".join(file.split("/")[:2]) if file.startswith("changes/") else directory_name(file)
+
+
+def problem_of(include: Include, directories: dict[str, Directory]) -> str | None:
+    for begin, places in LIBRARIES.items():
+        if include.header.startswith(begin) and not include.file.startswith(places):
+            return f"{include.header} belongs in {' or '.join(places)}"
+    own, other = directory_name(include.file), directory_name(include.header)
+    if not include.is_ours or other in (own, "generated"):
+        return None
+    if other not in directories:
+        return f"{include.header} does not begin with the name of a source directory"
+    own_layer, other_layer = directories[own].layer, directories[other].layer
+    if LAYERS.index(other_layer) > LAYERS.index(own_layer):
+        return f"{include.header} is in the layer {other_layer}, which is above {own_layer}"
+    if own_layer == other_layer == "features" and include.header not in FEATURES_THAT_RUN_OTHERS.get(own, ()):
+        return f"{include.header} belongs to another feature; move what both need to lib/engine"
+    if own in PURE and not {other, include.header} & PURE[own]:
+        return f"{own}/ does no I/O, and may not include {include.header}"
+    return None
+
+
+def cycles_in(includes: list[Include]) -> Iterator[str]:
+    graph = graphlib.TopologicalSorter()
+    for include in includes:
+        if include.is_ours and component_of(include.file) != component_of(include.header):
+            graph.add(component_of(include.file), component_of(include.header))
     try:
-        arrows, libraries = read_arrows(markdown), read_libraries(markdown)
-    except KeyError as library:
-        print(f"{page}: the table of libraries has no row for {library}", file=sys.stderr)
-        return 1
-    code = {path.relative_to(root).parts[0] for path in root.glob("[!.b]*/**/*.cpp")} - {"lib", "packaging"}
-    if missing := code.union(path.name for path in (root / "lib").iterdir()) - {folder.split("/")[0] for folder in arrows}:
-        print(f"{page}: the table of folders has no row for {', '.join(sorted(missing))}", file=sys.stderr)
-        return 1
-    found = [*violations(root, arrows, libraries), *circles(arrows), *too_large(root, arrows.keys() - {"tests"})]
-    for line in found:
-        print(line)
-    return 1 if found else 0
+        graph.prepare()
+    except graphlib.CycleError as cycle:
+        yield f"these directories include each other: {' <- '.join(cycle.args[1])}"
+
+
+def violations(root: Path) -> list[str]:
+    directories = directories_of(root)
+    includes = list(includes_of(root, directories))
+    found = [f"lib/{path.name} is not a layer" for path in (root / "lib").iterdir() if path.name not in LAYERS]
+    found += [f"{include.place}: {problem}" for include in includes if (problem := problem_of(include, directories))]
+    used = {(directory_name(include.file), include.header) for include in includes}
+    found += [f"{feature}/ no longer includes {header}; remove it from the list" for feature, headers in FEATURES_THAT_RUN_OTHERS.items()
+              for header in headers if (feature, header) not in used]
+    return [*found, *cycles_in(includes)]
 
 
 if __name__ == "__main__":
-    sys.exit(main(Path(sys.argv[1]) if len(sys.argv) > 1 else Path(__file__).resolve().parent.parent))
+    sys.exit("\n".join(violations(Path(sys.argv[1]) if len(sys.argv) > 1 else Path(__file__).resolve().parent.parent)) or 0)

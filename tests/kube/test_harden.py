@@ -11,7 +11,7 @@ from instance import Instance
 from program import redisctl
 from switching import FIRST, SECOND, THIRD, Switching
 
-HOOKS = Path(__file__).resolve().parents[2] / "lib" / "harden"
+HOOKS = Path(__file__).resolve().parents[2] / "lib" / "features" / "harden"
 SCRIPT = (HOOKS / "start_hook.sh").read_text()
 MASTER_SERVICE = f"{NAME}-master"
 FENCE = ["--min-replicas-to-write", "1", "--min-replicas-max-lag", "5", "--repl-ping-replica-period", "1"]

@@ -15,7 +15,7 @@ from namespaces import HostedServer, ServerNetwork
 from servers import Authority, Server, end_with_parent, eventually
 from versions import INSTALLED, environment, program
 
-HOOK = Path(__file__).resolve().parents[2] / "lib" / "harden" / "start_hook.sh"
+HOOK = Path(__file__).resolve().parents[2] / "lib" / "features" / "harden" / "start_hook.sh"
 SERVICE, HEADLESS, STATEFULSET = "redis-master", "redis-headless", "redis"
 PORT = 6379
 PASSWORD = "pa55-with-$dollar"

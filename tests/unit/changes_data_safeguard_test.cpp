@@ -88,28 +88,31 @@ TEST_CASE("After a master's failure, a replica that is or may be ahead is saved 
 }
 
 TEST_CASE("No feature replaces a node's data outside the safeguard") {
-    CHECK(files_with("kube::delete_pod(") == std::set<std::string>{
-                                                 "lib/changes/executor/live_instance_client.cpp",
-                                                 "lib/drill/fault.cpp",  // the fault that the user has asked for
-                                                 "lib/failover/recovery_tasks.cpp",  // only stopped pods with a PVC
-                                                 "lib/guard/drain_watch.cpp",        // only a replica that is in sync
-                                                 "lib/rebuild/rebuild.cpp",          // sets the files aside first
-                                                 "lib/upgrade/rolling_update.cpp",
-                                             });
+    CHECK(files_with("kube::delete_pod(") ==
+          std::set<std::string>{
+              "lib/engine/changes/executor/live_instance_client.cpp",
+              "lib/features/drill/fault.cpp",              // the fault that the user has asked for
+              "lib/features/failover/recovery_tasks.cpp",  // only stopped pods with a PVC
+              "lib/features/guard/drain_watch.cpp",        // only a replica that is in sync
+              "lib/features/rebuild/rebuild.cpp",          // sets the files aside first
+              "lib/features/upgrade/rolling_update.cpp",
+          });
     // Plans build the command with replicaof(), and the executor checks it.
     std::set<std::string> senders = files_with("{\"REPLICAOF\", ");
     std::erase_if(senders, [](const std::string& file) {
-        return file.starts_with("lib/changes/") || file.starts_with("lib/failover/") || file.starts_with("lib/heal/");
+        return file.starts_with("lib/engine/changes/") || file.starts_with("lib/engine/promotion/") ||
+               file.starts_with("lib/features/failover/") || file.starts_with("lib/features/heal/");
     });
     CHECK(senders == std::set<std::string>{
-                         "lib/migrate/plans.cpp",
-                         "lib/observe/node_requests.cpp",  // only asks whether it is permitted
-                         "lib/restore/load_aof.cpp",       // promotes its own temporary server
+                         "lib/features/migrate/plans.cpp",
+                         "lib/engine/observe/node_requests.cpp",  // only asks whether it is permitted
+                         "lib/features/restore/load_aof.cpp",     // promotes its own temporary server
                      });
     CHECK(files_with("failover::attach_to_master(") ==
-          std::set<std::string>{"lib/guard/attach.cpp", "lib/upgrade/rolling_update.cpp"});
-    CHECK(files_with("changes::replicaof(redis::parking_host").contains("lib/guard/repairs.cpp"));  // it only detaches
-    CHECK(files_with("risk_of_attachment(").contains("lib/guard/attach.cpp"));
-    CHECK(files_with("changes::data_at_risk(").contains("lib/guard/returning_nodes.cpp"));
-    CHECK(files_with("changes::check_data_replacement(").contains("lib/upgrade/rolling_update.cpp"));
+          std::set<std::string>{"lib/engine/attachment/attach.cpp", "lib/features/upgrade/rolling_update.cpp"});
+    CHECK(files_with("changes::replicaof(redis::parking_host")
+              .contains("lib/features/guard/repairs.cpp"));  // it only detaches
+    CHECK(files_with("risk_of_attachment(").contains("lib/engine/attachment/attach.cpp"));
+    CHECK(files_with("changes::data_at_risk(").contains("lib/engine/attachment/returning_nodes.cpp"));
+    CHECK(files_with("changes::check_data_replacement(").contains("lib/features/upgrade/rolling_update.cpp"));
 }

@@ -1,0 +1,30 @@
+"""tests/check_includes.py finds each kind of violation in a copy of the sources."""
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+
+
+class Includes(unittest.TestCase):
+    def test_each_rule(self):
+        root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for directory in ("cli", "commands", "kube", "lib"):
+            shutil.copytree(ROOT / directory, root / directory)
+        for directory, include, problem in (("lib/engine/runner", '"heal/heal.h"', "which is above engine"),
+                                            ("lib/features/rebuild", '"guard/loop.h"', "belongs to another feature"),
+                                            ("lib/instance/model", '"fleet/fleet.h"', "does no I/O"),
+                                            ("lib/engine/session", '"observe/roles.h"', "include each other"),
+                                            ("lib/engine/changes/plan", '"changes/executor/executor.h"', "include each other"),
+                                            ("lib/engine/session", '"context.h"', "does not begin with"),
+                                            ("kube", "<curl/curl.h>", "belongs in net/curl.cpp")):
+            with self.subTest(directory=directory, include=include):
+                added = root / directory / "added.cpp"
+                added.write_text(f"#include {include}\n")
+                done = subprocess.run([sys.executable, ROOT / "tests/check_includes.py", root], capture_output=True, text=True)
+                added.unlink()
+                self.assertEqual(done.returncode, 1)
+                self.assertIn(problem, done.stderr)
