@@ -166,18 +166,20 @@ Result<std::vector<changes::Check>> Restore::checks() const {
 void Restore::set_lines() {
     const Hint source = options_.words.empty() ? Hint(options_.command, storage::absolute(file_->path))
                                                : Hint(options_.command, options_.words);
-    Hint restore = source.with(options_.selection.flags());
+    const Hint restore = source.with(options_.selection.flags());
     // The confirmation covers the rest of this restore, but not the command that undoes it.
     const std::string& confirmed = context_.globals().change.confirm;
-    if (!confirmed.empty()) restore = restore.with("--confirm", confirmed);
+    const auto continuing = [&](const Hint& hint) {
+        return with_options(confirmed.empty() ? hint : hint.with("--confirm", confirmed));
+    };
     const bool keeps_keys = mode_ == RestoreMode::only_missing;
     const Hint again = restore.with(keeps_keys ? "--only-missing" : "--merge");
-    again_ = with_options(again);
+    again_ = continuing(again);
     const bool file_stays = options_.words.empty() && !file_->dumped;
     if (file_stays)
-        continue_command_ = with_options((keeps_keys ? again : restore).with("--resume"));
+        continue_command_ = continuing((keeps_keys ? again : restore).with("--resume"));
     else if (mode_ == RestoreMode::replace_all)
-        continue_command_ = with_options(restore.with("--replace-all"));
+        continue_command_ = continuing(restore.with("--replace-all"));
     else
         continue_command_ = again_;
 }
