@@ -1,4 +1,4 @@
-# The library `redisctl_code`: all sources but main.cpp. tests/check_includes.py enforces which folder may include which.
+# The library `redisctl_code`: all sources but main.cpp. tests/check_includes.py enforces which directory may include which.
 if(REDISCTL_INCREMENTAL)
   # No archive: the linker would not take an edited file's object from it if the unit has the same symbols.
   add_library(redisctl_code INTERFACE)
