@@ -54,7 +54,11 @@ class ConfigReader {
   private:
     tl::unexpected<Error> without_systems(const YAML::Node& root) const {
         std::string hint = "for example: systems: {orders: {host: db1:6379}}";
-        if (root.IsMap() && root["read-only"]) hint += "\n" + hint_for_key("read-only");
+        for (const auto& entry : root.IsMap() ? root : YAML::Node(YAML::NodeType::Map)) {
+            const std::string key = entry.first.Scalar();
+            if (key != "default" && key != "systems")
+                hint += fmt::format("\nunknown key '{}': {}", key, hint_for_key(key));
+        }
         return invalid(root, "the configuration file has no 'systems' key", hint);
     }
 

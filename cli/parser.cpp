@@ -188,6 +188,11 @@ Result<void> check_argument(const std::string& word, const Positional& place, co
 
 Result<void> place_arguments(std::vector<std::string> arguments, const Spec& spec, const Command& command,
                              const Commands& commands, const Suggest& suggest) {
+    const auto qualified =
+        std::ranges::find_if(arguments, [](const std::string& word) { return split_qualified_name(word).has_value(); });
+    const bool may_name_instance = qualified != arguments.end() && command.uses == Uses::target;
+    const std::string hint_for_surplus =
+        may_name_instance ? "to select an instance, use --instance NAMESPACE/NAME" : "";
     size_t next = 0;
     for (const Positional& place : spec.positionals) {
         if (place.required && next >= arguments.size())
@@ -201,7 +206,7 @@ Result<void> place_arguments(std::vector<std::string> arguments, const Spec& spe
     }
     if (next < arguments.size())
         return fail(ErrorCode::usage, fmt::format("unexpected argument '{}'", printable(arguments[next])),
-                    spec.rest_is_argv ? "put -- before the command to run" : "");
+                    spec.rest_is_argv ? "put -- before the command to run" : "", hint_for_surplus);
     return {};
 }
 

@@ -82,7 +82,7 @@ void bind_command(const Command& command, Spec& spec, ChangeFlags& change) {
         {{"--dry-run", "", "Show the plan, and change nothing", &change.dry_run},
          {"-y,--yes", "", "Do not prompt for confirmation, unless the change can lose data", &change.yes},
          {"--confirm", "INSTANCE", "Confirm a change that can lose data", &change.confirm},
-         {"--step", "", "Prompt before each step; steps that pause writes share one", &change.step}});
+         {"--step", "", "Prompt before each step, but not while writes pause", &change.step}});
 }
 
 void bind_command(const Command& command, Spec& spec) {

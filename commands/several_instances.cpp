@@ -1,6 +1,5 @@
 #include "commands/several_instances.h"
 
-#include "base/text.h"
 #include "output/ask.h"
 #include "report/consent.h"
 
@@ -13,16 +12,6 @@
 
 namespace redisctl {
 
-namespace {
-
-std::string full_names_of(const std::vector<InstanceState>& instances) {
-    std::vector<std::string> names(instances.size());
-    std::ranges::transform(instances, names.begin(), &InstanceState::full_name);
-    return printable(fmt::format("{}", fmt::join(names, ", ")));
-}
-
-}  // namespace
-
 bool asks_for_several_instances(const Globals& globals) {
     const auto is_typed = [&](const char* flag) { return std::ranges::count(globals.system_flags, flag) == 0; };
     return (globals.all_namespaces && is_typed("--all-namespaces")) ||
@@ -30,15 +19,17 @@ bool asks_for_several_instances(const Globals& globals) {
 }
 
 Error several_instances_error(const std::string& message, const std::vector<InstanceState>& instances) {
-    return {ErrorCode::refused, message, "available instances: " + full_names_of(instances),
+    std::vector<std::string> names(instances.size());
+    std::ranges::transform(instances, names.begin(), &InstanceState::full_name);
+    return {ErrorCode::refused, message, fmt::format("available instances: {}", fmt::join(names, ", ")),
             Hint::again("--instance", "NAME"), "SEVERAL_INSTANCES"};
 }
 
-Result<void> confirm_several_instances(const std::string& what, const std::vector<InstanceState>& instances) {
+Result<void> confirm_several_instances(const std::string& what, const std::set<std::string>& instances) {
     const std::string with_yes = Hint::again("--yes");
-    if (::isatty(STDIN_FILENO) != 1 || !output::can_ask(with_yes)) return {};
+    if (instances.size() < 2 || ::isatty(STDIN_FILENO) != 1 || !output::can_ask(with_yes)) return {};
     const std::string question =
-        fmt::format("{} will run on {} instances: {}.\nContinue?", what, instances.size(), full_names_of(instances));
+        fmt::format("{} will run on {} instances: {}.\nContinue?", what, instances.size(), fmt::join(instances, ", "));
     TRY_ASSIGN(const bool is_confirmed, ask_yes_no(question, with_yes));
     if (is_confirmed) return {};
     return fail(Error{ErrorCode::refused, "not confirmed", "nothing was changed",

@@ -15,6 +15,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <set>
 
 namespace redisctl {
 
@@ -53,10 +54,10 @@ class BackgroundSave {
     Result<ExitCode> run() {
         context_.begin_operation(lower(kind_.command.front()));
         TRY_ASSIGN(Observation seen, observe::observe(context_, {}));
-        TRY(confirm_scope(seen.instances));
         // Nothing is begun before it is known what can be: a rewrite of an AOF that is off would be of no use.
         TRY_ASSIGN(asked_, observe::ask_each(context_, std::move(seen.found), options_.nodes,
                                              observe::info_requests({"persistence"}), observe::Sentinels::left_out));
+        TRY(confirm_scope());
         savings_.resize(asked_.nodes.size());
         for (size_t i = 0; i < savings_.size(); i++) look_before(i);
         for (const InstanceState& state : seen.instances) TRY(save(state));
@@ -68,9 +69,11 @@ class BackgroundSave {
 
   private:
     // Each fork takes memory, and the instances may share a machine.
-    Result<void> confirm_scope(const std::vector<InstanceState>& instances) const {
+    Result<void> confirm_scope() const {
         const ChangeFlags& flags = context_.globals().change;
-        if (instances.size() < 2 || flags.dry_run || flags.yes) return {};
+        if (flags.dry_run || flags.yes) return {};
+        std::set<std::string> instances;
+        for (const observe::AskedNode& node : asked_.nodes) instances.insert(node.instance->full_name());
         return confirm_several_instances(kind_.command.front(), instances);
     }
 

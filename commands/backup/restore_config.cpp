@@ -112,6 +112,7 @@ class RestoreConfig {
         TRY_ASSIGN(const std::vector<std::string> lasting,
                    lasting_of(context_, seen_, values_of_changes(), options_.rewrite));
         notes_.insert(notes_.end(), lasting.begin(), lasting.end());
+        for (const std::string& note : notes_) context_.messages().record_plan_note(note);
         TRY_ASSIGN(const auto set,
                    set_everywhere(context_, change, seen_, changes_, AtStart::passes, options_.rewrite));
         if (!set) return print("planned").map([] { return SettingsRestored{}; });

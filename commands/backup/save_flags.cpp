@@ -112,7 +112,8 @@ Result<void> print_backup_plans(Context& context, const std::vector<Saved>& plan
                            {"serverVersion", text_or_null(manifest.server_version)},
                            {"path", plan.path},
                            {"deletes", plan.deleted}});
-        document.add_name(manifest.has_rdb() ? manifest.node : plan.path);
+        const std::string prefix = plans.size() > 1 && !manifest.ns.empty() ? manifest.ns + "/" : "";
+        document.add_name(manifest.has_rdb() ? prefix + manifest.node : plan.path);
         for (const Finding& finding : plan.findings) document.add_finding(finding);
         add_missing_parts(document, manifest);
         table.rows.push_back(

@@ -3,6 +3,7 @@
 #include "report/answer.h"
 #include "report/fields.h"
 #include "rules/links/link_findings.h"
+#include "session/node_names.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -257,13 +258,15 @@ Result<Observation> observe_sentinels(Context& context) {
 output::Document document_of(const Context& context, const Observation& seen, Answered& answered,
                              std::string_view own_command = {}) {
     output::Document document("SentinelView", context.kube_context());
+    if (seen.instances.size() > 1) document.name_instances();
+    const NodeNames names = NodeNames::all(seen.found);
     for (const InstanceState& state : seen.instances) {
         document.add_item(fields_of(sentinel_group_fields, state).json);
         for (const SentinelState& sentinel : state.sentinels) {
             const std::optional<Error> error = sentinel.master ? sentinel.group.error : error_of(sentinel.view);
             answered.count(error);
             if (error) document.add_error({state.full_name(), sentinel.name, *error});
-            document.add_name(sentinel.name);
+            document.add_name(names.label(sentinel));
         }
         for (Finding finding : state.sentinel_group.findings) {
             if (!own_command.empty() && finding.hint_command == own_command) finding.hint.clear();

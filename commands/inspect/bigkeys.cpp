@@ -116,7 +116,7 @@ Result<ExitCode> run(Context& context, const BigkeysOptions& options) {
         const std::string name = scanned.state.full_name();
         document.add_table(table_of(fmt::format("{}  {}  {} keys", name, scanned.node_name(), found.looked), found));
     }
-    if (!scan.pattern.empty()) document.set_if_empty(fmt::format("no key matches '{}'", printable(scan.pattern)));
+    if (!scan.pattern.empty()) document.set_if_empty(no_match_text(context, scan.pattern));
     return print_shown(context, document, answered);
 }
 

@@ -12,6 +12,7 @@
 #include <algorithm>
 #include <array>
 #include <optional>
+#include <set>
 
 namespace redisctl {
 
@@ -121,6 +122,13 @@ Result<void> refuse_write_to_replica(const std::vector<CommandEntry>& entries, c
     return {};
 }
 
+Error read_only_refusal(Error error, const redis::Request& command) {
+    const char* reason = danger_to(command) == Danger::blocks ? "blocks all clients" : "is not known to only read";
+    error.cause += fmt::format(", and {} {}", printable(command.front()), reason);
+    if (lower(command.front()) == "keys") error.hint = "to list keys with SCAN: " + Hint("keys", "PATTERN");
+    return error;
+}
+
 Result<void> confirm_danger(const InstanceState& state, const std::vector<ExecTarget>& targets,
                             const redis::Request& command, const std::string& confirmed) {
     std::vector<std::string> nodes;
@@ -144,7 +152,7 @@ Result<void> check_exec(Context& context, const std::vector<InstanceState>& inst
     const Result<void> changes_allowed = changes::changes_allowed(context.environment());
     const bool has_several = instances.size() > 1;
     const bool is_dangerous = danger_to(command) != Danger::none;
-    if (is_dangerous) TRY(changes_allowed);
+    if (is_dangerous && !changes_allowed) return fail(read_only_refusal(changes_allowed.error(), command));
     if (is_dangerous && has_several)
         return fail(several_instances_error(name + " cannot be sent to several instances at once", instances));
 
@@ -155,11 +163,7 @@ Result<void> check_exec(Context& context, const std::vector<InstanceState>& inst
     const std::vector<CommandEntry> entries = read_command_entries(context, asked, command);
     const bool has_only_sentinels = std::ranges::all_of(targets, &ExecTarget::is_sentinel);
     const bool may_change = must_be_read && !has_only_sentinels && !is_known_read(entries, command);
-    if (may_change && !changes_allowed) {
-        Error error = changes_allowed.error();
-        error.cause += fmt::format(", and {} is not known to only read", name);
-        return fail(std::move(error));
-    }
+    if (may_change && !changes_allowed) return fail(read_only_refusal(changes_allowed.error(), command));
     TRY(refuse_write_to_replica(entries, command));
     if (is_dangerous) return confirm_danger(instances.front(), targets, command, consent.confirm);
     if (!may_change) return {};
@@ -169,7 +173,10 @@ Result<void> check_exec(Context& context, const std::vector<InstanceState>& inst
         return fail(several_instances_error(
             fmt::format("{} may change data or settings, and {} instances are selected", name, instances.size()),
             instances));
-    return consent.yes ? Result<void>{} : confirm_several_instances(name, instances);
+    if (consent.yes) return {};
+    std::set<std::string> affected;
+    for (const ExecTarget& target : targets) affected.insert(instances[target.instance].full_name());
+    return confirm_several_instances(name, affected);
 }
 
 }  // namespace redisctl

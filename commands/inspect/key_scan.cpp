@@ -1,6 +1,7 @@
 #include "commands/inspect/key_scan.h"
 
 #include "base/json_values.h"
+#include "base/text.h"
 #include "redis/reply_error.h"
 #include "report/answer.h"
 #include "session/views.h"
@@ -139,6 +140,14 @@ void add_item(output::Document& document, Answered& answered, const Scanned& sca
     answered.count(scanned.error);
     if (scanned.error) document.add_error({scanned.state.full_name(), scanned.node_name(), *scanned.error});
     document.add_item(scan_item(scanned, database, found));
+}
+
+std::string no_match_text(const Context& context, const std::string& pattern) {
+    const std::string text = fmt::format("no key matches '{}'", printable(pattern));
+    const bool is_like_name =
+        pattern.find('/') != std::string::npos && pattern.find_first_of("*?[:") == std::string::npos;
+    if (!is_like_name || !context.in_kubernetes() || !context.globals().instance.empty()) return text;
+    return fmt::format("{}; to select an instance of that name, use --instance {}", text, printable(pattern));
 }
 
 }  // namespace redisctl

@@ -54,4 +54,7 @@ nlohmann::ordered_json scan_item(const Scanned& scanned, int64_t database, const
 void add_item(output::Document& document, Answered& answered, const Scanned& scanned, int64_t database,
               const nlohmann::ordered_json& found);
 
+// The note for a scan without a match. A pattern such as shop/redis may have been meant as the instance.
+std::string no_match_text(const Context& context, const std::string& pattern);
+
 }  // namespace redisctl

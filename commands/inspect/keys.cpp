@@ -61,10 +61,8 @@ class KeyPrinter {
         add_item(document_, answered_, scanned, database_, {{"keys", std::exchange(keys_, Json::array())}});
     }
 
-    Result<ExitCode> finish(const std::string& pattern) {
-        if (!has_keys_)
-            document_.set_if_empty(pattern.empty() ? "the database has no keys"
-                                                   : fmt::format("no key matches '{}'", printable(pattern)));
+    Result<ExitCode> finish(const std::string& if_empty) {
+        if (!has_keys_) document_.set_if_empty(if_empty);
         TRY(output::is_whole_document(format_) ? output_.write(render(document_.json()).substr(printed_))
                                                : output_.print(document_));
         return shown(answered_);
@@ -133,7 +131,7 @@ Result<ExitCode> run(Context& context, const KeysOptions& options) {
             context.output().note(fmt::format("only the first {} keys on {} are listed; use --limit 0 to list all keys",
                                               options.limit, scanned.node_name()));
     }
-    return printer.finish(scan.pattern);
+    return printer.finish(scan.pattern.empty() ? "the database has no keys" : no_match_text(context, scan.pattern));
 }
 
 }  // namespace

@@ -63,7 +63,9 @@ bool may_host_appear(const InstanceState& state, const std::string& name) {
 bool may_instance_appear(Context& context) {
     kube::Client* client = context.client();
     const std::string& name = context.globals().instance;
-    if (client == nullptr || name.empty()) return true;
+    // On plain hosts, a master's name is not found only if the Sentinels monitor others.
+    if (client == nullptr) return context.globals().master_name.empty();
+    if (name.empty()) return true;
     const std::string ns = context.selected_namespace();
     const auto runs_redis = [](const kube::Pod& pod) {
         return !pod.meta.terminating && !fleet::processes(pod).empty();

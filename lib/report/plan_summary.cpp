@@ -41,6 +41,7 @@ std::string outage_sentences(const changes::Plan& plan) {
     std::string text;
     for (const std::string_view whole : split(plan.expected_outage, ';')) {
         std::string clause(trim(whole.substr(0, whole.find(", then "))));
+        if (std::ranges::count(clause, '(') > std::ranges::count(clause, ')')) clause += ')';
         if (clause.starts_with("they resume")) continue;
         if (clause.ends_with("the first of them triggers"))
             clause = "new connections through Services can briefly get READONLY";

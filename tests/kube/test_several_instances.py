@@ -1,6 +1,7 @@
 """Two instances in one namespace, and a third of the same name in another: names, writes, prompts and completion."""
 import re
 
+from api_server import Answer, Fake
 from changing import PASSWORD, Changing
 from cluster import NAME
 from command_coverage import TABLE
@@ -76,6 +77,8 @@ class Writes(SeveralInstances):
             terminal.wait_for("[y/N]")
             terminal.type("y\n")
             self.assertEqual((terminal.end(), self.having("one")), (0, []), terminal.shown)
+        with self.terminal(f"exec -A --node {NAME}-0 -- DEL one") as terminal:
+            self.assertIn(f"2 instances: {TARGET}, {TWIN}.", terminal.wait_for("[y/N]"))
         for line in ("exec -A --yes -- SET two 2", "exec -A -- GET two", f"bgsave {TARGET}"):
             with self.subTest(line=line), self.terminal(line) as terminal:
                 self.assertEqual(terminal.end(), 0, terminal.shown)
@@ -112,6 +115,9 @@ class Names(SeveralInstances):
         self.assertEqual(self.ask("master-info -A -o name").out.split(), MASTERS)
         self.assertEqual(re.findall(r"# (\S+)", self.ask("exec -A -- PING").out), MASTERS)
         self.assertEqual(self.ask(f"master-info {TARGET} -o name").out.split(), [f"{NAME}-0"])
+        self.assertEqual(self.ask("backup rdb -A --dry-run -o name", "--dir", self.state).out.split(), PODS[1::2])
+        self.cluster.on("GET", "/log", lambda request: Fake.say(request, Answer(200, "2027-01-02T10:00:00Z Ready\n")) or True, for_ever=True)
+        self.assertEqual(sorted(re.findall(r"(?m)^\S+", self.ask("logs -A").out)), PODS[:2])
         with_nodes = [name for name in re.findall(r'"([^"]+)", (?:look|judge|inspect), target,', TABLE.read_text())
                       if "[NODE...]" in redisctl(*name.split(), "--help").out]
         self.assertIn("role", with_nodes)
@@ -136,6 +142,14 @@ class Names(SeveralInstances):
         self.instances[TWIN][1].stop()
         self.assertRegex(self.ask("replication-info -A", code=7).out, rf"(?m)^(critical|warning) .* {TWIN}: ")
         self.assertIn(f"error: {TWIN}: ", self.ask("memory -A", code=7).err)
+
+    def test_a_name_where_a_pattern_or_a_file_stands_leads_to_the_flag(self):
+        for line, code in ((f"keys {NEIGHBOR}", 0), (f"bigkeys {NEIGHBOR}", 0), (f"keys {NEIGHBOR} user:*", 2), (f"restore rdb dump.rdb {NEIGHBOR}", 2)):
+            self.assertIn("use --instance ", self.ask(line, code=code).err)
+
+    def test_a_setting_that_will_not_last_is_noted_in_the_result(self):
+        notes = self.ask(f"config set {TARGET} hz 20 --yes -o result").document["notes"]
+        self.assertIn("lost when a pod restarts", " ".join(notes))
 
     def test_a_prefix_that_contradicts_the_namespace_flag(self):
         for line in (f"flush -n shop {TARGET} --all --confirm {NAME}", f"restart -n shop {MASTERS[0]} --yes"):

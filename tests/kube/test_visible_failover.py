@@ -150,6 +150,7 @@ class PlainHosts(Visible):
     def test_fenced(self) -> None:
         self.on_hosts()
         plan = self.check_switch(f"switchover --engine fenced {CALM}", "REPLICAOF NO ONE")
+        self.assertEqual(plan.count("("), plan.count(")"), plan)
         self.assertIn("CONFIG SET min-replicas-to-write", plan)
 
     def test_sentinel_ahead(self) -> None:

@@ -111,6 +111,7 @@ class ReadOnlyExec(Asking):
             server.command("ACL", "SETUSER", "default", "-command")
             exec_on_server = ["exec", "--read-only", "--host", server.address, "--"]
             self.ask(*exec_on_server, "PING")
+            self.assertIn("redisctl keys PATTERN", self.ask(*exec_on_server, "KEYS", "*", code=6).err)
             self.assertIn("GET is not known to only read", self.ask(*exec_on_server, "GET", "key", code=6).err)
 
 

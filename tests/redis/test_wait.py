@@ -6,9 +6,17 @@ from concurrent.futures import ThreadPoolExecutor
 
 import speed
 from asking import PASSWORD, Asking
+from instance import Instance
 from servers import Server, eventually
 
 ENOUGH = ("--timeout", "15s", "--interval", "100ms")
+
+
+class WithSentinels(Asking):
+    def test_a_master_name_that_no_sentinel_monitors_fails_at_once(self):
+        with Instance(sentinels=1, replicas=1, quorum=1) as instance:
+            words = ["wait", "--sentinel", instance.sentinels[0].address, "--for", "healthy", "--timeout", "10m"]
+            self.assertIn("--master-name mymaster", self.ask(*words, "--master-name", "mymastr", code=3).err)
 
 
 class Wait(Asking):

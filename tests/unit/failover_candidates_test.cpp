@@ -142,7 +142,7 @@ TEST_CASE("--promote is obeyed or refused with the reason") {
     options.promote = "redis-9";
     CHECK(chosen(world.state, options) ==
           "NOT_FOUND: --promote redis-9: default/redis has no such node (its nodes are redis-0, redis-1, redis-2) "
-          "--promote redis-0");
+          "--promote NODE");
 }
 
 TEST_CASE("--avoid names nodes and machines") {

@@ -282,10 +282,10 @@ Result<void> know(const InstanceState& state, const std::string& name, std::stri
     if (listed(names, name)) return {};
     for (const NodeState& node : state.nodes)
         if (flag == "--avoid" && !node.k8s_node.empty() && name == "k8s-node/" + node.k8s_node) return {};
-    const std::string meant = only_nearest(name, names).value_or("NODE");
+    const std::optional<std::string> meant = only_nearest(name, names);
+    std::string hint = Hint::again(flag, meant.value_or("NODE"));
     // --avoid can be repeated, so the typed line with one more would keep the wrong name.
-    const std::string hint =
-        flag == "--avoid" ? fmt::format("use --avoid {} instead", meant) : Hint::again(flag, meant).text();
+    if (flag == "--avoid") hint = meant ? fmt::format("use --avoid {} instead", *meant) : "";
     return fail(ErrorCode::not_found,
                 fmt::format("{} {}: {} has no such node", flag, printable(name), state.full_name()),
                 fmt::format("its nodes are {}", fmt::join(names, ", ")), hint);

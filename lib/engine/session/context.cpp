@@ -409,6 +409,8 @@ void Context::aim_at_instance(const std::string& kube_context, const std::string
     require_same_cluster(kube_context.empty() || !globals_.context.empty() || kube_context == kube_context_);
     if (globals_.context.empty()) globals_.context = kube_context;
     if (globals_.ns.empty()) globals_.ns = ns;
+    // Another namespace may have an instance of the same name.
+    if (!ns.empty()) globals_.all_namespaces = false;
     if (globals_.instance.empty()) globals_.instance = instance;
 }
 

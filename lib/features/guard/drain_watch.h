@@ -1,4 +1,4 @@
-// The guard's part in a drain: it holds back the master's eviction, and moves the master as drain/drain_response
+// The guard's part in a drain: it holds back the master's eviction, and moves the master as guard/drain_response
 // decides. Without the permissions it says so once, and blocks nothing.
 #pragma once
 

@@ -142,8 +142,7 @@ std::vector<Keyring::Candidate> Keyring::candidates(const Node& node, const Secr
             if (!ref.key.empty() && key != ref.key) continue;
             for (const Secret& password : passwords_within(value, stored_in(ref))) {
                 const std::string line = line_of_password(password);
-                const bool known =
-                    password == refused || std::ranges::count(found, password, &Candidate::password) > 0;
+                const bool known = password == refused || std::ranges::count(found, password, &Candidate::password) > 0;
                 if (known || found.size() == most_candidates) continue;
                 found.push_back({password, {ref.name, line == line_of_password(value) ? key : "", ref.why}});
             }

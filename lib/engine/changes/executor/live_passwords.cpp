@@ -25,8 +25,7 @@ std::string key_path(const std::string& key) {
 }
 
 bool differ_in_line_end(const Secret& one, const Secret& other) {
-    return one != other &&
-           without_line_end(std::string(one.reveal())) == without_line_end(std::string(other.reveal()));
+    return one != other && without_line_end(std::string(one.reveal())) == without_line_end(std::string(other.reveal()));
 }
 
 Result<void> patch_secret(kube::Client& client, const kube::SecretObject& secret, std::vector<kube::PatchOp> ops) {

@@ -20,7 +20,7 @@ void check_system(const InstanceState& state, Checks& out) {
     Verdicts(out, "system", {}, "a setup that keeps the new master after a restart",
              "unless it is installed with Sentinel, this chart makes its initial master pod the master again at every "
              "restart and upgrade")
-        .warn_unless(!is_undone, state.system);
+        .warn_unless(!is_undone, is_undone ? state.system + " undoes a failover at a restart" : state.system);
 }
 
 // The commands depend on the engine. Both nodes also need those that finish a switch which fails midway.
