@@ -409,7 +409,8 @@ TEST_CASE("The surroundings: who else is at work, and what our user may do") {
         {"sentinels", [](auto& w) { w.state.system = "spotahome"; }, "block: spotahome"},
         {"cluster-mode", [](auto& w) { w.view("redis-0").mode = "cluster"; }, "block: redis-0"},
         {"cluster-mode", [](auto& w) { w.node("redis-2").info["cluster_enabled"] = "1"; }, "block: redis-2"},
-        {"system", [](auto& w) { w.state.system = "bitnami-replication"; }, "warn: bitnami-replication"},
+        {"system", [](auto& w) { w.state.system = "bitnami-replication"; },
+         "warn: bitnami-replication undoes a failover at a restart"},
     });
 }
 
