@@ -154,13 +154,15 @@ class Refused(Chart):
         return redisctl("failover", "-n", self.redis.namespace, "--instance", "my-redis", "--promote", "my-redis-1", "--dry-run").err
 
     def test_while_a_pod_is_being_deleted(self):
-        """It is a second master, and is frozen so that it stays for its 6 seconds of grace."""
+        """It is a second master, and is frozen so that it stays. Its grace period outlasts the timeouts that redisctl spends on it."""
         self.redis.ask("my-redis-2", "REPLICAOF", "NO", "ONE")
-        os.kill(int(self.redis.process("my-redis-2")), signal.SIGSTOP)
+        server = int(self.redis.process("my-redis-2"))
+        os.kill(server, signal.SIGSTOP)
         self.addCleanup(lambda: eventually("there are three again", lambda: sum(map(ready, pods(self.redis.namespace).values())) == 3))
         uid = pods(self.redis.namespace)["my-redis-2"]["metadata"]["uid"]
         self.addCleanup(lambda: eventually("it is gone", lambda: pods(self.redis.namespace).get("my-redis-2", {"metadata": {"uid": None}})["metadata"]["uid"] != uid))
-        self.redis.delete("my-redis-2", "--grace-period=6")
+        self.addCleanup(os.kill, server, signal.SIGKILL)
+        self.redis.delete("my-redis-2", "--grace-period=120")
         self.refused("terminating")
 
 
