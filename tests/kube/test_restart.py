@@ -42,6 +42,25 @@ class Restart(Switching):
         self.assertEqual((self.replaced(change), self.cluster.deleted), ([f"replace-{SECOND}"], [SECOND]))
         self.check_state(FIRST)
 
+    def fail_to_pull(self, name: str) -> None:
+        def wait_for_image(pod: dict) -> None:
+            pod["status"]["conditions"][0]["status"] = "False"
+            pod["status"]["containerStatuses"][0].update(ready=False, state={"waiting": {"reason": "ImagePullBackOff"}})
+
+        self.server(name).stop()
+        self.cluster.change("pods", name, wait_for_image)
+
+    def test_a_pod_that_cannot_pull_its_image_is_replaced(self):
+        self.fail_to_pull(THIRD)
+        self.restart(THIRD)
+        self.assertEqual(self.cluster.deleted, [THIRD])
+        self.check_state(FIRST)
+
+    def test_a_running_pod_stays_while_another_cannot_pull_the_image(self):
+        self.fail_to_pull(THIRD)
+        self.restart(SECOND, code=6, outcome="refused")
+        self.assertEqual(self.cluster.deleted, [])
+
     def test_a_dry_run_shows_the_way(self):
         plan = self.plan("restart", "--kubeconfig", self.config, "--via", "port-forward", *LATE)
         self.assertEqual([step["id"] for step in plan["steps"]],

@@ -86,6 +86,8 @@ class Roll {
     }
 
     Result<void> replace(changes::TaskRun& run, const std::string& node) {
+        if (const auto found = job_.restarted.find(node); found != job_.restarted.end())
+            restarting_uid_ = found->second;
         TRY(steady(run, node));
         if (std::ranges::count(still_to_come(), node) == 0) {
             run.mark_already_done();
@@ -209,7 +211,7 @@ class Roll {
             // `restart POD` goes ahead beside other replicas that are broken.
             for (const std::string& node : state().names())
                 if (!job_.named || node == last_replaced_) changes::record_sync(state(), node, watch);
-            pull_failure = image_pull_failure(job_);
+            pull_failure = image_pull_failure(job_, restarting_uid_);
             if (pull_failure) return std::string();
             if (may_have_master(state()))
                 masterless.reset();
@@ -422,6 +424,7 @@ class Roll {
     std::string home_;
     std::string compared_;  // the node that is being replaced, if the master had all its data
     std::string last_replaced_;
+    std::string restarting_uid_;  // of the old pod of a restart's current step
     bool said_when_ = false;
     bool is_holding_operator_ = false;
     std::optional<Error> unfinished_;  // a switch that left something to resume

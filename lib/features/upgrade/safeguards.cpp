@@ -98,8 +98,9 @@ void RollbackSafeguard::protect(std::vector<changes::Task>& tasks, const RollJob
     }
 }
 
-std::optional<Error> image_pull_failure(const RollJob& job) {
+std::optional<Error> image_pull_failure(const RollJob& job, const std::string& deleted_uid) {
     for (const kube::Pod* pod : job.seen->state().pods) {
+        if (!deleted_uid.empty() && pod->meta.uid == deleted_uid) continue;
         const auto set = std::ranges::find_if(
             job.sets, [&](const UpgradedSet& one) { return one.rollout.set.meta.name == set_of(*pod); });
         if (set == job.sets.end() || !is_upgraded(job.sets, *pod)) continue;

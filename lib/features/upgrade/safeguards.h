@@ -44,6 +44,7 @@ class RollbackSafeguard {
 };
 
 // Why a pod with the new image cannot start, as of job.seen; nullopt if none has failed to pull it.
-std::optional<Error> image_pull_failure(const RollJob& job);
+// `deleted_uid`: the pod that is being replaced, which does not count.
+std::optional<Error> image_pull_failure(const RollJob& job, const std::string& deleted_uid);
 
 }  // namespace redisctl
