@@ -143,7 +143,7 @@ void add_item(output::Document& document, Answered& answered, const Scanned& sca
 }
 
 std::string no_match_text(const Context& context, const std::string& pattern) {
-    const std::string text = fmt::format("no key matches '{}'", printable(pattern));
+    std::string text = fmt::format("no key matches '{}'", printable(pattern));
     const bool is_like_name =
         pattern.find('/') != std::string::npos && pattern.find_first_of("*?[:") == std::string::npos;
     if (!is_like_name || !context.in_kubernetes() || !context.globals().instance.empty()) return text;

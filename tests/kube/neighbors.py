@@ -86,4 +86,5 @@ class Neighbors:
     def merged_list(self, kind: str, namespace: str | None, query: dict) -> Answer:
         clusters = [cluster for cluster in (self.target, self.neighbor, self.twin) if namespace in (None, getattr(cluster, "namespace", "default"))]
         items = [item for cluster in clusters for item in cluster.list(kind, query).body["items"]]
-        return Answer(200, {"kind": f"{KINDS.get(kind, '')}List", "apiVersion": "v1", "metadata": {"resourceVersion": str(self.target.version)}, "items": items})
+        metadata = {"resourceVersion": str(self.target.version)}
+        return Answer(200, {"kind": f"{KINDS.get(kind, '')}List", "apiVersion": "v1", "metadata": metadata, "items": items})
