@@ -56,6 +56,19 @@ class Restart(Switching):
         self.assertEqual(self.cluster.deleted, [THIRD])
         self.check_state(FIRST)
 
+    def test_one_of_two_pods_that_cannot_pull_the_image(self):
+        self.fail_to_pull(SECOND)
+        self.fail_to_pull(THIRD)
+        self.restart(SECOND)
+        self.assertEqual(self.cluster.deleted, [SECOND])
+
+    def test_both_pods_that_cannot_pull_the_image(self):
+        self.fail_to_pull(SECOND)
+        self.fail_to_pull(THIRD)
+        self.restart(SECOND, THIRD)
+        self.assertEqual(sorted(self.cluster.deleted), [SECOND, THIRD])
+        self.check_state(FIRST)
+
     def test_a_running_pod_stays_while_another_cannot_pull_the_image(self):
         self.fail_to_pull(THIRD)
         self.restart(SECOND, code=6, outcome="refused")

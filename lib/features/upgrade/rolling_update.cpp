@@ -88,6 +88,7 @@ class Roll {
     Result<void> replace(changes::TaskRun& run, const std::string& node) {
         if (const auto found = job_.restarted.find(node); found != job_.restarted.end())
             restarting_uid_ = found->second;
+        ignored_pods_.clear();
         TRY(steady(run, node));
         if (std::ranges::count(still_to_come(), node) == 0) {
             run.mark_already_done();
@@ -200,6 +201,16 @@ class Roll {
         return is_holding_operator_ ? hold_operator(client(), state(), job_.sets.front()) : Result<void>();
     }
 
+    // Restarting a pod that cannot pull its image stops no server, so it goes ahead even if other pods cannot either.
+    void ignore_earlier_pull_failures() {
+        const auto is_failed_target = [&](const kube::Pod* pod) {
+            return pod->meta.uid == restarting_uid_ && std::ranges::any_of(pod->statuses, kube::cannot_pull_image);
+        };
+        if (job_.restarted.empty() || !ignored_pods_.empty()) return;
+        if (std::ranges::none_of(state().pods, is_failed_target)) return;
+        for (const kube::Pod* pod : state().pods) ignored_pods_.push_back(pod->meta.uid);
+    }
+
     Result<void> wait_until(changes::TaskRun& run, const std::string& what,
                             const std::function<std::string()>& missing) {
         std::optional<Deadline> masterless;
@@ -211,7 +222,8 @@ class Roll {
             // `restart POD` goes ahead beside other replicas that are broken.
             for (const std::string& node : state().names())
                 if (!job_.named || node == last_replaced_) changes::record_sync(state(), node, watch);
-            pull_failure = image_pull_failure(job_, restarting_uid_);
+            ignore_earlier_pull_failures();
+            pull_failure = image_pull_failure(job_, ignored_pods_);
             if (pull_failure) return std::string();
             if (may_have_master(state()))
                 masterless.reset();
@@ -424,7 +436,8 @@ class Roll {
     std::string home_;
     std::string compared_;  // the node that is being replaced, if the master had all its data
     std::string last_replaced_;
-    std::string restarting_uid_;  // of the old pod of a restart's current step
+    std::string restarting_uid_;             // of the old pod of a restart's current step
+    std::vector<std::string> ignored_pods_;  // by uid; their image pull errors do not stop that step
     bool said_when_ = false;
     bool is_holding_operator_ = false;
     std::optional<Error> unfinished_;  // a switch that left something to resume

@@ -98,9 +98,9 @@ void RollbackSafeguard::protect(std::vector<changes::Task>& tasks, const RollJob
     }
 }
 
-std::optional<Error> image_pull_failure(const RollJob& job, const std::string& deleted_uid) {
+std::optional<Error> image_pull_failure(const RollJob& job, const std::vector<std::string>& ignored) {
     for (const kube::Pod* pod : job.seen->state().pods) {
-        if (!deleted_uid.empty() && pod->meta.uid == deleted_uid) continue;
+        if (std::ranges::count(ignored, pod->meta.uid) > 0) continue;
         const auto set = std::ranges::find_if(
             job.sets, [&](const UpgradedSet& one) { return one.rollout.set.meta.name == set_of(*pod); });
         if (set == job.sets.end() || !is_upgraded(job.sets, *pod)) continue;

@@ -44,7 +44,7 @@ class RollbackSafeguard {
 };
 
 // Why a pod with the new image cannot start, as of job.seen; nullopt if none has failed to pull it.
-// `deleted_uid`: the pod that is being replaced, which does not count.
-std::optional<Error> image_pull_failure(const RollJob& job, const std::string& deleted_uid);
+// Pods whose uid is in `ignored` do not count.
+std::optional<Error> image_pull_failure(const RollJob& job, const std::vector<std::string>& ignored);
 
 }  // namespace redisctl
