@@ -6,13 +6,17 @@ import unittest
 from pathlib import Path
 
 import layers
-import scheduler
 from ports import BLOCK_SIZE
-from scheduler import MAX_JOBS, MIN_JOBS, Job, Pool, next_job
+from scheduler import MAX_JOBS, MIN_JOBS, Job, Pool, Queue, next_job
 
 
 def job(name="job", **fields):
     return Job(name, ["true"], **fields)
+
+
+def run(jobs):
+    with Queue() as queue:
+        return queue.run(jobs)
 
 
 class Admission(unittest.TestCase):
@@ -27,7 +31,7 @@ class Admission(unittest.TestCase):
 
     def test_background_jobs_give_way_and_hold_up_no_test(self):
         self.assertIsNotNone(next_job([job()], [job(background=True)] * MIN_JOBS, False))
-        outputs = {outcome.job.name: outcome.output for outcome in scheduler.run([job(), Job("lint", ["nice"], background=True)])}
+        outputs = {outcome.job.name: outcome.output for outcome in run([job(), Job("lint", ["nice"], background=True)])}
         self.assertEqual(outputs["lint"], "19\n")
 
     def test_a_job_that_runs_alone(self):
@@ -40,17 +44,33 @@ class Admission(unittest.TestCase):
 
     def test_the_longest_job_starts_first(self):
         jobs = [job(str(seconds), expected_seconds=seconds, pool=Pool("one", 1)) for seconds in (1, 3, 2)]
-        self.assertEqual([outcome.job.name for outcome in scheduler.run(jobs)], ["3", "2", "1"])
+        self.assertEqual([outcome.job.name for outcome in run(jobs)], ["3", "2", "1"])
 
     def test_a_command_fails_by_its_exit_code_or_its_time_limit(self):
         jobs = [job("ok"), Job("exit", ["false"]), Job("hangs", ["sleep", "600"], limit_seconds=0.1)]
-        statuses = {outcome.job.name: [result.status for result in outcome.results] for outcome in scheduler.run(jobs)}
+        statuses = {outcome.job.name: [result.status for result in outcome.results] for outcome in run(jobs)}
         self.assertEqual(statuses, {"ok": ["passed"], "exit": ["failed"], "hangs": ["failed"]})
 
     def test_the_time_limit_of_a_background_job_starts_after_the_others(self):
         jobs = [Job("foreground", ["sleep", "2"], expected_seconds=1), Job("hangs", ["sleep", "600"], limit_seconds=0.5, background=True)]
-        ended = [(outcome.job.name, outcome.results[0].status) for outcome in scheduler.run(jobs)]
+        ended = [(outcome.job.name, outcome.results[0].status) for outcome in run(jobs)]
         self.assertEqual(ended, [("foreground", "passed"), ("hangs", "failed")])
+
+    def test_a_job_that_is_not_awaited_holds_up_no_stage(self):
+        signal = Path(self.enterContext(tempfile.TemporaryDirectory())) / "second stage"
+        slow = Job("slow", ["sh", "-c", 'until [ -e "$0" ]; do sleep 0.05; done', str(signal)], limit_seconds=60)
+        with Queue() as queue:
+            queue.add([slow])
+            queue.run([job("first stage")])
+            queue.run([Job("second stage", ["touch", str(signal)])])
+            self.assertEqual(queue.wait_for([slow])[0].results[0].status, "passed")
+
+    def test_a_retry_does_not_wait_for_the_rest_of_the_queue(self):
+        with Queue() as queue:
+            queue.add([job(expected_seconds=1) for _ in range(3)])
+            queue.run([job(alone=True, retry=True)])
+            self.assertEqual(len(queue.waiting), 3)
+        self.assertIsNone(next_job([job(alone=True, retry=True), job()], [job()], True))
 
 
 class Selection(unittest.TestCase):

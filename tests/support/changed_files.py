@@ -7,8 +7,8 @@ import subprocess
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-# Every file of this commit has passed the linters. Each release moves it.
-LAST_LINTED = "784b9901"
+# Every file of this commit has passed the linters. Move it with each release, and when linting the files since then gets slow.
+LAST_LINTED = "2b20805e"
 LINT_SETTINGS = {".clang-format", ".clang-tidy", "tests/ruff.toml"}
 
 
@@ -26,7 +26,7 @@ def changed_lines(base: str) -> dict[str, int]:
 
 
 def recent_changes() -> dict[str, int]:
-    """Those that are not pushed yet, or else those since the last release."""
+    """Those that are not pushed yet, or else those since LAST_LINTED."""
     upstream = subprocess.run(["git", "merge-base", "HEAD", "@{upstream}"], cwd=ROOT, capture_output=True, text=True)
     return (upstream.returncode == 0 and changed_lines(upstream.stdout.strip())) or changed_lines(LAST_LINTED)
 
@@ -42,7 +42,7 @@ def source_for(header: str, sources: list[str]) -> str | None:
 
 def files_to_lint() -> list[str]:
     everything = [file for file in git("ls-files", "--cached", "--others", "--exclude-standard").splitlines() if (ROOT / file).is_file()]
-    changed = set(changed_lines(LAST_LINTED))
+    changed = set(recent_changes())
     if changed & LINT_SETTINGS:
         return everything
     sources = [file for file in everything if file.endswith(".cpp")]

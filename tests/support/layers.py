@@ -19,6 +19,8 @@ WORKER = [sys.executable, str(SUPPORT / "worker.py")]
 DURATIONS = TESTS / "tiers" / "durations.txt"
 SAMPLED = TESTS / "tiers" / "sampled.txt"
 PATH_VARIABLES = ("REDISCTL_BUILD", "REDISCTL_DYING", "KUBE_CALLS", "REDISCTL_TEST_CHARTS", "REDISCTL_TEST_CACHE")
+# A worker's fault would hit every other module.
+THREE_WORKERS = Pool("three workers", 1)
 
 
 @dataclass(frozen=True)
@@ -62,10 +64,10 @@ class Layer:
         # The suffix keeps the Kubernetes namespaces of concurrent modules apart.
         environment = self.environment() | {"REDISCTL_TEST_SUFFIX": module.removeprefix("test").replace("_", "-")}
         three_workers = "THREE_WORKERS" in flags
-        alone = "ALONE" in flags or three_workers  # a worker's fault hits every module
+        pool = THREE_WORKERS if three_workers else self.pool
         limit = math.inf if "NO_TIME_LIMIT" in flags else self.limit_seconds
         return Job(f"{self.folder.name}/{group}", [*self.wrapper, *WORKER], tests, environment, self.folder,
-                   limit_seconds=limit, pool=self.pool, alone=alone, background="BACKGROUND" in flags, three_workers=three_workers)
+                   limit_seconds=limit, pool=pool, alone="ALONE" in flags, background="BACKGROUND" in flags, three_workers=three_workers)
 
 
 GIVEN_CLUSTER = os.environ.get("REDISCTL_TEST_KUBECONFIG")

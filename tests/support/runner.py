@@ -3,6 +3,7 @@
 usage: runner.py [--check] PART…     the parts of tests/all, without unit and fuzz; --check only validates their names
 """
 import contextlib
+import itertools
 import os
 import shutil
 import signal
@@ -14,10 +15,9 @@ from pathlib import Path
 
 import layers
 import results
-import scheduler
 from program import REDISCTL
 from results import Result
-from scheduler import Job, Outcome
+from scheduler import Job, Outcome, Queue
 
 SKIPPED = 125  # the exit code if no test could run on this machine
 # A shorter job is not worth a line in tiers/durations.txt.
@@ -47,20 +47,15 @@ def qualified(job: Job, result: Result) -> Result:
     return replace(result, name=f"{layer}/{result.name}") if job.tests else result
 
 
-def run_once(jobs: list[Job]) -> Iterator[Outcome]:
-    with contextlib.closing(scheduler.run(jobs)) as outcomes:
-        for number, outcome in enumerate(outcomes, 1):
-            report(outcome, f"[{number}/{len(jobs)}]")
-            yield outcome
-
-
-def run_with_retry(jobs: list[Job]) -> list[Result]:
-    outcomes = list(run_once(jobs))
+def results_with_retry(queue: Queue, jobs: list[Job]) -> list[Result]:
+    """Waits for jobs that are in the queue."""
+    outcomes = queue.wait_for(jobs)
     first = {result.name: result for outcome in outcomes for result in (qualified(outcome.job, each) for each in outcome.results)}
     # A retry runs alone and in a new process, which gives it new servers.
-    retries = [replace(outcome.job, tests=names, alone=True) for outcome in outcomes if (names := [each.name for each in outcome.results if each.retryable])]
+    retries = [replace(outcome.job, tests=names, alone=True, retry=True)
+               for outcome in outcomes if (names := [each.name for each in outcome.results if each.retryable])]
     final = dict(first)
-    for outcome in run_once(retries):
+    for outcome in queue.run(retries):
         for result in (qualified(outcome.job, each) for each in outcome.results):
             before = first.get(result.name)
             if before and not before.retryable:
@@ -109,19 +104,30 @@ def exit_once(received: int, _frame: object) -> None:
 
 
 def run_jobs(jobs: list[Job]) -> list[Result]:
+    """One cluster runs at a time, and the jobs that need none run beside it."""
     for number in STOP_SIGNALS:
         signal.signal(number, exit_once)
-    first = run_stage([job for job in jobs if not job.three_workers])
-    return first + run_stage([job for job in jobs if job.three_workers])
-
-
-def run_stage(jobs: list[Job]) -> list[Result]:
-    """Runs jobs that need the same cluster, or none."""
     in_cluster = [job for job in jobs if job.name.startswith("cluster/")]
-    with cluster_for(in_cluster) as obstacle:
-        if obstacle is None:
-            return run_with_retry(jobs)
-        return [*run_with_retry([job for job in jobs if job not in in_cluster]), *(replace(obstacle, name=job.name) for job in in_cluster)]
+    others = [job for job in jobs if job not in in_cluster]
+    numbers = itertools.count(1)
+
+    def on_end(outcome: Outcome) -> None:
+        report(outcome, "[retry]" if outcome.job.retry else f"[{next(numbers)}/{len(jobs)}]")
+
+    with Queue(on_end, live_output=len(jobs) == 1) as queue:
+        queue.add(others)
+        found = run_in_cluster(queue, [job for job in in_cluster if job.three_workers])
+        # Last, because some of them wait until all other jobs have ended.
+        found += run_in_cluster(queue, [job for job in in_cluster if not job.three_workers])
+        return found + results_with_retry(queue, others)
+
+
+def run_in_cluster(queue: Queue, jobs: list[Job]) -> list[Result]:
+    with cluster_for(jobs) as obstacle:
+        if obstacle:
+            return [replace(obstacle, name=job.name) for job in jobs]
+        queue.add(jobs)
+        return results_with_retry(queue, jobs)
 
 
 def summarize(found: list[Result]) -> int:

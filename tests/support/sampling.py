@@ -2,9 +2,9 @@
 import random
 from dataclasses import dataclass
 
-# In seconds of the modules' own durations. Three modules with one worker run at once, beside the other layers; those with three workers run alone.
+# In seconds of the modules' own durations. Modules with one worker run three at a time, and those with three workers one at a time.
 # The first module of a group is always taken, so one of the builds runs.
-BUDGETS = {"one-worker": 2700, "three-workers": 600, "builds": 0}
+BUDGETS = {"one-worker": 2100, "three-workers": 600, "builds": 0}
 UNKNOWN_SECONDS = 600
 
 

@@ -7,7 +7,7 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -31,7 +31,7 @@ class Pool:
     size: int
 
 
-@dataclass
+@dataclass(eq=False)
 class Job:
     """One process. With `tests`, the command is a worker.py that reports each of them; without, its exit code is the one result."""
 
@@ -44,6 +44,7 @@ class Job:
     limit_seconds: float = math.inf
     pool: Pool | None = None
     alone: bool = False  # only background jobs run beside it
+    retry: bool = False  # it goes to the front of the queue
     background: bool = False  # it only needs processor time, and takes what the other jobs leave
     three_workers: bool = False  # it needs the cluster whose workers can fail
 
@@ -147,8 +148,9 @@ def next_job(waiting: list[Job], running: list[Job], time_to_spare: bool) -> Job
     has_room = in_foreground < MIN_JOBS or (time_to_spare and len(running) < MAX_JOBS)
     for job in waiting:
         if job.alone:
-            may_start = in_foreground == 0
-        elif job.pool:
+            # The jobs behind it wait too, or the machine would never become idle.
+            return job if in_foreground == 0 else None
+        if job.pool:
             may_start = sum(other.pool == job.pool for other in running) < job.pool.size
         else:
             may_start = has_room
@@ -171,24 +173,56 @@ def postpone_background_limits(running: list[Worker]) -> None:
             worker.deadline = time.monotonic() + worker.job.limit_seconds
 
 
-def run(jobs: list[Job]) -> Iterator[Outcome]:
-    """Yields the outcome of each job when it ends. The output of a single job is shown as it comes instead of being collected."""
-    waiting = sorted(jobs, key=lambda job: (job.alone, -job.expected_seconds))
-    running: list[Worker] = []
-    utilization, settled = Utilization(), 0.0
-    with tempfile.TemporaryDirectory(prefix="redisctl-tests.") as scratch:
+class Queue:
+    """Jobs start and end while a caller waits for some of them. The others stay in the queue, so that no stage of a run holds up the next."""
+
+    def __init__(self, on_end: Callable[[Outcome], None] = lambda _: None, live_output: bool = False):
+        """With `live_output`, the jobs' output is shown as it comes instead of being collected."""
+        self.on_end, self.live_output = on_end, live_output
+        self.waiting: list[Job] = []
+        self.running: list[Worker] = []
+        self.ended: dict[Job, Outcome] = {}
+        self.utilization, self.settled = Utilization(), 0.0
+        self.scratch = tempfile.TemporaryDirectory(prefix="redisctl-tests.")
+
+    def __enter__(self) -> "Queue":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.stop()
+        self.scratch.cleanup()
+
+    def add(self, jobs: list[Job]) -> None:
+        self.waiting = sorted([*self.waiting, *jobs], key=lambda job: (not job.retry, job.alone, -job.expected_seconds))
+
+    def wait_for(self, jobs: list[Job]) -> list[Outcome]:
+        """Their outcomes, in the order in which they ended. An interruption stops all jobs, before the caller removes their cluster."""
+        awaited = set(jobs)
         try:
-            while waiting or running:
-                time_to_spare = utilization.read() < TARGET_UTILIZATION and time.monotonic() >= settled
-                if job := next_job(waiting, [worker.job for worker in running], time_to_spare):
-                    waiting.remove(job)
-                    running.append(Worker(job, Path(scratch), live_output=len(jobs) == 1))
-                    settled = time.monotonic() + settling_seconds(job)
-                time.sleep(TICK_SECONDS)
-                postpone_background_limits(running)
-                for worker in [each for each in running if each.is_over()]:
-                    running.remove(worker)
-                    yield worker.finish()
-        finally:
-            for worker in running:
-                worker.finish()
+            while not awaited <= self.ended.keys():
+                self.tick()
+        except BaseException:
+            self.stop()
+            raise
+        return [outcome for job, outcome in self.ended.items() if job in awaited]
+
+    def run(self, jobs: list[Job]) -> list[Outcome]:
+        self.add(jobs)
+        return self.wait_for(jobs)
+
+    def stop(self) -> None:
+        while self.running:
+            self.running.pop().finish()
+
+    def tick(self) -> None:
+        time_to_spare = self.utilization.read() < TARGET_UTILIZATION and time.monotonic() >= self.settled
+        if job := next_job(self.waiting, [worker.job for worker in self.running], time_to_spare):
+            self.waiting.remove(job)
+            self.running.append(Worker(job, Path(self.scratch.name), self.live_output))
+            self.settled = time.monotonic() + settling_seconds(job)
+        time.sleep(TICK_SECONDS)
+        postpone_background_limits(self.running)
+        for worker in [each for each in self.running if each.is_over()]:
+            self.running.remove(worker)
+            self.ended[worker.job] = worker.finish()
+            self.on_end(self.ended[worker.job])

@@ -2,6 +2,8 @@
 
 When files are compiled together, a private function of an earlier file can hide or overload the one that a later file means, without a compiler error.
 The release build would then run other code than the source says.
+
+usage: unity_names.py FILE…     checks the units that have one of these files, and all units if CMakeLists.txt is among them
 """
 import re
 import subprocess
@@ -9,7 +11,7 @@ import sys
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
 
-from sources import all_sources
+from sources import ROOT, all_sources
 
 MATCHER = 'match declRefExpr(isExpansionInFileMatching("[.]cpp$"), to(namedDecl(isInAnonymousNamespace()).bind("definition")))'
 BINDING = re.compile(r'^(\S+):(\d+):\d+: note: "(\w+)" binds here$', re.MULTILINE)
@@ -31,16 +33,18 @@ def foreign_references(files: list[str], flags: list[str]) -> list[str]:
     return sorted(found)
 
 
-def main() -> int:
+def main(changed: list[str]) -> int:
     units: dict[str, tuple[list[str], list[str]]] = {}
     for source in all_sources():
         if re.match(r"redisctl_(?!portable|main)", source.target):
             units.setdefault(source.target, ([], list(source.compiler[1:])))[0].append(str(source.path))
+    paths = {str(ROOT / file) for file in changed}
+    affected = [unit for unit in units.values() if "CMakeLists.txt" in changed or paths.intersection(unit[0])]
     with ThreadPoolExecutor(2) as pool:
-        problems = [line for lines in pool.map(lambda unit: foreign_references(*unit), units.values()) for line in lines]
-    print(*problems, f"unity build: {len(units)} units, {len(problems)} names bound to another file", sep="\n")
+        problems = [line for lines in pool.map(lambda unit: foreign_references(*unit), affected) for line in lines]
+    print(*problems, f"unity build: {len(affected)} of {len(units)} units, {len(problems)} names bound to another file", sep="\n")
     return int(bool(problems) or not units)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(main(sys.argv[1:]))
