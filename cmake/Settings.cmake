@@ -48,4 +48,9 @@ set(REDISCTL_SANITIZE "" CACHE STRING "Sanitizers, as -fsanitize= takes them (ad
 if(REDISCTL_SANITIZE)
   target_compile_options(redisctl_settings INTERFACE -fsanitize=${REDISCTL_SANITIZE} -fno-sanitize-recover=all -fno-omit-frame-pointer)
   target_link_options(redisctl_settings INTERFACE -fsanitize=${REDISCTL_SANITIZE})
+  # No sanitizer sees the use of an empty std::optional, or an index between a vector's size and its capacity.
+  target_compile_definitions(redisctl_settings INTERFACE _GLIBCXX_ASSERTIONS)
+  configure_file(cmake/sanitizer_options.cpp.in generated/sanitizer_options.cpp @ONLY)
+  add_library(sanitizer_options OBJECT ${CMAKE_BINARY_DIR}/generated/sanitizer_options.cpp)
+  target_link_libraries(redisctl_settings INTERFACE $<TARGET_OBJECTS:sanitizer_options>)
 endif()

@@ -41,7 +41,7 @@ check() { # name, command…
 # Runs each ctest entry with this label, once.
 run_label() { # label
     say "run the tests labelled $1"
-    local report=$REDISCTL_TEST_RESULTS/$1.xml
+    local report=$REDISCTL_TEST_RESULTS/$preset-$1.xml
     ctest --preset "$preset" -L "^$1\$" --no-tests=error --parallel "$(nproc)" --output-junit "$report" ||
         grep -qsE 'status="(fail|notrun)"' "$report" || check "ctest-$1" false
 }
@@ -50,6 +50,16 @@ run_queue() { # part…
     say "run $*"
     # Debian's Python, for which tests/install installs the libraries. Every job runs on the same interpreter.
     /usr/bin/python3 tests/support/runner.py "$@" || check queue false
+}
+
+# cmake/sanitizer_options.cpp.in sends the reports there. Some tests run the program as another user.
+clear_sanitizer_reports() {
+    rm -rf "$REDISCTL_BUILD/sanitizer-reports"
+    mkdir -m 1777 "$REDISCTL_BUILD/sanitizer-reports"
+}
+
+no_sanitizer_reports() {
+    ! grep -r '' "$REDISCTL_BUILD/sanitizer-reports"
 }
 
 summarize() { # options of tests/count…
