@@ -18,7 +18,7 @@ endforeach()
 
 # Code that waits for servers gains nothing from optimization, and -Og compiles in three quarters of the time of -Os.
 redisctl_unit(core     OPTIMIZE -Os FOLDERS base output kube fleet model restore report)
-redisctl_unit(changes  OPTIMIZE -Og USES_MODEL FOLDERS changes runner session rules observe checks promotion attachment failover doctor heal guard sentinels password)
+redisctl_unit(changes  OPTIMIZE -Og USES_MODEL FOLDERS changes runner session rules observe health checks promotion attachment failover doctor heal guard sentinels password)
 redisctl_unit(commands OPTIMIZE -Og USES_MODEL FOLDERS commands cli)
 redisctl_unit(rollouts OPTIMIZE -Og USES_MODEL FOLDERS upgrade harden drain rebuild migrate config drill client_config)
 redisctl_unit(streams  OPTIMIZE -O2 FOLDERS net redis storage backup_store backup data_diff)

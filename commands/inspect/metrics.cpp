@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "commands/command.h"
 #include "commands/flags.h"
+#include "health/assessment.h"
 #include "net/http_server.h"
 #include "observe/ask_each.h"
 #include "observe/info_fields.h"
@@ -116,6 +117,7 @@ Result<void> add_instances(Context& context, const MetricsOptions& options, Coll
 Result<Collected> collect(Context& context, const MetricsOptions& options) {
     Collected collected;
     TRY_ASSIGN(Observation seen, observe::observe(context, {}));
+    TRY(health::assess(context, seen, health::Depth::health));
     collected.states = std::move(seen.instances);
     TRY_ASSIGN(collected.asked,
                observe::ask_each(context, std::move(seen.found), options.nodes,

@@ -3,9 +3,8 @@
 #include "commands/status/status_screen.h"
 #include "commands/status/status_tables.h"
 #include "doctor/examine.h"
-#include "migrate/explanation.h"
+#include "health/assessment.h"
 #include "observe/roles.h"
-#include "observe/trends.h"
 #include "report/answer.h"
 #include "report/fields.h"
 #include "report/node_columns.h"
@@ -156,9 +155,7 @@ Result<void> print_doctor_screens(Context& context, const Observation& seen, con
 
 Result<ExitCode> run_doctor(Context& context) {
     context.reads_stalls = true;
-    TRY_ASSIGN(Observation seen, examine(context));
-    TRY(observe::add_trends(context, seen));
-    migrate::explain_migrations(context, seen);
+    TRY_ASSIGN(Observation seen, examine(context, health::Depth::trends));
     for (InstanceState& state : seen.instances) rules::replace_impossible_hints(state);
     output::Document document = begin_document("Doctor", context, seen);
     if (wants_brief_screen(context.output()) && !seen.instances.empty()) {

@@ -1,5 +1,6 @@
 #include "base/text.h"
 #include "commands/command.h"
+#include "health/assessment.h"
 #include "observe/roles.h"
 #include "report/answer.h"
 #include "report/instance_fields.h"
@@ -44,7 +45,8 @@ std::vector<Finding> first_finding_only(const InstanceState& state) {
 }
 
 Result<ExitCode> run_replication_info(Context& context, const std::string& fail_on) {
-    TRY_ASSIGN(const Observation seen, observe::roles(context));
+    TRY_ASSIGN(Observation seen, observe::roles(context));
+    TRY(health::assess(context, seen, health::Depth::health));
     TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, {}, context.globals().nodes));
     output::Document document = begin_document("ReplicationInfo", context, seen, first_finding_only);
     for (const InstanceState& state : seen.instances) {

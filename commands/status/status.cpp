@@ -4,13 +4,8 @@
 #include "commands/status/mermaid.h"
 #include "commands/status/status_screen.h"
 #include "commands/status/status_tables.h"
-#include "doctor/examine.h"
-#include "migrate/explanation.h"
-#include "observe/left_changes.h"
-#include "observe/lost_data.h"
+#include "health/assessment.h"
 #include "observe/observe.h"
-#include "observe/operators.h"
-#include "observe/trends.h"
 #include "report/answer.h"
 #include "report/instance_fields.h"
 
@@ -33,12 +28,7 @@ struct NamedInstances {
 Result<Observation> observe_status(Context& context) {
     context.reads_stalls = true;
     TRY_ASSIGN(Observation seen, observe::observe(context, {observe::Depth::members}));
-    TRY(observe::look_for_operator(context, seen.instances));
-    TRY(diagnose_trouble(context, seen));
-    observe::add_lost_data_findings(context, seen);
-    TRY(observe::add_trends(context, seen));
-    observe::add_left_changes(context, seen);
-    migrate::explain_migrations(context, seen);
+    TRY(health::assess(context, seen, health::Depth::trends));
     return seen;
 }
 

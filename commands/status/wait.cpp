@@ -3,11 +3,10 @@
 #include "base/time.h"
 #include "commands/command.h"
 #include "commands/status/awaited_names.h"
-#include "observe/left_changes.h"
+#include "health/assessment.h"
 #include "observe/observe.h"
 #include "report/answer.h"
 #include "report/fields.h"
-#include "session/journal_directory.h"
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>
@@ -165,7 +164,7 @@ class WaitingFor {
         context_.look_until(end);
         std::optional<SeenState> last;
         while (true) {
-            SeenState now{observe::observe(context_, {}), {}};
+            SeenState now{observe_health(), {}};
             if (interrupt::count() > 0) return fail(ErrorCode::interrupted, "interrupted while waiting");
             if (!now.observation && (!context_.wired() || !may_pass(now.observation.error())))
                 return fail(now.observation.error());
@@ -177,7 +176,7 @@ class WaitingFor {
             // An observation that was cut short is less complete than the previous one.
             if (!last || !end.passed() || now.missing.empty()) last = std::move(now);
             if (last->missing.empty()) return say(*last, ExitCode::ok);
-            if (end.passed()) return report_timeout(*last);
+            if (end.passed()) return say(*last, ExitCode::unreachable);
             report(last->missing);
             // The next poll reports a Ctrl-C.
             (void)context_.loop().pause(Deadline::after(options_.interval).earlier(end));
@@ -185,6 +184,12 @@ class WaitingFor {
     }
 
   private:
+    Result<Observation> observe_health() {
+        TRY_ASSIGN(Observation seen, observe::observe(context_, {}));
+        TRY(health::assess(context_, seen, health::Depth::health));
+        return seen;
+    }
+
     Result<void> read_options() {
         if (options_.conditions.empty())
             return fail(ErrorCode::usage, "--for is missing: nothing to wait for",
@@ -241,13 +246,6 @@ class WaitingFor {
             }
         }
         return hints.empty() ? "use a longer --timeout" : fmt::format("{}", fmt::join(hints, "\n"));
-    }
-
-    // An interrupted change would refuse the commands in the other findings' hints, so its own hint comes first.
-    Result<ExitCode> report_timeout(SeenState& seen) {
-        const bool has_open_change = !changes::read_unfinished_journals(context_.environment()).empty();
-        if (seen.observation && has_open_change) observe::add_left_changes(context_, *seen.observation);
-        return say(seen, ExitCode::unreachable);
     }
 
     // Only what is new.

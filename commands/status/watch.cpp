@@ -8,6 +8,7 @@
 #include "commands/status/status_tables.h"
 #include "commands/status/watch_sources.h"
 #include "commands/status/watch_timeline.h"
+#include "health/assessment.h"
 #include "model/state_changes.h"
 #include "observe/observe.h"
 #include "output/live.h"
@@ -78,6 +79,9 @@ class LiveView {
         began_ = SteadyClock::now();
         // Discovering Sentinels can take seconds, so only the first observation tries it. The context keeps them.
         seen_ = sources_ ? observe::roles(context_) : observe::observe(context_, {});
+        if (seen_)
+            if (const Result<void> assessed = health::assess(context_, *seen_, health::Depth::health); !assessed)
+                seen_ = fail(assessed.error());
         if (seen_) quickest_ = std::min(quickest_, std::chrono::ceil<Millis>(SteadyClock::now() - began_));
     }
 

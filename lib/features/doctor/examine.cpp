@@ -1,20 +1,16 @@
 #include "doctor/examine.h"
 
 #include "doctor/failover_readiness.h"
+#include "health/diagnosis.h"
 #include "kube/reads.h"
-#include "model/data_difference.h"
 #include "observe/crash_loop.h"
 #include "observe/guard_presence.h"
-#include "observe/left_changes.h"
-#include "observe/lost_data.h"
 #include "observe/operators.h"
-#include "observe/unfinished_upgrades.h"
 #include "rules/condition/findings.h"
 #include "rules/drain_findings.h"
 #include "rules/findings.h"
 #include "rules/hardening_findings.h"
 #include "rules/links/link_findings.h"
-#include "rules/links/lockout.h"
 #include "rules/pod_scripts.h"
 
 #include <algorithm>
@@ -26,6 +22,7 @@ namespace redisctl {
 
 namespace {
 
+using health::add_new;
 using rules::Surroundings;
 
 constexpr Millis examination_timeout{15'000};
@@ -83,16 +80,6 @@ std::vector<std::string> open_nodes(Context& context, const InstanceState& state
     return open;
 }
 
-// Several rules may report the same finding.
-void add_new(std::vector<Finding>& all, std::vector<Finding> more) {
-    const std::vector<Finding> known = all;
-    for (Finding& one : more)
-        if (std::ranges::none_of(known, [&](const Finding& other) {
-                return other.code == one.code && other.instance == one.instance && other.node == one.node;
-            }))
-            all.push_back(std::move(one));
-}
-
 // `sentinel check` says more than `status` about stale entries, and about why no failover is possible.
 void add_sentinel_findings(std::vector<Finding>& findings, std::vector<Finding> more) {
     constexpr std::string_view code = "SENTINEL_CANNOT_FAIL_OVER";
@@ -102,19 +89,6 @@ void add_sentinel_findings(std::vector<Finding>& findings, std::vector<Finding> 
     if (std::ranges::count(more, stale, &Finding::code) > 0)
         std::erase_if(findings, [&](const Finding& one) { return one.code == stale; });
     add_new(findings, std::move(more));
-}
-
-// The deep comparison has seen the data again, so its findings replace those of the first observation.
-void replace_data_findings(std::vector<Finding>& findings, std::vector<Finding> deep) {
-    std::erase_if(findings, [](const Finding& finding) { return finding.code == "REPLICA_DATA_DIFFERS"; });
-    add_new(findings, std::move(deep));
-}
-
-// The StatefulSet's pod template has the new image, which the hint needs.
-void explain_unfinished_upgrades(std::vector<Finding> explained, std::vector<Finding>& findings) {
-    const auto is_unfinished = [](const Finding& finding) { return finding.code == "UPGRADE_UNFINISHED"; };
-    if (std::ranges::any_of(explained, is_unfinished)) std::erase_if(findings, is_unfinished);
-    add_new(findings, std::move(explained));
 }
 
 void examine_guard(const Result<observe::GuardLease>& lease, InstanceState& state) {
@@ -135,8 +109,8 @@ void examine_instance(Context& context, InstanceState& state, PendingSurrounding
     around.open_nodes = open_nodes(context, state);
     const std::vector<rules::FaultyLink> faulty = rules::faulty_links(state);
     add_new(findings, rules::find_about_condition(state, around));
-    replace_data_findings(findings, rules::find_about_candidates(state, faulty));
-    explain_unfinished_upgrades(observe::find_unfinished_upgrades(context, state), findings);
+    health::replace_data_findings(findings, rules::find_about_candidates(state, faulty));
+    health::explain_unfinished_upgrades(context, state);
     rules::Findings about_scripts(state);
     rules::find_about_scripts(about_scripts, state);
     rules::find_about_hardening(about_scripts, state);
@@ -147,20 +121,9 @@ void examine_instance(Context& context, InstanceState& state, PendingSurrounding
     add_new(findings, doctor::find_failover_obstacles(state, findings));
 }
 
-bool has_trouble_to_diagnose(const InstanceState& state) {
-    const auto asks_for_diagnosis = [](const Finding& finding) {
-        return finding.needs_diagnosis || finding.code == "REPLICA_SYNCING";
-    };
-    const auto locks_out = [](const auto& one) { return one.error() && rules::may_be_lockout(*one.error()); };
-    return std::ranges::any_of(state.findings, asks_for_diagnosis) || std::ranges::any_of(state.nodes, locks_out) ||
-           std::ranges::any_of(state.sentinels, locks_out) ||
-           std::ranges::any_of(state.nodes,
-                               [&](const NodeState& node) { return !model::doubt_about_data(state, node).empty(); });
-}
-
 }  // namespace
 
-Result<Observation> examine(Context& context) {
+Result<Observation> examine(Context& context, health::Depth depth) {
     // Keeps the connections open between the round trips.
     if (!context.wired()) context.begin_operation("doctor");
     std::map<std::string, std::unique_ptr<PendingSurroundings>> pending;
@@ -177,30 +140,8 @@ Result<Observation> examine(Context& context) {
         critical_first(state.findings);
         rules::judge(state);
     }
-    observe::add_lost_data_findings(context, seen);
-    observe::add_left_changes(context, seen);
+    TRY(health::complete(context, seen, depth));
     return seen;
-}
-
-Result<void> diagnose_trouble(Context& context, Observation& seen) {
-    for (InstanceState& state : seen.instances) {
-        observe::explain_crash_loops(context, state);
-        if (!has_trouble_to_diagnose(state)) continue;
-        // The report keeps the first readings, which all nodes gave at the same time.
-        InstanceState detailed = state;
-        TRY(observe::add_details(context, detailed));
-        const std::vector<rules::FaultyLink> faulty = rules::faulty_links(detailed);
-        std::vector<Finding> about_data = rules::find_about_candidates(detailed, faulty);
-        // What else differs is shown only as the possible cause of different data.
-        if (std::ranges::count(about_data, "REPLICA_DATA_DIFFERS", &Finding::code) == 0) about_data.clear();
-        replace_data_findings(state.findings, std::move(about_data));
-        rules::explain_link_findings(detailed, faulty, state.findings);
-        if (std::ranges::count(state.findings, "UPGRADE_UNFINISHED", &Finding::code) > 0)
-            explain_unfinished_upgrades(observe::find_unfinished_upgrades(context, state), state.findings);
-        critical_first(state.findings);
-        rules::judge(state);
-    }
-    return {};
 }
 
 }  // namespace redisctl

@@ -1,6 +1,6 @@
 #include "guard/poller.h"
 
-#include "observe/lost_data.h"
+#include "health/assessment.h"
 #include "rules/broken_replicas.h"
 
 #include <fmt/format.h>
@@ -86,7 +86,7 @@ Result<Observation> Poller::poll() {
     TRY_ASSIGN(Observation seen, observe_in_scope());
     if (!context_.in_kubernetes()) return seen;
     read_fence_settings(context_, seen.state());
-    observe::add_lost_data_findings(context_, seen);
+    TRY(health::assess(context_, seen, health::Depth::data));
     return seen;
 }
 

@@ -28,25 +28,6 @@ bool History::old_one_returned(const InstanceState& state, const Sides& sides) c
            state.view_of(sides.target)->replid2 == changes.front().plan.baseline.replid;
 }
 
-std::vector<Recorded> recorded_migrations(const Environment& environment) {
-    const auto is_migration = [](const JournalSummary& one) { return one.command.starts_with("migrate "); };
-    std::vector<Recorded> changes = read_journals(environment, all_journals, is_migration);
-    std::erase_if(changes, [](const Recorded& change) {
-        return change.unreadable || change.outcome == outcome_name(Outcome::rolled_back) ||
-               change.outcome == outcome_name(Outcome::refused);
-    });
-    return changes;
-}
-
-Sides sides_in(const Plan& plan) {
-    Sides sides{plan.to, plan.command == start_command ? plan.replica : plan.from, Stage::follows, plan.ns.empty(),
-                flags_of(plan.other)};
-    if (plan.command != switch_command) return sides;
-    std::swap(sides.source, sides.target);
-    sides.stage = Stage::moved;
-    return sides;
-}
-
 History history_of(Context& context, const InstanceState& state, const Sides& sides) {
     const SystemId system = identify(context, state);
     History history;

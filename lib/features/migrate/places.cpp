@@ -31,16 +31,6 @@ Result<net::HostPort> source_by_sentinels(Context& context) {
 
 }  // namespace
 
-Hint::Words flags_of(const fleet::OtherSystem& system) {
-    std::vector<std::string> words;
-    for (const auto& [flag, value] : {std::pair{"--to-context", &system.context},
-                                      {"--to-kubeconfig", &system.kubeconfig},
-                                      {"--to-namespace", &system.ns},
-                                      {"--to-instance", &system.instance}})
-        if (!value->empty()) words.insert(words.end(), {flag, *value});
-    return words;
-}
-
 Result<Places> places_of(Context& context, const fleet::OtherSystem& target) {
     if (!target.given())
         return fail(ErrorCode::usage, "no target instance was specified for the migration", {},

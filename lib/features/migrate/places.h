@@ -5,6 +5,7 @@
 #include "fleet/other_system.h"
 #include "net/endpoint.h"
 #include "session/context.h"
+#include "session/migration_journals.h"
 
 #include <optional>
 
@@ -14,9 +15,6 @@ struct Places {
     std::optional<net::HostPort> source, target;  // nullopt: in Kubernetes, where all nodes of a system are known
     Hint::Words to_instance;  // "--to-namespace new --to-instance valkey"; empty: the new system has hosts
 };
-
-// "--to-namespace new --to-instance valkey"; empty for hosts.
-Hint::Words flags_of(const fleet::OtherSystem& system);
 
 // Before Context::find(), which then finds both systems. Errors: usage.
 Result<Places> places_of(Context& context, const fleet::OtherSystem& target);

@@ -1,4 +1,4 @@
-#include "observe/trends.h"
+#include "health/trends.h"
 
 #include "base/text.h"
 #include "redis/client_list.h"
@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-namespace redisctl::observe {
+namespace redisctl::health {
 
 namespace {
 
@@ -100,4 +100,4 @@ Result<void> add_trends(Context& context, Observation& seen) {
     return {};
 }
 
-}  // namespace redisctl::observe
+}  // namespace redisctl::health

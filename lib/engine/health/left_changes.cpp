@@ -1,4 +1,4 @@
-#include "observe/left_changes.h"
+#include "health/left_changes.h"
 
 #include "changes/executor/live_instance_client.h"
 #include "changes/executor/switch_record.h"
@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-namespace redisctl::observe {
+namespace redisctl::health {
 
 namespace {
 
@@ -104,12 +104,16 @@ std::vector<SettingValues> read_temporary_settings(changes::InstanceClient& clie
 
 // What an interrupted switch has left on the servers, whichever machine it ran on. Asks the nodes only if their INFO
 // shows a setting that a switch uses, or the Sentinels name a replica.
-std::vector<Finding> leftover_findings(Context& context, const InstanceState& state) {
+std::vector<Finding> leftover_findings(Context& context, const InstanceState& state, Leftovers leftovers) {
     const bool disagreement = std::ranges::count(state.findings, "MASTER_DISAGREEMENT", &Finding::code) > 0;
     const bool suspect = std::ranges::any_of(state.nodes, [](const NodeState& node) {
         return node.view && (node.view->good_replicas || node.view->priority == 0);
     });
     if (!suspect && !disagreement) return {};
+    const bool is_own_setting = std::ranges::all_of(state.nodes, [](const NodeState& node) {
+        return node.view && node.view->good_replicas && node.view->priority != 0;
+    });
+    if (leftovers == Leftovers::on_suspicion && is_own_setting && state.health == model::Health::healthy) return {};
     std::vector<size_t> indexes;
     std::vector<std::string> names, masters;
     for (size_t i = 0; i < state.nodes.size(); i++) {
@@ -150,7 +154,13 @@ bool is_terminating(const InstanceState& state, const std::string& name) {
 
 }  // namespace
 
-void add_left_changes(Context& context, Observation& seen) {
+void add_recorded_restore(Context& context, InstanceState& state) {
+    const std::vector<Finding> findings = recorded_restore_findings(context, state);
+    state.findings.insert(state.findings.begin(), findings.begin(), findings.end());
+    rules::judge(state);
+}
+
+void add_left_changes(Context& context, Observation& seen, Leftovers leftovers) {
     const std::vector<changes::Recorded> left = changes::read_unfinished_journals(context.environment());
     for (size_t i = 0; i < seen.instances.size(); i++) {
         InstanceState& state = seen.instances[i];
@@ -202,7 +212,7 @@ void add_left_changes(Context& context, Observation& seen) {
                     Hint("resume", one.operation)));
         }
         if (findings.empty()) {
-            findings = leftover_findings(context, state);
+            findings = leftover_findings(context, state, leftovers);
             for (Finding& one : recorded_restore_findings(context, state)) findings.push_back(std::move(one));
             state.findings.insert(state.findings.begin(), findings.begin(), findings.end());
             if (!findings.empty()) rules::judge(state);
@@ -216,4 +226,4 @@ void add_left_changes(Context& context, Observation& seen) {
     }
 }
 
-}  // namespace redisctl::observe
+}  // namespace redisctl::health

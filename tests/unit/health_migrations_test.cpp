@@ -1,6 +1,6 @@
 #include "changes/plan/steps.h"
-#include "migrate/explanation.h"
-#include "migrate/history.h"
+#include "health/migrations.h"
+#include "session/migration_journals.h"
 
 #include <doctest/doctest.h>
 
@@ -26,7 +26,7 @@ struct ExplainedMigration {
         state.findings.push_back({code, Severity::critical, "redis", node, "", hint});
     }
     std::vector<std::string> explained() {
-        migrate::explain_migration(plan, state);
+        health::explain_migration(plan, state);
         std::vector<std::string> lines;
         lines.reserve(state.findings.size());
         for (const Finding& finding : state.findings) lines.push_back(finding.code + ":" + finding.hint);

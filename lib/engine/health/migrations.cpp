@@ -1,10 +1,10 @@
-#include "migrate/explanation.h"
+#include "health/migrations.h"
 
 #include "changes/plan/same_system.h"
-#include "migrate/history.h"
 #include "rules/findings.h"
 #include "runner/new_findings.h"
 #include "session/identity.h"
+#include "session/migration_journals.h"
 
 #include <fmt/core.h>
 
@@ -14,7 +14,7 @@
 #include <string_view>
 #include <utility>
 
-namespace redisctl::migrate {
+namespace redisctl::health {
 
 namespace {
 
@@ -86,7 +86,8 @@ std::optional<Finding> finished_finding(const changes::Plan& plan, const Instanc
     };
     for (const NodeState& node : state.nodes)
         // Under an operator the port is the node's own (unused_address_of).
-        if (node.view && !is_among(plan.new_nodes, node.name) && node.view->master_host == redis::parking_host &&
+        if (node.view && std::ranges::count(plan.new_nodes, node.name) == 0 &&
+            node.view->master_host == redis::parking_host &&
             (redis::is_parked(*node.view) || node.view->master_port == node.view->tcp_port))
             return finding(node.name, fmt::format("{} was migrated to {}: it is read-only and can be shut down",
                                                   node.name, plan.master));
@@ -98,21 +99,29 @@ std::optional<Finding> finished_finding(const changes::Plan& plan, const Instanc
     return std::nullopt;
 }
 
+Hint migration_status(const changes::Plan& plan, const std::string& source, const std::string& target) {
+    const Hint::Words to_instance = migrate::flags_of(plan.other);
+    return Hint("migrate status", plan.ns.empty() ? Hint::Words{"--host", source} : Hint::Words(),
+                to_instance.empty() ? Hint::Words{"--to-host", target} : to_instance);
+}
+
 // nullopt if the nodes no longer are as this change has left them.
 std::optional<Finding> migration_finding(const changes::Plan& plan, const InstanceState& state) {
-    if (plan.command == cancel_command) return std::nullopt;
-    if (plan.command == finish_command) return finished_finding(plan, state);
-    const Sides sides = sides_in(plan);
-    const std::string& follower = sides.stage == Stage::moved ? sides.source : sides.target;
+    if (plan.command == migrate::cancel_command) return std::nullopt;
+    if (plan.command == migrate::finish_command) return finished_finding(plan, state);
+    const std::string& follower = plan.command == migrate::start_command ? plan.replica : plan.from;
+    const bool is_switched = plan.command == migrate::switch_command;
+    const std::string& source = is_switched ? follower : plan.to;
+    const std::string& target = is_switched ? plan.to : follower;
     const auto node = std::ranges::find(state.nodes, follower, &NodeState::name);
     if (node == state.nodes.end() || !node->view || node->view->role != redis::Role::replica) return std::nullopt;
     return Finding{"MIGRATION_UNDER_WAY",
                    Severity::info,
                    state.full_name(),
                    follower,
-                   fmt::format("a migration from {} to {} is in progress: {} replicates from {}", sides.source,
-                               sides.target, follower, sides.master()),
-                   sides.line("status")};
+                   fmt::format("a migration from {} to {} is in progress: {} replicates from {}", source, target,
+                               follower, plan.to),
+                   migration_status(plan, source, target)};
 }
 
 }  // namespace
@@ -121,7 +130,7 @@ void explain_migration(const changes::Plan& plan, InstanceState& state) {
     std::optional<Finding> explanation = migration_finding(plan, state);
     if (!explanation) return;
     const bool has_new_master = std::ranges::count(state.nodes, plan.master, &NodeState::name) > 0;
-    if (plan.command == finish_command)
+    if (plan.command == migrate::finish_command)
         std::erase_if(state.findings, [&](const Finding& finding) {
             return std::ranges::count(caused_by_finish, finding.code) > 0 &&
                    (changes::is_intended(plan, finding) || !has_new_master);
@@ -133,7 +142,7 @@ void explain_migration(const changes::Plan& plan, InstanceState& state) {
 }
 
 void explain_migrations(Context& context, Observation& seen) {
-    const std::vector<changes::Recorded> recorded = recorded_migrations(context.environment());
+    const std::vector<changes::Recorded> recorded = migrate::recorded_migrations(context.environment());
     for (size_t i = 0; i < seen.instances.size() && !recorded.empty(); i++) {
         InstanceState& state = seen.instances[i];
         const changes::SystemId system = identify(context, state);
@@ -143,4 +152,4 @@ void explain_migrations(Context& context, Observation& seen) {
     }
 }
 
-}  // namespace redisctl::migrate
+}  // namespace redisctl::health

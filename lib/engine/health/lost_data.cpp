@@ -1,4 +1,4 @@
-#include "observe/lost_data.h"
+#include "health/lost_data.h"
 
 #include "model/data_ranking.h"
 #include "model/erased_data.h"
@@ -14,7 +14,7 @@
 #include <cstdint>
 #include <vector>
 
-namespace redisctl::observe {
+namespace redisctl::health {
 
 namespace {
 
@@ -65,4 +65,4 @@ void add_lost_data_findings(Context& context, Observation& seen) {
     for (size_t i = 0; i < seen.instances.size(); i++) add_lost_data_finding(context, seen.instances[i]);
 }
 
-}  // namespace redisctl::observe
+}  // namespace redisctl::health

@@ -4,9 +4,9 @@
 #include "observe/roles.h"
 #include "session/context.h"
 
-namespace redisctl::observe {
+namespace redisctl::health {
 
 // Adds DATA_LOST. Asks the nodes only if a replica is older than its master.
 void add_lost_data_findings(Context& context, Observation& seen);
 
-}  // namespace redisctl::observe
+}  // namespace redisctl::health

@@ -5,10 +5,10 @@
 #include "observe/roles.h"
 #include "session/context.h"
 
-namespace redisctl::observe {
+namespace redisctl::health {
 
 // Samples an instance again, up to twice and a second apart, but only while a rule has a suspicion. Set
 // Context::reads_stalls before the observation. Errors: interrupted.
 Result<void> add_trends(Context& context, Observation& seen);
 
-}  // namespace redisctl::observe
+}  // namespace redisctl::health

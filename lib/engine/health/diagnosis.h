@@ -1,0 +1,26 @@
+// Finds the causes of an instance's findings in its settings and logs.
+#pragma once
+
+#include "base/finding.h"
+#include "base/result.h"
+#include "model/instance_state.h"
+#include "session/context.h"
+
+#include <vector>
+
+namespace redisctl::health {
+
+// Finds the cause of each link in trouble, and checks doubtful key counts again. A healthy instance is asked nothing.
+// Errors: interrupted.
+Result<void> diagnose_trouble(Context& context, InstanceState& state);
+
+// Several rules may report the same finding.
+void add_new(std::vector<Finding>& all, std::vector<Finding> more);
+
+// The deep comparison has seen the data again, so its findings replace those of the first observation.
+void replace_data_findings(std::vector<Finding>& findings, std::vector<Finding> deep);
+
+// Reads the StatefulSet's pod template, because the hint needs its image.
+void explain_unfinished_upgrades(Context& context, InstanceState& state);
+
+}  // namespace redisctl::health
