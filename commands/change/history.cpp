@@ -146,6 +146,10 @@ std::string outcome_text(const Recorded& recorded, const Json& result) {
                        : recorded.continue_command.empty() ? "unfinished: " + Hint("resume", recorded.operation) + "\n"
                                                            : "unfinished: " + recorded.continue_command + "\n";
     text += cost_text(result);
+    for (const changes::DivergentWrites& saved : recorded.saved)
+        if (!saved.file.empty() && text.find(saved.file) == std::string::npos)
+            text +=
+                printable(fmt::format("the writes that only {} had are saved in {}", saved.node, saved.file)) + '\n';
     if (!recorded.continue_command.empty())
         for (const Json& sentence : result.value("achieved", Json::array()))
             if (sentence.is_string()) text += printable(sentence.get<std::string>()) + '\n';

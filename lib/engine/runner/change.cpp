@@ -292,6 +292,7 @@ Result<void> Change::acquire(const Plan& plan, const Proposal& proposal, bool ha
         if (latest.intended != resumed_->intended) resumed_->final_offset.reset();
         resumed_->intended = latest.intended;
         resumed_->promoted = latest.promoted;
+        resumed_->saved = latest.saved;
         taken_over.insert(latest.holders.begin(), latest.holders.end());
     }
     if (parent_ == nullptr) {

@@ -21,6 +21,7 @@
 #include <algorithm>
 #include <chrono>
 #include <functional>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -121,6 +122,17 @@ Readings readings_of(const std::optional<Recorded>& resumed) {
     known.fenced_at_reading = known.final_offset.has_value();
     known.promoted = resumed->promoted;
     return known;
+}
+
+// Only for the result. The data safeguard must not count these saves: the node may have accepted writes since.
+void add_earlier_saves(const Recorded& resumed, std::vector<DivergentWrites>& saved) {
+    for (const DivergentWrites& earlier : std::views::reverse(resumed.saved)) {
+        const auto now = std::ranges::find(saved, earlier.node, &DivergentWrites::node);
+        if (now == saved.end())
+            saved.push_back(earlier);
+        else if (now->file.empty() && !earlier.file.empty())
+            *now = earlier;
+    }
 }
 
 void measure(InstanceClient& client, const Plan& plan, const FinalState& state, OperationResult& result) {
@@ -245,6 +257,7 @@ StepsEnded run_plan_steps(const PlanRun& run, Plan& plan, OperationResult& resul
     report = run.how == Continue::backward ? undo(client, run.journal, reporter, plan, begun, known)
                                            : execute_with_choice(client, run.journal, reporter, plan, begun, known);
     result.to = plan.to;
+    if (run.resumed) add_earlier_saves(*run.resumed, report.readings.saved);
     if (report.superseded) {
         result.lost_reason = "the instance was changed outside this operation";
         for (const DivergentWrites& one : report.readings.saved)

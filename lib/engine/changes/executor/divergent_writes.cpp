@@ -45,6 +45,7 @@ Result<BacklogWrites> read_backlog_writes(InstanceClient& client, const std::str
         divergence = {view.replid, *known, {}, std::max<int64_t>(0, *view.master_offset - *known), {}};
     BacklogWrites result;
     DivergentWrites& divergent = result.divergent = {node, versus, divergence.only_first};
+    divergent.replid = view.replid;
     if (redis::is_emptied_copy(*views.at(versus), view)) {
         divergent.bytes.reset();
         divergent.reason = fmt::format("{} is empty, or almost", versus);

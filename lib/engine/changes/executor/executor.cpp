@@ -587,6 +587,8 @@ class PlanExecution {
         const bool is_final = report_.committed || (commit_step(plan_) == nullptr && plan_.new_nodes.empty());
         if (is_final && !awaited_replicas(plan_, step).empty()) return await_links(step);
         Result<void> performed = perform_when_loaded(step);
+        if (performed && std::holds_alternative<SaveDivergentWrites>(step.action) && !report_.readings.saved.empty())
+            journal_.note_saved(report_.readings.saved.back());
         if (performed && step.commits && is_changing(step.action) && plan_.is_switch()) {
             report_.readings.promoted = true;
             journal_.note({{"record", "promoted"}});

@@ -44,6 +44,14 @@ bool names_saved_data(const Json& record) {
                                [](const Json& one) { return !text_at(one, "file").empty(); });
 }
 
+void add_saved_writes(const Json& record, Recorded& recorded) {
+    std::optional<DivergentWrites> writes = divergent_writes_from_json(record.value("writes", Json()));
+    if (!writes) return;
+    writes->replid = text_at(record, "replid");
+    recorded.names_saved_data = recorded.names_saved_data || !writes->file.empty();
+    recorded.saved.push_back(std::move(*writes));
+}
+
 }  // namespace
 
 Error state_write_error(const std::string& what, int number) {
@@ -123,6 +131,10 @@ void Journal::note(const Json& record) {
     (void)append(record, false);
 }
 
+void Journal::note_saved(const DivergentWrites& writes) {
+    note({{"record", "saved"}, {"writes", to_json(writes)}, {"replid", writes.replid}});
+}
+
 Result<void> Journal::keep(const Json& record) {
     return append(record, true);
 }
@@ -174,6 +186,8 @@ Result<Recorded> read_damaged_journal(const std::string& path) {
             // A reading without an offset withdraws the previous one: the old master has accepted writes since.
             recorded.final_offset.reset();
             if (record.contains("finalOffset")) recorded.final_offset = integer_at(record, "finalOffset");
+        } else if (kind == "saved") {
+            add_saved_writes(record, recorded);
         } else if (kind == "promoted") {
             recorded.promoted = true;
         } else if (kind == "place") {

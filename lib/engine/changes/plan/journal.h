@@ -40,6 +40,8 @@ class Journal {
     Result<void> intend(const std::string& step, bool undo = false);
     // Not synced: for results that can be read from the servers again.
     void note(const nlohmann::ordered_json& record);
+    // The result of a save step, for whoever reports on the operation later. Not synced.
+    void note_saved(const DivergentWrites& writes);
     // Synced: for facts that cannot be read again. Errors: io.
     Result<void> keep(const nlohmann::ordered_json& record);
     // Marks the operation as finished. Synced.
@@ -75,6 +77,7 @@ struct Recorded {
     std::string continue_command;
     std::string undone_by;          // the command line that restores the replaced data; may be empty
     bool names_saved_data = false;  // a safety backup, or writes that a demoted master had
+    std::vector<DivergentWrites> saved;  // by its save steps, oldest first
     struct Place {
         uint64_t done = 0, of = 0;
     };

@@ -438,6 +438,7 @@ struct DivergentWrites {
     bool whole = true;  // false: the limit was reached; `writes` and the file cover only the first ones
     std::string reason = {};
     std::string file = {};  // the saved writes, or the whole dataset (.rdb); empty: nothing was saved
+    std::string replid = {};  // of the node when it was saved; only the journal has it
 };
 
 // Derived from a plan's engine, mode and nodes, so it is not stored.
@@ -525,5 +526,6 @@ nlohmann::ordered_json to_json(const Action& action);
 nlohmann::ordered_json to_json(const DivergentWrites& unshared);
 // Errors: protocol, if this version cannot read the plan.
 Result<Plan> plan_from_json(const nlohmann::ordered_json& json);
+std::optional<DivergentWrites> divergent_writes_from_json(const nlohmann::ordered_json& json);
 
 }  // namespace redisctl::changes

@@ -141,6 +141,16 @@ Json to_json(const DivergentWrites& unshared) {
     return Writer::of(unshared);
 }
 
+std::optional<DivergentWrites> divergent_writes_from_json(const Json& json) {
+    try {
+        DivergentWrites writes;
+        Reader::into(writes, json);
+        return writes;
+    } catch (const std::exception&) {
+        return std::nullopt;
+    }
+}
+
 Json to_json(const Plan& plan) {
     Json json = Writer::of(plan);
     for (size_t i = 0; i < plan.steps.size(); i++) {
