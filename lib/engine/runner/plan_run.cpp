@@ -222,6 +222,21 @@ void report_running_sync(Report& report) {
     report.warnings.erase(running);
 }
 
+// A replica that has its orders links by itself, so `resume` could only wait again. If it cannot, `status` says why.
+bool has_only_late_replicas(const Plan& plan, const Report& report) {
+    if (!report.committed || report.outcome != Outcome::incomplete || !plan.new_nodes.empty()) return false;
+    if (interrupt::count() > 0) return false;
+    size_t failed_waits = 0;
+    for (const Step& step : plan.steps) {
+        const auto reported = std::ranges::find(report.steps, step.id, &StepReport::id);
+        if (reported == report.steps.end()) return false;
+        const bool is_error = reported->status == StepStatus::failed && step.essential;
+        if (is_error && awaited_replicas(plan, step).empty()) return false;
+        if (is_error) failed_waits++;
+    }
+    return failed_waits == report.errors.size();
+}
+
 std::vector<std::string> names_in(const InstanceState& state) {
     std::vector<std::string> names;
     for (const ProcessState* node : state.processes()) names.push_back(node->name);
@@ -285,7 +300,10 @@ StepsEnded run_plan_steps(const PlanRun& run, Plan& plan, OperationResult& resul
         if (!undone) return {true, false};
     }
     const bool abort_came_late = run.how == Continue::backward && report.committed;
-    if (!undone && (abort_came_late || report.outcome == Outcome::incomplete || report.outcome == Outcome::unknown))
+    const bool is_established = (!is_switch || state.confirmed) && has_only_late_replicas(plan, report);
+    const bool has_work_left =
+        report.outcome == Outcome::unknown || (report.outcome == Outcome::incomplete && !is_established);
+    if (!undone && (abort_came_late || has_work_left))
         return {false, interrupt::count() > 1 || !report.committed || state.urgent};
     // A refused abort leaves the operation open for `resume`.
     if (run.how == Continue::backward && report.outcome == Outcome::refused) return {false, false};
