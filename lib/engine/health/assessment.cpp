@@ -6,6 +6,8 @@
 #include "health/migrations.h"
 #include "health/trends.h"
 #include "observe/operators.h"
+#include "rules/unsaved_writes.h"
+#include "session/unsaved_writes.h"
 
 namespace redisctl::health {
 
@@ -24,6 +26,9 @@ Result<void> complete(Context& context, Observation& seen, Depth depth) {
     }
     if (depth == Depth::trends) TRY(add_trends(context, seen));
     // These come last, because they withdraw the hints of other findings.
+    for (InstanceState& state : seen.instances)
+        for (const std::string& replica : replicas_with_unsaved_writes(context, state))
+            rules::report_unsaved_writes(state, replica);
     add_left_changes(context, seen, depth >= Depth::causes ? Leftovers::always : Leftovers::on_suspicion);
     explain_migrations(context, seen);
     return {};

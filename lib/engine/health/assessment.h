@@ -13,7 +13,7 @@ namespace redisctl::health {
 // Each depth includes the ones before it.
 enum class Depth : uint8_t {
     data,    // lost and half-restored data; for the guard, which continues its own changes
-    health,  // unfinished changes, migrations, and the operator
+    health,  // unsaved writes, unfinished changes, migrations, and the operator
     causes,  // the settings and logs behind a finding
     trends,  // further samples of suspicious counters; set Context::reads_stalls before the observation
 };

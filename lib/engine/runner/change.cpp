@@ -2,6 +2,7 @@
 
 #include "backup_store/backup_save.h"
 #include "base/reasons.h"
+#include "changes/executor/data_safeguard.h"
 #include "changes/executor/live_instance_client.h"
 #include "changes/plan/replaceable.h"
 #include "changes/plan/same_system.h"
@@ -18,6 +19,7 @@
 #include "runner/watchdog.h"
 #include "session/identity.h"
 #include "session/journal_directory.h"
+#include "session/unsaved_writes.h"
 
 #include <fmt/core.h>
 
@@ -65,6 +67,12 @@ Error with_read_error(Error refusal, const InstanceState& state) {
     refusal.cause = fmt::format("no node could be read: {}; {}", node->error()->message, refusal.cause);
     refusal.hint = node->error()->hint.empty() ? Hint("status").text() : node->error()->hint;
     return refusal;
+}
+
+Error would_erase_writes(const std::string& replica) {
+    return {ErrorCode::refused, fmt::format("this change can erase writes that exist only on {}", replica),
+            "it can repair the link of that replica, which would then resync; heal saves the writes first",
+            Hint("heal"), data_at_risk_reason};
 }
 
 // On plain hosts, the Sentinel that the user named may be the one that has failed.
@@ -179,6 +187,9 @@ Result<Ended> Change::run(Plan plan, const Proposal& proposal, const std::vector
         const std::string& what = proposal.what.empty() ? command() : proposal.what;
         return refuse(with_read_error(refused_by(what, plan.checks), state_));
     }
+    if (proposal.may_repair_links)
+        if (const std::vector<std::string> replicas = replicas_with_unsaved_writes(context_, state_); !replicas.empty())
+            return refuse(would_erase_writes(replicas.front()));
     if (is_dry_run() && sets_master(plan)) record_home_drift(context_, before_, plan.to);
     if (is_dry_run()) return Ended();
     // Writes may be blocked, so a closed stdout must not stop the resume.

@@ -55,6 +55,8 @@ struct Proposal {
     bool restarts_nodes = false;
     // The change can lock new connections out while the open ones still work, so the final check connects again.
     bool reconnects = false;
+    // The change can let a disconnected replica resync, so it is refused while one has unsaved writes.
+    bool may_repair_links = false;
     // From --wait. Without it, the steps wait for as long as a replica's sync advances.
     std::optional<Millis> sync_timeout = {};
 

@@ -12,6 +12,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace redisctl {
@@ -114,6 +115,13 @@ Result<void> rewrite_file(Context& context, const fleet::Node& node) {
     return fail(std::move(error));
 }
 
+// Too many settings can break a link to list them. These cannot, and may be needed at once to make a master writable.
+bool may_affect_links(const std::string& parameter) {
+    constexpr auto harmless = std::to_array<std::string_view>(
+        {"min-replicas-", "maxmemory", "stop-writes-on-bgsave-error", "replica-priority", "slowlog-", "loglevel"});
+    return std::ranges::none_of(harmless, [&](std::string_view prefix) { return parameter.starts_with(prefix); });
+}
+
 // What the user is warned of; empty if no value can lose data or lock clients out.
 Result<std::string> warning_for(Context& context, const std::vector<SettingChange>& changes) {
     for (const SettingChange& change : changes) {
@@ -178,6 +186,7 @@ Result<std::optional<SettingsSet>> set_everywhere(Context& context, changes::Cha
     // A new password on all nodes locks this run out on purpose.
     const auto passwords = std::ranges::count(changes, "requirepass", &SettingChange::parameter);
     changes::Proposal proposal{.lock_is_optional = true, .reconnects = passwords < std::ssize(seen.state().nodes)};
+    proposal.may_repair_links = std::ranges::any_of(changes, may_affect_links, &SettingChange::parameter);
     TRY_ASSIGN(proposal.consent.warning, warning_for(context, changes));
     proposal.describe = [&](changes::OperationResult& result) {
         for (const SettingChange& one : changes)

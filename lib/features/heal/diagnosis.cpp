@@ -452,16 +452,30 @@ std::vector<std::string> followers_without_tls(const InstanceState& state, const
     return without;
 }
 
-void check_logins(const InstanceState& state, Diagnosis& diagnosis) {
+void check_logins(const InstanceState& state, Diagnosis& diagnosis, bool knows_default_password) {
     if (!diagnosis.followers().empty()) check_address(state, diagnosis.survivor, diagnosis.checks);
     const std::optional<std::string> tls = working_tls_replication(state, diagnosis.survivor);
     for (const std::string& name : diagnosis.followers()) {
         const NodeState& node = *state.node(name);
-        if (tls == "no" && node.settings && tls_replication(node) == "yes")
+        const bool has_wrong_tls = tls == "no" && node.settings && tls_replication(node) == "yes";
+        const std::optional<Result<void>>& tried = node.admitted_by_master;
+        const bool is_refused = tried && !*tried && !model::is_gone(tried->error());
+        // The hints of the checks below would repair its link, and so erase the writes.
+        if ((has_wrong_tls || is_refused) && node.is_replica() && diagnosis.has_lost_writes(name)) {
+            const bool is_password = !has_wrong_tls && tried->error().code == ErrorCode::unauthenticated;
+            if (is_password && knows_default_password && rules::replicates_as_default_user(node)) {
+                diagnosis.wrong_masterauth.push_back(name);
+                continue;
+            }
+            diagnosis.stay_disconnected.push_back(name);
+            diagnosis.notes.push_back(fmt::format("{} cannot connect to {}; once its writes are saved: {}", name,
+                                                  diagnosis.survivor, Hint("doctor")));
+            continue;
+        }
+        if (has_wrong_tls)
             diagnosis.checks.push_back({"tls-replication", Verdict::block, name, "yes",
                                         "no (same as on the connected replicas)",
                                         fmt::format("run CONFIG SET tls-replication no on {}", name)});
-        const std::optional<Result<void>>& tried = node.admitted_by_master;
         if (!tried)
             diagnosis.notes.push_back(
                 fmt::format("could not test whether {} can log in to {}", name, diagnosis.survivor));

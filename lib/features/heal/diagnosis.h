@@ -52,6 +52,9 @@ struct Diagnosis {
     // Replicas that resync from the survivor by themselves. They show no sign of own writes, but may have some.
     std::vector<DivergentWrites> left_to_resync;
     OpenChoice choice = {};
+    // Replicas with own writes and a broken link, whose writes must be saved before anything else repairs that link.
+    std::vector<std::string> wrong_masterauth = {};  // heal then corrects it
+    std::vector<std::string> stay_disconnected = {};
 
     bool healthy() const { return problems.empty(); }
     // False if only Services or labels are wrong.
@@ -70,8 +73,8 @@ Diagnosis diagnose(const InstanceState& state, const HealInput& input);
 std::vector<std::string> followers_without_tls(const InstanceState& state, const Diagnosis& diagnosis);
 
 // Blocks the heal if a follower cannot log in to the survivor, or would use TLS where the instance does not. Call
-// try_logins() for the survivor first.
-void check_logins(const InstanceState& state, Diagnosis& diagnosis);
+// try_logins() for the survivor first. `knows_default_password`: redisctl logs in to the survivor as the default user.
+void check_logins(const InstanceState& state, Diagnosis& diagnosis, bool knows_default_password = false);
 
 // Blocks the heal if a follower has divergent writes that cannot be read, unless the user named it in `given_up`.
 void check_saving(const InstanceState& state, Diagnosis& diagnosis, const std::vector<std::string>& given_up);

@@ -71,7 +71,7 @@ class Heal {
         if (!diagnosis.survivor.empty()) {
             state.masters.current = diagnosis.survivor;
             TRY(observe::try_logins(context_.fleet(), state, Deadline::after(Millis(5'000))));
-            check_logins(state, diagnosis);
+            check_logins(state, diagnosis, logs_in_as_default_user(*state.node(diagnosis.survivor)));
             check_saving(state, diagnosis, options_.give_up);
             check_routes(state, diagnosis);
         }
@@ -105,6 +105,11 @@ class Heal {
         if (diagnosis.handed_over_by.empty()) return diagnosis.healthy() && input.keep != diagnosis.survivor;
         input.keep.clear();
         return diagnose(state, input).healthy() && remaining_faults(state).empty();
+    }
+
+    bool logs_in_as_default_user(const NodeState& node) {
+        const std::optional<redis::Login> login = context_.login(node).value_or(std::nullopt);
+        return login && (login->user.empty() || login->user == "default");
     }
 
     // Until the transfer begins, after repl-diskless-sync-delay, the replica only reports that its link is down.

@@ -71,6 +71,7 @@ class HealPlanner {
         move_labels();
         kill_clients();
         repoint();
+        correct_masterauth();
         restore_settings();
         add_script_updates(plan_, scripts);
         // The kube-proxy of a worker that was cut off can still route to a demoted master that no Service selects.
@@ -353,6 +354,21 @@ class HealPlanner {
         return step;
     }
 
+    void correct_masterauth() {
+        const std::vector<std::string>& names = diagnosis_.wrong_masterauth;
+        if (names.empty()) return;
+        SendPassword send{{}, {.node = plan_.to}};
+        Step& step = add_step_on(names, "masterauth",
+                                 fmt::format("Give {} the password of the master.", fmt::join(names, ", ")));
+        for (const std::string& name : names) {
+            send.to.push_back({name, {config_set("masterauth", std::string(SendPassword::blank))}});
+            step.after.emplace_back(SamePassword{{.node = name, .setting = "masterauth"}, send.password});
+            // If its save has failed, it was not repointed, and still has the only copy.
+            step.before.emplace_back(FollowsAddress{name, master_.host, master_.port});
+        }
+        step.action = std::move(send);
+    }
+
     bool is_loser(const std::string& node) const { return std::ranges::count(diagnosis_.losers, node) > 0; }
 
     void restore_settings() {
@@ -378,7 +394,9 @@ class HealPlanner {
 
     void await_links() {
         std::vector<Condition> linked;
-        for (const std::string& name : diagnosis_.followers()) linked.emplace_back(Follows{name, plan_.to});
+        for (const std::string& name : diagnosis_.followers())
+            if (std::ranges::count(diagnosis_.stay_disconnected, name) == 0)
+                linked.emplace_back(Follows{name, plan_.to});
         if (linked.empty()) return;
         Step& step = add_step(plan_, "replicas-linked",
                               fmt::format("Wait until the replicas are in sync with {}.", plan_.to), "", Wait{});

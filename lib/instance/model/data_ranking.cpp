@@ -155,6 +155,16 @@ const NodeState* better_than_master(const InstanceState& state) {
     return ranking.best.empty() || ranking.is_best(master->name) ? nullptr : state.node(ranking.best.front());
 }
 
+bool may_have_own_writes(const InstanceState& state, const NodeState& node) {
+    if (!node.is_replica() || node.view->link_up == true || node.view->loading == true) return false;
+    const NodeState* master = state.node(node.master_node);
+    if (master == nullptr || !master->is_master() || master->view->loading == true) return false;
+    if (!master->view->data || redis::key_count(*node.view) == 0) return false;
+    const DataRanking ranking = rank_data(state, {master, &node});
+    if (!ranking.is_best(master->name)) return true;
+    return ranking.confidence != Confidence::proven && redis::compare(*node.view, *master->view).only_first > 0;
+}
+
 const NodeState* best_restarted_master(const InstanceState& state) {
     if (state.has_master()) return nullptr;
     const RankedNodes nodes = data_holders(state);

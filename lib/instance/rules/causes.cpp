@@ -71,6 +71,7 @@ const std::vector<Causation>& causations() {
          CauseAt::anywhere,
          {"SENTINEL_CANNOT_FAIL_OVER"},
          Kept::message_and_hint},
+        {{"REPLICA_HAS_OWN_WRITES"}, CauseAt::same_node, {"REPLICA_LINK_DOWN"}, Kept::message_and_hint},
         {{"REPLICA_LINK_DOWN"},
          CauseAt::same_node,
          {"REPLICA_ON_OTHER_HISTORY", "REPLICA_EMPTY", "REPLICA_CANNOT_LOG_IN"}},

@@ -79,12 +79,15 @@ std::string reload_certificate(const Findings& hints, const fleet::Node& node, c
     return "renew the certificate file, then load it: " + load;
 }
 
+bool replicates_as_default_user(const NodeState& node) {
+    const std::string* user = node.find_setting("masteruser");
+    return node.settings && (user == nullptr || user->empty() || *user == "default");
+}
+
 Hint login_repair(const NodeState& node, const std::string& name) {
     // Another masteruser has a password of its own, which `password sync` does not know.
-    const std::string* user = node.find_setting("masteruser");
-    const bool is_default = node.settings && (user == nullptr || user->empty() || *user == "default");
-    return is_default ? Hint("password sync")
-                      : Hint("config set", "masterauth", "--value-file", "FILE", "--node", name);
+    return replicates_as_default_user(node) ? Hint("password sync")
+                                            : Hint("config set", "masterauth", "--value-file", "FILE", "--node", name);
 }
 
 }  // namespace redisctl::rules

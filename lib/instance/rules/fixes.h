@@ -32,4 +32,7 @@ std::string reload_certificate(const Findings& hints, const fleet::Node& node, c
 // The command that repairs a login which the node's master refuses.
 Hint login_repair(const NodeState& node, const std::string& name);
 
+// False if its settings are unknown.
+bool replicates_as_default_user(const NodeState& node);
+
 }  // namespace redisctl::rules

@@ -1,0 +1,37 @@
+#include "rules/unsaved_writes.h"
+
+#include "rules/findings.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <array>
+#include <string_view>
+
+namespace redisctl::rules {
+
+void report_unsaved_writes(InstanceState& state, const std::string& replica) {
+    constexpr auto about_link = std::to_array<std::string_view>(
+        {"REPLICA_LINK_DOWN", "REPLICA_ON_OTHER_HISTORY", "REPLICA_CANNOT_LOG_IN", "LINK_MISCONFIGURED"});
+    const NodeState& node = *state.node(replica);
+    // MASTER_EMPTIED and MASTER_OUTDATED replace the link's finding, and have their own hints.
+    const auto is_link_down = [&](const Finding& one) { return one.code == about_link.front() && one.node == replica; };
+    if (std::ranges::none_of(state.findings, is_link_down)) return;
+
+    Findings out(state);
+    const Hint heal = out.command("heal");
+    for (Finding& finding : state.findings) {
+        const bool is_at_either_end = finding.node == replica || finding.node == node.master_node;
+        if (!is_at_either_end || std::ranges::count(about_link, finding.code) == 0) continue;
+        finding.hint = heal.text();
+        finding.hint_command = heal.command();
+    }
+    out.add(Severity::warning, "REPLICA_HAS_OWN_WRITES", replica,
+            fmt::format("{} may have writes that its master {} lacks: repairing its link would erase them, so save "
+                        "them first",
+                        replica, node.master_node),
+            heal);
+    add_findings(state, out);
+}
+
+}  // namespace redisctl::rules

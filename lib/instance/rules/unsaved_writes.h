@@ -1,0 +1,13 @@
+// The finding about a disconnected replica with writes of its own. Pure.
+#pragma once
+
+#include "model/instance_state.h"
+
+#include <string>
+
+namespace redisctl::rules {
+
+// Adds REPLICA_HAS_OWN_WRITES, and gives its hint to the findings whose repair would let the replica resync.
+void report_unsaved_writes(InstanceState& state, const std::string& replica);
+
+}  // namespace redisctl::rules
