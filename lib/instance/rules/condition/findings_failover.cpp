@@ -20,36 +20,45 @@ namespace redisctl::rules {
 namespace {
 
 int64_t capacity_of(std::string_view setting, const std::string& value) {
-    if (setting == "databases") return parse_int(value).value_or(0);
+    if (setting == "databases" || setting == "proto-max-bulk-len" || setting == "client-query-buffer-limit" ||
+        setting == "maxclients")
+        return parse_int(value).value_or(0);
     if (setting != "client-output-buffer-limit") return 0;
     const redis::BufferLimit limit = redis::replica_buffer_limit(value).value_or(redis::BufferLimit());
     return std::min(limit.hard > 0 ? limit.hard : INT64_MAX, limit.soft > 0 ? limit.soft : INT64_MAX);
 }
 
-// The recommended value never disables persistence, removes a database or shrinks the replicas' buffer. Otherwise it is
-// the most common value, and in a tie the master's.
+// The recommended value never disables persistence or lowers a limit on clients and replicas. Otherwise it is the
+// master's, because the clients run on it, or else the most common one.
 std::string preferred_value(std::string_view setting, const std::map<std::string, std::vector<std::string>>& values,
                             const std::string& master) {
     const auto rank = [&](const auto& entry) {
         const bool persists =
             (setting == "save" && !entry.first.empty()) || (setting == "appendonly" && entry.first == "yes");
         const int64_t capacity = capacity_of(setting, entry.first);
-        return std::tuple(persists, capacity, entry.second.size(), std::ranges::count(entry.second, master));
+        return std::tuple(persists, capacity, std::ranges::count(entry.second, master), entry.second.size());
     };
     return std::ranges::max_element(values, {}, rank)->first;
+}
+
+bool is_never_promoted(const NodeState& node) {
+    return node.is_replica() && node.view->priority == 0;
 }
 
 void about_different_settings(Findings& out, const InstanceState& state) {
     std::vector<const char*> names = noticed_settings();
     names.insert(names.end(), {"maxmemory-policy", "appendonly", "save", "maxclients"});
+    // The settings of a master that refuses writes may be the cause.
+    const redis::NodeView* master = state.view_of(state.masters.current);
+    const std::string model_node = master != nullptr && master->refuses_writes.empty() ? state.masters.current : "";
     for (const std::string setting : names) {
         std::map<std::string, std::vector<std::string>> values;
         for (const NodeState& node : state.nodes)
             if (const ProcessState* found = state.inspected(node.name);
-                found != nullptr && found->find_setting(setting))
+                found != nullptr && found->find_setting(setting) && !is_never_promoted(node))
                 values[*found->find_setting(setting)].push_back(node.name);
         if (values.size() < 2) continue;
-        const std::string preferred = preferred_value(setting, values, state.masters.current);
+        const std::string preferred = preferred_value(setting, values, model_node);
         const std::string& odd_node =
             (values.begin()->first == preferred ? values.rbegin()->second : values.begin()->second).front();
         std::vector<std::string> words;
