@@ -388,6 +388,28 @@ std::optional<Trend> displacing_client_buffers(const SampledNode& at) {
                  slow_reader_hint(at)};
 }
 
+// A stuck client's buffer stops growing when the writes pause, but stays.
+std::optional<Trend> dominating_client_buffers(const SampledNode& at) {
+    const int64_t usual = 16 * trend_mib + at.latest("connected_clients") * (trend_mib / 16);
+    const auto holds_most_memory = [&](const redis::Statistics& sample) {
+        return sampled_value(sample, "mem_clients_normal") > std::max(usual, sampled_value(sample, "used_memory") / 2);
+    };
+    if (!std::ranges::all_of(at.samples, holds_most_memory)) return std::nullopt;
+    return Trend{"BUFFERS_GROW",
+                 fmt::format("the client buffers of {} hold {} of the {} that it uses", at.node.name,
+                             human_bytes(at.latest("mem_clients_normal")), human_bytes(at.latest("used_memory"))),
+                 slow_reader_hint(at)};
+}
+
+std::optional<Trend> nearly_full_machine(const SampledNode& at) {
+    const int64_t total = at.latest("total_system_memory"), used = at.latest("used_memory");
+    if (total == 0 || used < total / 10 * 9) return std::nullopt;
+    return Trend{"MEMORY_NEARLY_FULL",
+                 fmt::format("{} uses {} of its machine's {}: a save or a few more writes can get it killed",
+                             at.node.name, human_bytes(used), human_bytes(total)),
+                 "add memory, or delete large keys: " + at.hints.command("bigkeys")};
+}
+
 std::optional<Trend> filling_memory(const SampledNode& at) {
     constexpr std::string_view field = "used_memory";
     constexpr int64_t notice_seconds = 600;
@@ -430,6 +452,7 @@ constexpr std::array trend_rules{
     TrendRule{internal_stall, 1},
     TrendRule{growing_client_buffers, max_samples},
     TrendRule{displacing_client_buffers, max_samples},
+    TrendRule{dominating_client_buffers, max_samples},
     TrendRule{repeated_restarts, 1},
     TrendRule{rejected_requests, max_samples},
     TrendRule{failing_command, max_samples},
@@ -439,6 +462,7 @@ constexpr std::array trend_rules{
     TrendRule{repeated_elections, 1},
     TrendRule{repeated_resyncs, max_samples},
     TrendRule{filling_memory, max_samples},
+    TrendRule{nearly_full_machine, 1},
     TrendRule{unbounded_aof, 2},
 };
 

@@ -233,7 +233,8 @@ std::vector<FindingCode> condition_finding_codes() {
          {"redisctl config set auto-aof-rewrite-percentage 100"}},
         {"BUFFERS_GROW",
          warning,
-         "the clients' buffers keep growing or displace keys, usually because a client does not read its replies",
+         "the clients' buffers keep growing, displace keys or hold most of the memory, usually because a client does "
+         "not read its replies",
          "repair or stop that client, and set a `client-output-buffer-limit`",
          {"redisctl clients"}},
         {"BACKLOG_SHORT",
@@ -281,6 +282,11 @@ std::vector<FindingCode> condition_finding_codes() {
          "keep sentinel.conf on a persistent volume, and write it only if it is missing; `sentinel sync` repairs "
          "Sentinels that have forgotten the master",
          {"redisctl sentinel sync"}},
+        {"FEW_SENTINELS",
+         warning,
+         "there are fewer than three Sentinels, so the loss of one machine can prevent a failover",
+         "run three Sentinels, each on its own machine",
+         {"redisctl sentinel check"}},
         {"FAILOVER_CAN_LOSE_WRITES",
          info,
          "Sentinels or an operator handle failover, and `min-replicas-to-write` is 0: a master that is cut off from "

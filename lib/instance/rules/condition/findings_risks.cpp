@@ -1,4 +1,5 @@
 // What a healthy system risks: writes that a failover loses, data that anybody can delete.
+#include "base/text.h"
 #include "model/instance_state.h"
 #include "rules/condition/findings.h"
 
@@ -35,6 +36,21 @@ void about_lost_writes(Findings& out, const InstanceState& state) {
             out.command("config set", "min-replicas-to-write", "1"));
 }
 
+// A failover needs the votes of a majority, and one of two is none.
+void about_few_sentinels(Findings& out, const InstanceState& state) {
+    int64_t count = std::ssize(state.sentinels);
+    for (const SentinelState& sentinel : state.sentinels) {
+        // It may know peers that were not named.
+        if (!sentinel.master) return;
+        count = std::max(count, sentinel.group.voters);
+    }
+    if (count == 0 || count >= 3) return;
+    out.add(Severity::warning, "FEW_SENTINELS", "",
+            fmt::format("the instance has only {}: if one fails together with the master, there is no failover",
+                        counted(count, "Sentinel")),
+            "run three Sentinels, each on its own machine");
+}
+
 // With a chart or an operator, a password that is set only on the servers is lost when the pods are replaced.
 std::string password_hint_text(const Findings& out, const InstanceState& state) {
     const std::string_view values = state.traits().password_values;
@@ -59,6 +75,7 @@ void about_password(Findings& out, const InstanceState& state, const std::vector
 
 void find_about_risks(Findings& out, const InstanceState& state, const Surroundings& surroundings) {
     about_lost_writes(out, state);
+    about_few_sentinels(out, state);
     about_password(out, state, surroundings.open_nodes);
 }
 
