@@ -2,6 +2,7 @@
 
 #include "base/shell_words.h"
 #include "client_config/haproxy_match.h"
+#include "client_config/haproxy_names.h"
 #include "client_config/upstream_from_instance.h"
 #include "commands/command.h"
 #include "kube/login/local_file.h"
@@ -113,6 +114,7 @@ Result<ExitCode> run(Context& context, const HaproxyCheckOptions& options) {
     if (!options.offline) {
         TRY_ASSIGN(seen, observe::observe(context, {.scope = observe::Scope::one}));
         upstream = upstream_of(context, seen, 0);
+        clients::resolve_server_names(backends, *upstream);
         add_server_rules(context, seen.state(), backends, *upstream);
     }
     const clients::HaproxyVerdict verdict = clients::check_haproxy(backends, upstream);

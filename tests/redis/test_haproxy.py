@@ -228,6 +228,24 @@ class Checking(WithHaproxy):
             self.assertTrue(problem["line"] and problem["cause"] and problem["hint"], problem)
         return document
 
+    def test_the_suggested_health_check_passes_the_check(self):
+        nodes = self.system(password=PASSWORD)
+        text = DOCUMENTED.format(port=6379, servers="\n".join(f"    server redis-{i} {node.address} check" for i, node in enumerate(nodes)))
+        before = self.judged(text, "--host", nodes[0].address, code=1, env=self.login(nodes[0]))
+        hint, = (problem["hint"] for problem in before["items"][0]["problems"] if problem["code"] == "HAPROXY_NO_ROLE_CHECK")
+        after = self.judged(text.replace("option tcp-check", hint), "--host", nodes[0].address, code=1, env=self.login(nodes[0]))
+        critical = [{code for code, severity in codes(document) if severity == "critical"} for document in (before, after)]
+        self.assertEqual(critical[1], critical[0] - {"HAPROXY_NO_ROLE_CHECK"})
+        self.assertNotIn(PASSWORD, hint)
+
+    def test_a_host_name_matches_the_node_with_its_address(self):
+        with Server("bind 127.0.0.1 127.0.0.2") as node:
+            # The resolver reads this name as a number, without a DNS query.
+            text = DOCUMENTED.format(port=6379, servers=f"    server one 0x7f000002:{node.port} check")
+            document = self.judged(text, "--host", f"127.0.0.2:{node.port}", code=1)
+        server, = self.only(document["items"][0]["backends"])["servers"]
+        self.assertEqual(server["node"], f"127.0.0.2:{node.port}")
+
     def test_the_documents_file_is_wrong_in_all_the_ways_that_were_seen(self):
         nodes = self.system(password=PASSWORD)
         text = DOCUMENTED.format(port=6379, servers="\n".join(f"    server redis-{i} {node.address} check" for i, node in enumerate(nodes[:2])))
@@ -270,7 +288,7 @@ class Checking(WithHaproxy):
             file.flush()
             answer = self.ask("haproxy", "check", file.name, "--offline", code=1)
         self.assertRegex(answer.out, rf"critical +HAPROXY_NO_ROLE_CHECK +{file.name}:12: backend redis sends clients to any of its 2 servers")
-        self.assertIn("  hint: option tcp-check\n        tcp-check send \"INFO replication\\r\\nQUIT\\r\\n\"\n", answer.out)
+        self.assertIn("  hint: option tcp-check\n        tcp-check send \"PING\\r\\nINFO replication\\r\\nQUIT\\r\\n\"\n", answer.out)
 
     def test_a_file_that_is_none(self):
         answer = self.ask("haproxy", "check", "/nonexistent.cfg", "--offline", code=2)

@@ -135,9 +135,11 @@ class Judge {
         add("HAPROXY_NO_ROLE_CHECK", Severity::critical, option != 0 ? option : backend_.line,
             fmt::format("{} sends clients to any of its {} servers, but only one of them accepts writes", title(),
                         count_of_servers()),
-            cause,
-            "option tcp-check\ntcp-check send \"INFO replication\\r\\nQUIT\\r\\n\"\ntcp-check expect string "
-            "role:master");
+            cause, fmt::format("option tcp-check\n{}\ntcp-check expect string role:master", good_requests()));
+    }
+
+    std::string good_requests() const {
+        return fmt::format("tcp-check send \"{}\"", health_check_requests(upstream_.value_or(Upstream())));
     }
 
     void unchecked() {
@@ -180,7 +182,7 @@ class Judge {
                 fmt::format("password source: {}; a server that requires the password answers INFO with NOAUTH and is "
                             "marked down",
                             upstream_->redis.source),
-                "tcp-check send \"AUTH \\\"${REDIS_PASSWORD}\\\"\\r\\nINFO replication\\r\\nQUIT\\r\\n\"");
+                good_requests());
     }
 
     bool checked_by_tls(const HaproxyServer& server) const {
@@ -251,7 +253,7 @@ class Judge {
                     backend_.check_timeout ? "timeout check " + seconds(backend_.check_timeout->time)
                                            : std::string("the check interval, because `timeout check` is not set")),
                 "the expected text never arrives, and the server keeps the connection open",
-                "send QUIT together with INFO: tcp-check send \"INFO replication\\r\\nQUIT\\r\\n\"");
+                "send QUIT together with INFO: " + good_requests());
         for (const HaproxyServer& server : backend_.servers) {
             // A failing check that waits for more data lasts until its timeout.
             const Millis each = !waits                   ? Millis(0)
@@ -301,7 +303,13 @@ class Judge {
         for (size_t i = 0; i < backend_.servers.size(); i++) {
             const HaproxyServer& server = backend_.servers[i];
             there.insert(judged_.nodes[i]);
-            const bool untold = contains(server.host, "$") || server.count > 1;
+            const bool is_unresolved = upstream_->unresolved_hosts.contains(server.host);
+            const bool untold = contains(server.host, "$") || server.count > 1 || is_unresolved;
+            if (is_unresolved)
+                add("HAPROXY_UNRESOLVED_SERVER", Severity::info, server.line,
+                    fmt::format("it is unknown which node server {} of {} is", server.name, title()),
+                    fmt::format("the name {} does not resolve on this machine", printable(server.host)),
+                    "run this check on HAProxy's machine", server.name);
             guess = guess || untold;
             if (judged_.nodes[i].empty() && !untold)
                 add("HAPROXY_UNKNOWN_SERVER", Severity::warning, server.line,

@@ -41,6 +41,10 @@ bool is_word(std::string_view host) {
     });
 }
 
+bool shows_password(const Upstream& upstream, const HaproxyWish& options) {
+    return options.with_secrets && upstream.redis.read;
+}
+
 constexpr const char* kResolvers = R"(
 # A pod gets a new IP when it is recreated. Without resolvers a name is resolved only once, at
 # startup, and HAProxy does not start if it cannot resolve one of them.
@@ -83,8 +87,7 @@ class Writer {
         out_ += fmt::format(format, std::forward<Args>(args)...) + '\n';
     }
 
-    bool shows_password() const { return options_.with_secrets && upstream_.redis.read; }
-    bool needs_variable() const { return upstream_.redis.login && !shows_password(); }
+    bool needs_variable() const { return upstream_.redis.login && !shows_password(upstream_, options_); }
 
     void head() {
         std::string names;
@@ -104,7 +107,7 @@ class Writer {
              std::max<int64_t>(1, 1000 / std::max<int64_t>(1, options_.interval.count())), options_.write_port,
              options_.read_port);
         if (needs_variable()) password_comment();
-        if (upstream_.redis.login && shows_password())
+        if (upstream_.redis.login && shows_password(upstream_, options_))
             line("#\n# This file contains the password: make it readable only by HAProxy (chmod 600).");
     }
 
@@ -173,22 +176,9 @@ frontend redis_read
              options_.bind_tls ? fmt::format(" ssl crt {}/server.pem", options_.certificates) : "", delay.count());
     }
 
-    // AUTH, PING, INFO and QUIT in one piece: the server closes behind its answers, so that an answer without the words
-    // looked for is a failure at once, and not when `timeout check` is over.
-    std::string questions() const {
-        std::string sent;
-        if (const auto& login = upstream_.redis.login) {
-            const std::string user = login->user.empty() ? "" : quoted_for_check(login->user) + ' ';
-            const std::string password = shows_password() ? quoted_for_check(login->password.reveal())
-                                                          : fmt::format("${{{}}}", options_.password_variable);
-            sent = fmt::format("AUTH {}\\\"{}\\\"\\r\\n", user, password);
-        }
-        return sent + "PING\\r\\nINFO replication\\r\\nQUIT\\r\\n";
-    }
-
     void check(std::string_view role) {
         line("    option tcp-check");
-        line("    tcp-check send \"{}\"", questions());
+        line("    tcp-check send \"{}\"", health_check_requests(upstream_, options_));
         line("    # A server that is still loading its data or refuses the login does not reply +PONG.");
         line("    tcp-check expect string +PONG");
         line("    tcp-check expect string {}", role);
@@ -299,6 +289,18 @@ std::vector<Finding> findings_of(const Upstream& upstream, const HaproxyWish& wi
 
 // A check has at most `inter` to connect (HAProxy's manual, "timeout check"). The kernel accepts a plain connection
 // for a busy server, but a TLS handshake needs the server itself.
+std::string health_check_requests(const Upstream& upstream, const HaproxyWish& options) {
+    std::string sent;
+    if (const auto& login = upstream.redis.login) {
+        const std::string user = login->user.empty() ? "" : quoted_for_check(login->user) + ' ';
+        const std::string password = shows_password(upstream, options)
+                                         ? quoted_for_check(login->password.reveal())
+                                         : fmt::format("${{{}}}", options.password_variable);
+        sent = fmt::format("AUTH {}\\\"{}\\\"\\r\\n", user, password);
+    }
+    return sent + "PING\\r\\nINFO replication\\r\\nQUIT\\r\\n";
+}
+
 std::string haproxy_check_timing(Millis interval, bool tls) {
     return fmt::format("inter {0}ms fastinter {1}ms downinter {0}ms fall {2} rise 1", interval.count(),
                        tls ? 1 : interval.count(), tls ? std::max<int64_t>(2, busy_at_most / interval) : 1);

@@ -31,6 +31,10 @@ struct HaproxyFile {
 // The password stands in the text only with_secrets. Needs at least one node.
 HaproxyFile generate_haproxy(const Upstream& upstream, const HaproxyWish& options);
 
+// The text of `tcp-check send`: AUTH, PING, INFO and QUIT in one piece. The server then closes the connection, so a
+// reply without the expected words fails at once, and not after `timeout check`.
+std::string health_check_requests(const Upstream& upstream, const HaproxyWish& options = {});
+
 // "inter 100ms … fall 1 rise 1": a switch is seen within `interval`, and a busy server stays up.
 std::string haproxy_check_timing(Millis interval, bool tls);
 

@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -73,6 +74,7 @@ struct Upstream {
     std::optional<UpstreamService> master_service, replica_service, sentinel_service, proxy_service;
     std::vector<net::HostPort> cluster_ip_services;  // by their DNS names
     ServerRules rules;                               // only read for `haproxy check`
+    std::set<std::string> unresolved_hosts;          // of the servers in the checked file
 
     bool in_kubernetes() const { return !ns.empty(); }
     std::string full_name() const { return ns.empty() ? name : ns + "/" + name; }
