@@ -2,6 +2,7 @@
 
 #include "base/reasons.h"
 #include "base/text.h"
+#include "checks/acl_rules.h"
 #include "kube/api_error.h"
 #include "rules/broken_replicas.h"
 
@@ -27,8 +28,7 @@ void check_other_operations(const InstanceState& state, Checks& out) {
         if (!node.connections) {
             if (is_covered_by_master(state, node)) continue;
             unread = fmt::format("{}: {}", node.name, shown(node.connections.error()));
-            if (node.connections.error().reason == reasons::noperm)
-                repair = fmt::format("ask an administrator to run: ACL SETUSER {} +client|list", node.own_user);
+            if (node.connections.error().reason == reasons::noperm) repair = grant_acl_rules(node.own_user);
             continue;
         }
         names.insert(node.connections->operations.begin(), node.connections->operations.end());

@@ -3,6 +3,7 @@
 #include "base/reasons.h"
 #include "base/text.h"
 #include "changes/plan/engines.h"
+#include "checks/acl_rules.h"
 #include "checks/check_names.h"
 #include "promotion/checks/pre_checks_parts.h"
 #include "promotion/engine_choice.h"
@@ -27,9 +28,7 @@ void merge_unread_settings(const Pair& pair, Checks& checks) {
     const bool is_denied = node.settings.error().reason == reasons::noperm;
     const Verdicts config(checks, "config", is_master ? pair.master_name() : pair.target_name,
                           "readable, to compare logins, limits and persistence",
-                          is_denied
-                              ? fmt::format("ask an administrator to run: ACL SETUSER {} +config|get", node.own_user)
-                              : "check its configuration for rename-command");
+                          is_denied ? grant_acl_rules(node.own_user) : "check its configuration for rename-command");
     const bool changes_settings = pair.engine == engines::fenced || pair.engine == engines::sentinel;
     const bool is_reported = ability(pair.master, "config|set") == model::Ability::missing;
     if (changes_settings && is_master && !is_reported) return config.unknown(shown(node.settings.error()));

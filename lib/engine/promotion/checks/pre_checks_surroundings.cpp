@@ -1,5 +1,6 @@
 #include "base/reasons.h"
 #include "changes/plan/engines.h"
+#include "checks/acl_rules.h"
 #include "checks/check_names.h"
 #include "model/hardening.h"
 #include "promotion/checks/pre_checks_parts.h"
@@ -69,15 +70,12 @@ void check_commands_of(const std::string& name, const NodeState& node, const std
         commands.hint(hint_for_missing_commands(name, node, missing))
             .block(fmt::format("renamed or disabled: {}", fmt::join(missing, ", ")));
     else if (!denied.empty())
-        commands
-            .hint(fmt::format("ask an administrator to run: ACL SETUSER {} +{}{}", node.own_user,
-                              fmt::join(denied, " +"), std::ranges::count(denied, "set") > 0 ? " ~redisctl:*" : ""))
+        commands.hint(grant_acl_rules(node.own_user))
             .block(fmt::format("not allowed for {}: {}", node.own_user, fmt::join(denied, ", ")));
     else if (!unknown.empty() && is_acl_disabled && !node.abilities.empty())
         commands.warn_unknown("the commands exist, but ACL is disabled, so your permission to run them is unverified");
     else if (!unknown.empty())
-        commands
-            .hint("grant redisctl's user the ACL rules +command|info +acl|whoami +acl|dryrun (before 7.0 +acl|getuser)")
+        commands.hint(grant_acl_rules(node.own_user))
             .unknown(fmt::format("the server does not report {}", fmt::join(unknown, ", ")));
     else
         commands.good_if(true, "all");
