@@ -1,4 +1,4 @@
-// `history` lists the changes in the local journals and in Kubernetes Events; `report` shows a local one in detail.
+// `history` lists the changes in the local journals and in Kubernetes Events; `report` shows one in detail.
 #include "base/json_values.h"
 #include "base/reasons.h"
 #include "base/text.h"
@@ -131,12 +131,19 @@ Result<ExitCode> run_history(Context& context) {
     return unreadable.empty() ? ExitCode::ok : ExitCode::partial;
 }
 
-// Returns the named operation, or else the newest one.
-Result<Recorded> recorded_one(const Context& context, const std::vector<std::string>& operation) {
-    if (!operation.empty()) return changes::read_journal(changes::journal_path(context.environment(), operation[0]));
-    for (Recorded& recorded : changes::read_journals(context.environment(), changes::all_journals))
-        if (!recorded.unreadable && is_change_of_target(context.globals(), recorded.plan)) return std::move(recorded);
-    return fail(ErrorCode::not_found, "this machine has no journal of a matching change");
+// The named operation, or else the first that `history` lists. A change from another machine has no path.
+Result<changes::PublishedChange> change_to_report(Context& context, const std::vector<std::string>& operation) {
+    Result<Recorded> local = fail(ErrorCode::not_found, "no matching change was found", {}, Hint("history"));
+    if (!operation.empty()) local = changes::read_journal(changes::journal_path(context.environment(), operation[0]));
+    if (local) return changes::PublishedChange{std::move(*local), {}};
+    if (local.error().code != ErrorCode::not_found) return fail(local.error());
+    for (changes::PublishedChange& change : read_history(context)) {
+        const Recorded& recorded = change.recorded;
+        const bool is_meant = operation.empty() ? is_change_of_target(context.globals(), recorded.plan)
+                                                : recorded.operation == operation[0];
+        if (is_meant && !recorded.unreadable) return std::move(change);
+    }
+    return fail(local.error());
 }
 
 // Describes the operation's outcome: its effect on writes, and any errors.
@@ -178,38 +185,37 @@ std::string timeline(const changes::Plan& plan, const std::vector<Json>& records
     return text;
 }
 
-// A guard or a colleague may have made the change that the user asks about.
-void note_newer_change(Context& context, const Recorded& shown) {
-    if (shown.plan.ns.empty()) return;
-    const auto is_newer = [&](const changes::PublishedChange& change) {
-        const Recorded& other = change.recorded;
-        const bool is_same_instance = other.plan.full_name() == shown.plan.full_name();
-        return is_same_instance && other.operation != shown.operation && other.started > shown.started;
-    };
-    const auto published = read_cluster_history(context);
-    if (published && std::ranges::any_of(*published, is_newer))
-        context.output().note("another machine has made a newer change: " + Hint("history"));
-}
-
-Result<ExitCode> run_report(Context& context, const std::vector<std::string>& operation) {
-    TRY_ASSIGN(const Recorded recorded, recorded_one(context, operation));
+Result<std::string> journal_text(const Recorded& recorded) {
     TRY_ASSIGN(const std::vector<Json> records, changes::read_records(recorded.path));
     Json result = Json::object();
     for (const Json& record : records)
         if (text_at(record, "record") == "end" && record.contains("result") && record["result"].is_object())
             result = record["result"];
+    return fmt::format("{}\n{}", outcome_text(recorded, result), timeline(recorded.plan, records));
+}
+
+std::string event_text(const changes::PublishedChange& change) {
+    const Recorded& recorded = change.recorded;
+    const std::string user = change.user.empty() ? "" : fmt::format(" as {}", printable(change.user));
+    return fmt::format("{}: {}\n\nIt was run by {}{}. Its steps are in the journal on that machine.\n",
+                       printable(recorded.ended_at), printable(recorded.outcome), printable(change.by), user);
+}
+
+Result<ExitCode> run_report(Context& context, const std::vector<std::string>& operation) {
+    TRY_ASSIGN(const changes::PublishedChange change, change_to_report(context, operation));
+    const Recorded& recorded = change.recorded;
+    TRY_ASSIGN(const std::string details, recorded.path.empty() ? event_text(change) : journal_text(recorded));
     const changes::Plan& plan = recorded.plan;
     const std::string way = plan.to.empty()     ? ""
                             : plan.from.empty() ? ": " + plan.to
                                                 : fmt::format(": {} -> {}", plan.from, plan.to);
     output::Document document("History", "");
-    document.add_item(recorded_json(recorded));
+    document.add_item(recorded_json(recorded, change.by, change.user));
     document.add_name(recorded.operation);
-    document.set_text(fmt::format("{} of {}{}\n{}: started, operation {}\n{}\n{}", plan.command, plan.full_name(), way,
-                                  recorded.started, recorded.operation, outcome_text(recorded, result),
-                                  timeline(plan, records)));
+    const std::string title = printable(fmt::format("{} of {}{}", plan.command, plan.full_name(), way));
+    document.set_text(fmt::format("{}\n{}: started, operation {}\n{}", title, printable(recorded.started),
+                                  printable(recorded.operation), details));
     TRY(context.output().print(document));
-    if (operation.empty()) note_newer_change(context, recorded);
     return ExitCode::ok;
 }
 
