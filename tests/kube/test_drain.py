@@ -341,16 +341,18 @@ class History(Draining):
         self.assertEqual([one["by"] for one in own], [None])
         self.assertEqual(self.start("history", "-n", "other").finish().document["items"], [])
 
-    def test_a_report_points_to_a_newer_change_of_a_colleague(self):
-        def notes():
-            return redisctl("report", "--kubeconfig", self.config, env={"XDG_STATE_HOME": str(self.state)}).err
+    def test_a_report_describes_the_newer_change_of_a_colleague(self):
+        def reported(*operation):
+            answer = redisctl("report", *operation, "--kubeconfig", self.config, "--json", env={"XDG_STATE_HOME": str(self.state)})
+            item, = answer.document["items"]
+            return item["operation"], item["to"], bool(item["journal"])
 
-        self.done(self.switch())
-        self.assertNotIn("redisctl history", notes())
+        own = self.done(self.switch()).operation
+        self.assertEqual(reported(), (own, SECOND, True))
         time.sleep(1)  # start times have whole seconds
         colleague = {"XDG_STATE_HOME": str(self.state / "colleague")}
-        self.finished(self.start("return-home", "--kubeconfig", self.config, "--via", "port-forward", "--yes", *CALM, env=colleague))
-        self.assertIn("redisctl history", notes())
+        other = self.finished(self.start("return-home", "--kubeconfig", self.config, "--via", "port-forward", "--yes", *CALM, env=colleague)).operation
+        self.assertEqual([reported(), reported(other), reported(own)], [(other, FIRST, False), (other, FIRST, False), (own, SECOND, True)])
 
     def test_a_colleague_sees_what_the_guard_attached(self):
         self.done(self.switch())

@@ -142,6 +142,15 @@ class Repairs(Guarded):
         self.await_master(SECOND)
         self.assertEqual(self.selected("writes"), SECOND)
 
+    def test_an_interrupted_restore_is_an_alarm(self):
+        guard = self.guard()
+        with self.servers[FIRST].client() as client:
+            client.command("SELECT", 15)
+            client.command("SET", "redisctl:restore", '{"version":1,"operation":"0123456789ab","command":"restore rdb","backup":"dump.rdb"}')
+            self.assertIn("redisctl abort", self.await_alarm(guard, "RESTORE_UNFINISHED")["hint"])
+            client.command("DEL", "redisctl:restore")
+        self.await_calm(guard)
+
     def test_a_failed_poll_clears_no_alarm(self):
         guard = self.guard()
         self.servers[THIRD].command("REPLICAOF", "NO", "ONE")

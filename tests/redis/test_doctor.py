@@ -139,6 +139,28 @@ class Doctor(Asking):
         self.assertIn("\n  hint: redisctl failover --dry-run --host ", answer.out)
 
 
+class Intent(Asking):
+    def findings(self, instance, code):
+        return [finding for finding in self.document("doctor", "Doctor", *instance.target())["findings"] if finding["code"] == code]
+
+    def test_idle_replicas_do_not_outvote_the_master(self):
+        with Instance(sentinels=0, server_options=("save 3600 1",), master_options=("maxmemory-policy allkeys-lru",)) as instance:
+            finding, = self.findings(instance, "SETTINGS_DIFFER")
+            self.assertEqual(shlex.split(finding["hint"])[1:5], ["config", "set", "maxmemory-policy", "allkeys-lru"])
+
+    def test_a_replica_that_is_never_promoted_may_have_its_own_settings(self):
+        with Instance(sentinels=0, server_options=("save 3600 1",)) as instance:
+            instance.replicas[1].command("CONFIG", "SET", "timeout", 300)
+            self.assertEqual(len(self.findings(instance, "SETTINGS_DIFFER")), 1)
+            instance.replicas[1].command("CONFIG", "SET", "replica-priority", 0)
+            self.assertEqual(self.findings(instance, "SETTINGS_DIFFER"), [])
+
+    def test_two_sentinels_are_too_few(self):
+        for sentinels, severities in ((2, ["warning"]), (3, [])):
+            with Instance(sentinels=sentinels, down_after=10_000, server_options=("save 3600 1",)) as instance:
+                self.assertEqual([finding["severity"] for finding in self.findings(instance, "FEW_SENTINELS")], severities)
+
+
 class Risks(Asking):
     """What a failover of the Sentinels would lose."""
 

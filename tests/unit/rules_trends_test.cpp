@@ -35,6 +35,24 @@ struct SampledPods : HealthyInstance {
 
 }  // namespace
 
+TEST_CASE("Client buffers that hold most of the memory are a warning, also if they do not grow") {
+    for (const auto& [used, expected] : {std::pair{"120000000", "BUFFERS_GROW"}, {"900000000", ""}}) {
+        SampledPods pods;
+        for (size_t i = 0; i < rules::max_samples; i++)
+            pods.sample({{"mem_clients_normal", "114000000"}, {"used_memory", used}});
+        CHECK(pods.warnings() == expected);
+    }
+}
+
+TEST_CASE("A server that nearly fills its machine is a warning, also if it does not grow") {
+    for (const auto& [used, expected] : {std::pair{"990000000", "MEMORY_NEARLY_FULL"}, {"700000000", ""}}) {
+        SampledPods pods;
+        for (size_t i = 0; i < rules::max_samples; i++)
+            pods.sample({{"total_system_memory", "1000000000"}, {"used_memory", used}});
+        CHECK(pods.warnings() == expected);
+    }
+}
+
 TEST_CASE("Rejected writes count only while they continue") {
     SampledPods pods;
     pods.sample({}, {{"errorstat_READONLY", "count=100"}});

@@ -1,0 +1,66 @@
+"""No hint and no change repairs the link of a replica that has the only copy of some writes."""
+from changing import PASSWORD
+from healing import Healing, await_link, commands_in
+from program import redisctl
+
+ORDERS = 80
+
+
+class DemotedMaster(Healing):
+    def demoted(self, *setting):
+        """[master, the former master]: it accepted orders while it was cut off, and cannot link because of this setting."""
+        old, new = self.written(replicas=1, password=PASSWORD)
+        new.command("REPLICAOF", "NO", "ONE")
+        new.command("MSET", *(word for number in range(2 * ORDERS) for word in (f"new:{number}", number)))
+        for number in range(ORDERS):
+            old.command("SET", f"order:{number}", number)
+        old.command("CONFIG", "SET", *setting)
+        old.command("REPLICAOF", new.host, new.port)
+        return [new, old]
+
+    def ask(self, *words, nodes, **how):
+        return redisctl(*words, *self.hosts(nodes), "--json", env={"XDG_STATE_HOME": str(self.state), "REDISCLI_AUTH": PASSWORD}, **how)
+
+    def suggested_commands(self, command, nodes):
+        findings = self.ask(command, nodes=nodes).document["findings"]
+        return {finding["hint"].split()[1] for finding in findings if finding["node"] == nodes[1].address and finding["code"].startswith("REPLICA_")}
+
+    def assert_orders_saved(self, change, node):
+        self.assertEqual(sum(words[0] == "SET" and words[1].startswith("order:") for words in commands_in(self.saved(change, node)["file"])), ORDERS)
+
+    def test_the_one_hint_saves_the_writes_and_then_repairs_the_link(self):
+        new, old = nodes = self.demoted("masterauth", "")
+        for command in ("status", "doctor"):
+            self.assertEqual(self.suggested_commands(command, nodes), {"heal"})
+        self.assert_orders_saved(self.heal(nodes=nodes, confirmed=True), old)
+        self.assert_one_master(nodes, new)
+
+    def test_changes_that_can_repair_the_link_are_refused(self):
+        _, old = nodes = self.demoted("masterauth", "")
+        rotation = ["password", "rotate", "--new-password-file", self.state / "new"]
+        for words in (["password", "sync"], rotation, ["config", "set", "masterauth", "--value-stdin"]):
+            answer = self.ask(*words, "--yes", nodes=nodes, input=PASSWORD)
+            self.assertEqual(answer.code, 6, answer)
+            self.assertIn("DATA_AT_RISK", answer.said)
+            self.assertIn("redisctl heal", answer.said)
+        self.assertEqual((old.command("CONFIG", "GET", "masterauth")[1], len(old.command("KEYS", "order:*"))), (b"", ORDERS))
+        self.assertEqual(self.ask("config", "set", "min-replicas-to-write", "0", "--yes", nodes=nodes).code, 0)
+
+    def test_a_link_that_heal_cannot_repair_may_be_repaired_after_the_save(self):
+        _, old = nodes = self.demoted("masteruser", "unknown", "masterauth", PASSWORD)
+        repair = ("config", "set", "masteruser", "default", "--node", old.address, "--yes")
+        self.assertEqual(self.ask(*repair, nodes=nodes).code, 6)
+        self.assert_orders_saved(self.heal(nodes=nodes, confirmed=True, code=9, outcome="incomplete"), old)
+        self.assertNotIn("heal", self.suggested_commands("status", nodes))
+        answer = self.ask(*repair, nodes=nodes)
+        self.assertEqual(answer.code, 0, answer)
+        await_link(old, "up")
+
+    def test_a_replica_that_is_only_behind_keeps_its_repair(self):
+        master, replica = nodes = self.written(replicas=1, password=PASSWORD)
+        replica.command("CONFIG", "SET", "masterauth", "")
+        replica.command("CLIENT", "KILL", "TYPE", "master")
+        master.command("DEL", "one")
+        self.assertEqual(self.suggested_commands("status", nodes), {"password"})
+        self.change("password sync", "--yes", nodes=nodes)
+        await_link(replica, "up")
