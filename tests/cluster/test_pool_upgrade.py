@@ -39,14 +39,14 @@ class PoolUpgrade(unittest.TestCase):
         with workers.cordoned(*OLD_POOL):
             for worker in OLD_POOL:
                 self.print_logs()
-                evicted = {redis: redis.pods_on(worker) for redis in self.releases}
                 workers.drain(worker)
                 for writers in all_writers:
                     master = eventually("one master, and every link is up", writers.redis.settled_master, 240, 1)
                     writers.wait_until_writing()
                     self.assertEqual(writers.missing_on(master), set())
-                    if worker == "n1":
-                        self.assertNotIn(master, evicted[writers.redis], "the master restarted instead of handing over")
+                    # The name proves nothing: the master may already be back on the new pod of an evicted one.
+                    received = int(writers.redis.field(master, "stats", "total_net_repl_input_bytes"))
+                    self.assertGreater(received, 0, "the master restarted instead of handing over")
         for writers in all_writers:
             gap = max(map(writers.longest_gap, workers.NAMES))
             print(f"{self.id()}: {writers.redis.kind.name}: {len(writers.acknowledged())} writes, longest gap {gap:.1f} s", flush=True)
