@@ -12,12 +12,6 @@ namespace redisctl {
 
 using redis::InfoFields;
 
-const SavingKind snapshot_saving{{"BGSAVE", "SCHEDULE"},     "rdb_bgsave_in_progress", "rdb_last_bgsave_status",
-                                 "rdb_last_bgsave_time_sec", "rdb_last_cow_size",      "the snapshot"};
-const SavingKind rewrite_saving{
-    {"BGREWRITEAOF"},    "aof_rewrite_in_progress", "aof_last_bgrewrite_status", "aof_last_rewrite_time_sec",
-    "aof_last_cow_size", "the AOF rewrite"};
-
 namespace {
 
 int64_t last_save(const InfoFields& info) {

@@ -20,7 +20,11 @@ struct SavingKind {
     std::string_view running, status, seconds, bytes;
     std::string_view what;
 };
-extern const SavingKind snapshot_saving, rewrite_saving;
+inline const SavingKind snapshot_saving{{"BGSAVE", "SCHEDULE"},     "rdb_bgsave_in_progress", "rdb_last_bgsave_status",
+                                        "rdb_last_bgsave_time_sec", "rdb_last_cow_size",      "the snapshot"};
+inline const SavingKind rewrite_saving{
+    {"BGREWRITEAOF"},    "aof_rewrite_in_progress", "aof_last_bgrewrite_status", "aof_last_rewrite_time_sec",
+    "aof_last_cow_size", "the AOF rewrite"};
 
 // joined: one was under way already, and holds what was there when it began.
 enum class SavingState { unknown, started, scheduled, joined, done, failed };
