@@ -54,7 +54,8 @@ class FilesToLint(unittest.TestCase):
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.enterContext(mock.patch.object(changed_files, "ROOT", self.root))
         self.enterContext(mock.patch.object(changed_files, "LAST_LINTED", "HEAD"))
-        files = {"a.h": "int a();\n", "a.cpp": '#include "a.h"\n', "b.h": "int b();\n", "c.cpp": '#include "lib/b.h"\n', "d.cpp": "int d;\n", ".clang-tidy": ""}
+        files = {"a.h": "int a();\n", "a.cpp": '#include "a.h"\n', "b.h": "int b();\n", "d.cpp": "int d;\n", ".clang-tidy": "",
+                 "between.h": '#include "b.h"\n', "c.cpp": '#include "between.h"\n', "b_namesake.cpp": '#include "other/b.h"\n'}
         for name, text in files.items():
             (self.root / name).write_text(text)
         for command in ("init -q", "add .", "-c user.name=test -c user.email=test@example.com commit -qm first"):

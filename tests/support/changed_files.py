@@ -2,6 +2,7 @@
 
 usage: changed_files.py     prints the files that the linters check by default
 """
+import functools
 import re
 import subprocess
 from pathlib import Path
@@ -31,13 +32,24 @@ def recent_changes() -> dict[str, int]:
     return (upstream.returncode == 0 and changed_lines(upstream.stdout.strip())) or changed_lines(LAST_LINTED)
 
 
-def source_for(header: str, sources: list[str]) -> str | None:
-    """A header is checked through its own source file, or else through the first one that includes it."""
+@functools.cache
+def includes_of(path: Path) -> list[str]:
+    return re.findall(r'^#include "([^"]+)"', path.read_text(), re.MULTILINE)
+
+
+def source_for(header: str, files: list[str]) -> str | None:
+    """A header is checked through its own source file, or else through the nearest one that includes it."""
     own = header.removesuffix(".h") + ".cpp"
-    if own in sources:
+    if own in files:
         return own
-    include = re.compile(rf'#include "(?:[^"]*/)?{re.escape(Path(header).name)}"')
-    return next((source for source in sources if include.search((ROOT / source).read_text())), None)
+    code = [file for file in files if file.endswith((".h", ".cpp"))]
+    reached = [header]
+    for included in reached:
+        users = [file for file in code if file not in reached and any(f"/{included}".endswith(f"/{name}") for name in includes_of(ROOT / file))]
+        if source := next((file for file in users if file.endswith(".cpp")), None):
+            return source
+        reached.extend(users)
+    return None
 
 
 def files_to_lint() -> list[str]:
@@ -45,8 +57,7 @@ def files_to_lint() -> list[str]:
     changed = set(recent_changes())
     if changed & LINT_SETTINGS:
         return everything
-    sources = [file for file in everything if file.endswith(".cpp")]
-    through = {source_for(file, sources) for file in changed if file.endswith(".h")}
+    through = {source_for(file, everything) for file in changed if file.endswith(".h")}
     return sorted(changed | through - {None})
 
 
