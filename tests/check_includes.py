@@ -21,12 +21,14 @@ FEATURES_THAT_RUN_OTHERS = {
 }
 
 # These do no I/O, so they include only the directories and headers of their row.
-FLEET_VALUES = {"fleet/grouping.h", "fleet/node.h", "fleet/process.h"}
+FLEET_VALUES = {"fleet/grouping.h", "fleet/node.h", "fleet/process.h", "fleet/refusal.h"}
+KUBE_VALUES = {f"kube/{name}.h" for name in ("access_review", "failover_wishes", "managed_by", "network_policy", "objects", "pod_condition", "resource",
+                                             "rollout", "spotahome")}
 PURE = {
     "base": set(),
     "redis": {"base"},
-    "model": {"base", "redis", "kube", "net/certificate.h", *FLEET_VALUES},
-    "rules": {"base", "redis", "kube", "model", "fleet/fleet.h", *FLEET_VALUES},
+    "model": {"base", "redis", "net/certificate.h", *KUBE_VALUES, *FLEET_VALUES},
+    "rules": {"base", "redis", "model", *KUBE_VALUES, *FLEET_VALUES},
 }
 
 # How a library's headers begin, and the files and directories that may include them. Its types and exceptions end there.
@@ -69,12 +71,18 @@ def directories_of(root: Path) -> dict[str, Directory]:
     return found
 
 
+def is_source_file(header: str, directories: dict[str, Directory]) -> bool:
+    directory = directories.get(directory_name(header))
+    return directory is not None and (directory.path.parent / header).is_file()
+
+
 def includes_of(root: Path, directories: dict[str, Directory]) -> Iterator[Include]:
     for directory in directories.values():
         for path in sorted(path for path in directory.path.rglob("*") if path.suffix in (".h", ".cpp")):
             for number, line in enumerate(path.read_text(encoding="utf-8").splitlines(), 1):
                 if found := INCLUDE.match(line):
-                    yield Include(path.relative_to(directory.path.parent).as_posix(), f"{path.relative_to(root)}:{number}", found[2], found[1] == '"')
+                    is_ours = found[1] == '"' or is_source_file(found[2], directories)
+                    yield Include(path.relative_to(directory.path.parent).as_posix(), f"{path.relative_to(root)}:{number}", found[2], is_ours)
 
 
 def directory_name(file: str) -> str:
@@ -91,10 +99,12 @@ def problem_of(include: Include, directories: dict[str, Directory]) -> str | Non
         if include.header.startswith(begin) and not include.file.startswith(places):
             return f"{include.header} belongs in {' or '.join(places)}"
     own, other = directory_name(include.file), directory_name(include.header)
-    if not include.is_ours or other in (own, "generated"):
+    if not include.is_ours or other == "generated":
         return None
-    if other not in directories:
+    if other not in directories or ".." in include.header:
         return f"{include.header} does not begin with the name of a source directory"
+    if other == own:
+        return None
     own_layer, other_layer = directories[own].layer, directories[other].layer
     if LAYERS.index(other_layer) > LAYERS.index(own_layer):
         return f"{include.header} is in the layer {other_layer}, which is above {own_layer}"
@@ -120,6 +130,9 @@ def violations(root: Path) -> list[str]:
     directories = directories_of(root)
     includes = list(includes_of(root, directories))
     found = [f"lib/{path.name} is not a layer" for path in (root / "lib").iterdir() if path.name not in LAYERS]
+    # Their includes would go unchecked.
+    found += [f"{path.relative_to(root)} must be a directory with a name of its own" for layer in LAYERS[:LAYERS.index("report")]
+              for path in (root / "lib" / layer).iterdir() if path.name != "README.md" and path not in (each.path for each in directories.values())]
     found += [f"{include.place}: {problem}" for include in includes if (problem := problem_of(include, directories))]
     used = {(directory_name(include.file), include.header) for include in includes}
     found += [f"{feature}/ no longer includes {header}; remove it from the list" for feature, headers in FEATURES_THAT_RUN_OTHERS.items()

@@ -20,6 +20,10 @@ class Includes(unittest.TestCase):
                                             ("lib/engine/session", '"observe/roles.h"', "include each other"),
                                             ("lib/engine/changes/plan", '"changes/executor/executor.h"', "include each other"),
                                             ("lib/engine/session", '"context.h"', "does not begin with"),
+                                            ("lib/instance/model", '"kube/client.h"', "does no I/O"),
+                                            ("lib/engine/checks", "<heal/heal.h>", "which is above engine"),
+                                            ("lib/engine/checks", '"checks/../../features/heal/heal.h"', "does not begin with"),
+                                            ("lib/engine", '"heal/heal.h"', "a name of its own"),
                                             ("kube", "<curl/curl.h>", "belongs in net/curl.cpp")):
             with self.subTest(directory=directory, include=include):
                 added = root / directory / "added.cpp"

@@ -77,14 +77,6 @@ class LoginWait final : public net::Task {
 
 }  // namespace
 
-bool is_refused(const Error& error) {
-    // The API server and the kubelet refuse connections too.
-    if (error.in_tunnel) return false;
-    // The error channel of a port-forward has only the container runtime's text to tell its failures apart.
-    if (error.reason == reasons::port_refused) return error.cause.find("connection refused") != std::string::npos;
-    return error.reason == reasons::not_running || error.cause == std::strerror(ECONNREFUSED);
-}
-
 bool is_login_refused(const Outcome& outcome) {
     if (!outcome.replies) return outcome.replies.error().code == ErrorCode::unauthenticated;
     return !outcome.replies->empty() && outcome.replies->front().error_word() == "NOAUTH";

@@ -7,6 +7,7 @@
 #include "fleet/dialer.h"
 #include "fleet/keyring.h"
 #include "fleet/node.h"
+#include "fleet/refusal.h"
 #include "fleet/replication_stream.h"
 #include "fleet/snapshot.h"
 #include "net/certificate.h"
@@ -43,10 +44,6 @@ struct Outcome {
     Micros took{};      // from the start of its connection, or of its asking when it was there, to its last reply
     bool sent = false;  // false: no byte of the requests has left, so the node certainly did none of them
 };
-
-// The node's machine answered that nothing listens on the port, so the process has ended. Other failures to connect,
-// such as "no route to host", say nothing about it.
-bool is_refused(const Error& error);
 
 // The node rejected the password, or needs one.
 bool is_login_refused(const Outcome& outcome);

@@ -1,6 +1,6 @@
 #include "rules/broken_replicas.h"
 
-#include "fleet/fleet.h"
+#include "fleet/refusal.h"
 #include "model/addresses.h"
 #include "model/candidacy.h"
 #include "redis/history.h"

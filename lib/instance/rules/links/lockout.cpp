@@ -2,7 +2,7 @@
 
 #include "base/reasons.h"
 #include "base/text.h"
-#include "fleet/fleet.h"
+#include "fleet/refusal.h"
 #include "model/addresses.h"
 #include "rules/fixes.h"
 
