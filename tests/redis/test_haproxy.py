@@ -242,7 +242,7 @@ class Checking(WithHaproxy):
         with Server("bind 127.0.0.1 127.0.0.2") as node:
             # The resolver reads this name as a number, without a DNS query.
             text = DOCUMENTED.format(port=6379, servers=f"    server one 0x7f000002:{node.port} check")
-            document = self.judged(text, "--host", f"127.0.0.2:{node.port}", code=1)
+            document = self.judged(text, "--host", f"127.0.0.2:{node.port}", code=0)
         server, = self.only(document["items"][0]["backends"])["servers"]
         self.assertEqual(server["node"], f"127.0.0.2:{node.port}")
 

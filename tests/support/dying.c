@@ -25,6 +25,7 @@
 #include <sys/stat.h>
 #include <sys/uio.h>
 #include <time.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 static long die_at_fsync, stop_at_fsync, die_at_send, stop_at_send, full_at_write, clock_at_fsync, clock_off;
@@ -156,7 +157,8 @@ ssize_t writev(int fd, const struct iovec *parts, int count) {
 }
 
 int clock_gettime(clockid_t clock, struct timespec *time) {
-    const int result = REAL(clock_gettime)(clock, time);
+    // Not dlsym(), which can free memory: the address sanitizer reads the clock inside free().
+    const int result = (int)syscall(SYS_clock_gettime, clock, time);
     if (result == 0 && clock == CLOCK_REALTIME && clock_at_fsync && atomic_load(&fsyncs) >= clock_at_fsync) time->tv_sec += clock_off;
     return result;
 }

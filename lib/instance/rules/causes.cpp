@@ -93,7 +93,7 @@ std::string message_pattern(const Finding& finding) {
     }
     std::vector<std::string_view> words = split(message, ' ');
     for (size_t i = 0; i + 1 < words.size(); i++)
-        if (words[i + 1].substr(0, words[i + 1].find_first_of("),:;")) == "s") words[i] = {};
+        if (words[i + 1].substr(0, words[i + 1].find_first_of("),:;")) == "s") words[i] = "";
     std::erase_if(words, [](std::string_view word) {
         return std::ranges::count(word, ':') == 2 && word.find_first_not_of("0123456789:.") == std::string_view::npos;
     });
