@@ -7,6 +7,7 @@ import time
 from pathlib import Path
 
 from datasets import fill
+from memory import skip_if_sanitized
 from program import REDISCTL, environment, redisctl
 from restoring import Restoring, debug
 from servers import eventually
@@ -89,9 +90,10 @@ class Values(Restoring):
         nodes = self.system(*debug(INSTALLED), replicas=1)
         script = "import resource, subprocess, sys; code = subprocess.call(sys.argv[1:]); print(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss, file=sys.stderr); sys.exit(code)"
         change = self.restore(path, nodes=nodes, inside=["python3", "-c", script])
-        self.assertLess(int(change.answer.err.splitlines()[-1]), 40 << 10, "KiB at most")
         for node in nodes:
             self.assert_holds(node, source.command("DEBUG", "DIGEST"))
+        skip_if_sanitized()
+        self.assertLess(int(change.answer.err.splitlines()[-1]), 40 << 10, "KiB at most")
 
     def test_expired_ones_are_left_out(self):
         source = self.server()
