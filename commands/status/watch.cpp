@@ -80,7 +80,7 @@ class LiveView {
         // Discovering Sentinels can take seconds, so only the first observation tries it. The context keeps them.
         seen_ = sources_ ? observe::roles(context_) : observe::observe(context_, {});
         if (seen_)
-            if (const Result<void> assessed = health::assess(context_, *seen_, health::Depth::health); !assessed)
+            if (const Result<void> assessed = health::complete(context_, *seen_, health::Depth::health); !assessed)
                 seen_ = fail(assessed.error());
         if (seen_) quickest_ = std::min(quickest_, std::chrono::ceil<Millis>(SteadyClock::now() - began_));
     }

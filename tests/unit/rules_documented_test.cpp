@@ -40,11 +40,11 @@ TEST_CASE("Every code that a finding can have is explained, and no other") {
                                        "findings_operator.cpp", "findings_risks.cpp",     "answer.cpp",
                                        "left_changes.cpp",      "replica_lag.cpp",        "version.cpp",
                                        "progress.cpp",          "findings_failover.cpp",  "link_findings.cpp",
-                                       "explanation.cpp",       "failover_readiness.cpp", "trends.cpp",
+                                       "migrations.cpp",        "failover_readiness.cpp", "trends.cpp",
                                        "trend_stalls.cpp",      "lost_data.cpp",          "guard_presence.cpp",
                                        "pod_causes.cpp",        "outdated_pods.cpp",      "check_table.cpp",
                                        "drain_findings.cpp",    "hardening_findings.cpp", "saved_writes.cpp",
-                                       "address_findings.cpp"};
+                                       "address_findings.cpp",  "unsaved_writes.cpp"};
     std::set<std::string> codes;
     for (const char* folder : {"lib", "commands"})
         for (const auto& entry : std::filesystem::recursive_directory_iterator(root / folder)) {

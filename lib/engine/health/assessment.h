@@ -21,7 +21,8 @@ enum class Depth : uint8_t {
 // Adds the findings that do not follow from the roles alone, and sets the health. Errors: interrupted.
 Result<void> assess(Context& context, Observation& seen, Depth depth);
 
-// The same without the operator and the causes, for a caller that has examined both more deeply.
+// The same without the operator and the causes, for a caller that has examined both more deeply, or that must not wait
+// for another request to the API server.
 Result<void> complete(Context& context, Observation& seen, Depth depth);
 
 }  // namespace redisctl::health
