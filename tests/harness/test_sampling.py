@@ -33,10 +33,10 @@ class Sample(unittest.TestCase):
             self.assertEqual(chosen, sampling.choose(MODULES, {}, seed))
             for group, budget in sampling.BUDGETS.items():
                 seconds = [module.seconds for module in chosen if module.group == group]
-                self.assertTrue(len(seconds) == 1 or 0 < sum(seconds) <= budget, (group, seconds))
+                self.assertTrue(budget / 3 <= sum(seconds) <= budget, (group, seconds))
 
-    def test_every_module_gets_its_turn(self):
-        self.assertEqual(set(times_chosen({})), {module.name for module in MODULES})
+    def test_every_cluster_module_gets_its_turn(self):
+        self.assertEqual(set(times_chosen({})), {module.name for module in MODULES if module.group != "builds"})
 
     def test_changed_directories_and_changed_tests_are_preferred(self):
         self.assertLess(times_chosen({})["cluster/test_drill"], 150)

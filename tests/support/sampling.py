@@ -3,7 +3,7 @@ import random
 from dataclasses import dataclass
 
 # In seconds of the modules' own durations. Modules with one worker run three at a time, and those with three workers one at a time.
-# The first module of a group is always taken, so one of the builds runs.
+# Another build of the whole program would take a tenth of the run's processor time, so none fits.
 BUDGETS = {"one-worker": 2100, "three-workers": 600, "builds": 0}
 UNKNOWN_SECONDS = 600
 
@@ -34,6 +34,6 @@ def choose(modules: list[LongModule], changed_lines: dict[str, int], seed: str) 
     chosen: list[LongModule] = []
     for module in ordered:
         taken = [other.seconds for other in chosen if other.group == module.group]
-        if not taken or sum(taken) + module.seconds <= BUDGETS[module.group]:
+        if sum(taken) + module.seconds <= BUDGETS[module.group]:
             chosen.append(module)
     return chosen
