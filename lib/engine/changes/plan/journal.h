@@ -75,8 +75,8 @@ struct Recorded {
     // The command line that continues it; empty: `resume`. Such an operation has no temporary settings, so it does not
     // block other changes.
     std::string continue_command;
-    std::string undone_by;          // the command line that restores the replaced data; may be empty
-    bool names_saved_data = false;  // a safety backup, or writes that a demoted master had
+    std::string undone_by;               // the command line that restores the replaced data; may be empty
+    bool names_saved_data = false;       // a safety backup, or writes that a demoted master had
     std::vector<DivergentWrites> saved;  // by its save steps, oldest first
     struct Place {
         uint64_t done = 0, of = 0;

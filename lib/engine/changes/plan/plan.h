@@ -437,7 +437,7 @@ struct DivergentWrites {
     std::map<std::string, int64_t> commands = {}, prefixes = {};  // writes by command, and by key prefix
     bool whole = true;  // false: the limit was reached; `writes` and the file cover only the first ones
     std::string reason = {};
-    std::string file = {};  // the saved writes, or the whole dataset (.rdb); empty: nothing was saved
+    std::string file = {};    // the saved writes, or the whole dataset (.rdb); empty: nothing was saved
     std::string replid = {};  // of the node when it was saved; only the journal has it
 };
 
