@@ -226,6 +226,8 @@ void report_running_sync(Report& report) {
 bool has_only_late_replicas(const Plan& plan, const Report& report) {
     if (!report.committed || report.outcome != Outcome::incomplete || !plan.new_nodes.empty()) return false;
     if (interrupt::count() > 0) return false;
+    // A node that did not answer may be more than late.
+    if (std::ranges::count(report.errors, reasons::uncertain, &Error::reason) > 0) return false;
     size_t failed_waits = 0;
     for (const Step& step : plan.steps) {
         const auto reported = std::ranges::find(report.steps, step.id, &StepReport::id);
