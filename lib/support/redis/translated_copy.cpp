@@ -44,6 +44,11 @@ Result<void> TranslatedCopy::key(const RdbKey& key) {
 void TranslatedCopy::module_data(uint64_t begin, uint64_t end) {
     const std::span<char> data(held_.data() + (begin - passed_), end - begin);
     std::string field = "\xfa\x01%\x80";  // the opcode, the name "%", and the mark of a 32-bit length
+    // A real module's ID alone is longer than this header.
+    if (data.size() < field.size() + 4) {
+        facts_.not_counted = "module data without a valid ID";
+        return;
+    }
     const uint64_t size = data.size() - field.size() - 4;
     for (int shift = 24; shift >= 0; shift -= 8) field += static_cast<char>(size >> shift);
     std::ranges::fill(data, '-');
