@@ -12,7 +12,7 @@ inline constexpr std::string_view acl_rules =
     "+exists +config|get +config|set +config|rewrite +client|setname +client|id +client|list +client|kill "
     "+client|pause +client|unpause +command|info +module|list +acl|whoami +acl|dryrun ~redisctl:*";
 
-// Older servers have no ACL DRYRUN, and accept any name of a subcommand.
+// ACL DRYRUN is new in Redis 7.0; older servers are asked with ACL GETUSER.
 inline std::string grant_acl_rules(const std::string& user) {
     return "ask an administrator to run: ACL SETUSER " + (user.empty() ? "NAME" : user) + " " + std::string(acl_rules) +
            " (before Redis 7.0, add +acl|getuser)";

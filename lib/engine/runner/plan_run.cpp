@@ -222,11 +222,11 @@ void report_running_sync(Report& report) {
     report.warnings.erase(running);
 }
 
-// A replica that has its orders links by itself, so `resume` could only wait again. If it cannot, `status` says why.
+// After REPLICAOF a replica connects by itself, so `resume` could only wait again. If it cannot, `status` says why.
 bool has_only_late_replicas(const Plan& plan, const Report& report) {
     if (!report.committed || report.outcome != Outcome::incomplete || !plan.new_nodes.empty()) return false;
     if (interrupt::count() > 0) return false;
-    // A node that did not answer may be more than late.
+    // The role of a node that did not answer is unknown, so `resume` must observe it again.
     if (std::ranges::count(report.errors, reasons::uncertain, &Error::reason) > 0) return false;
     size_t failed_waits = 0;
     for (const Step& step : plan.steps) {

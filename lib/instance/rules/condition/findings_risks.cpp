@@ -36,7 +36,7 @@ void about_lost_writes(Findings& out, const InstanceState& state) {
             out.command("config set", "min-replicas-to-write", "1"));
 }
 
-// A failover needs the votes of a majority, and one of two is none.
+// A failover needs a majority of the Sentinels, which one of two is not.
 void about_few_sentinels(Findings& out, const InstanceState& state) {
     int64_t count = std::ssize(state.sentinels);
     for (const SentinelState& sentinel : state.sentinels) {
