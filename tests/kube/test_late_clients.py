@@ -80,7 +80,8 @@ class Repairs(LateProxy):
     def test_the_first_hint_frees_a_client_that_was_left_behind(self):
         self.route = SECOND
         client = self.enterContext(ServiceClient(self.connect, pooled=True))
-        eventually("the replica refuses the client", lambda: client.refusals)
+        # `status` ignores a few refusals, which every failover leaves behind.
+        eventually("the replica keeps refusing the client", lambda: client.refusals >= 50)
         self.route = FIRST
         status = self.run_words("status", "--json", "--kubeconfig", self.config, "--via", "port-forward")
         hint = next(one["hint"] for one in json.loads(status.out)["findings"] if one["code"] == "WRITES_TO_REPLICA")
