@@ -5,6 +5,7 @@
 #include "redis/command_facts.h"
 #include "report/consent.h"
 #include "runner/read_only.h"
+#include "session/unsaved_writes.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -60,6 +61,14 @@ bool repairs_sentinel_links(const redis::Request& command) {
     if (word(0) != "sentinel") return false;
     return (word(1) == "config" && word(2) == "set") ||
            (word(1) == "set" && command.size() == 5 && (word(3) == "auth-user" || word(3) == "auth-pass"));
+}
+
+bool may_repair_replica_link(const redis::Request& command) {
+    const std::string name = command.size() > 1 ? lower(command[0] + ' ' + command[1]) : std::string();
+    if (name != "config set") return name == "acl setuser" || name == "acl load";
+    for (size_t i = 2; i < command.size(); i += 2)
+        if (may_affect_links(lower(command[i]))) return true;
+    return false;
 }
 
 Danger danger_to(const redis::Request& command) {
@@ -165,6 +174,8 @@ Result<void> check_exec(Context& context, const std::vector<InstanceState>& inst
     const bool may_change = must_be_read && !has_only_sentinels && !is_known_read(entries, command);
     if (may_change && !changes_allowed) return fail(read_only_refusal(changes_allowed.error(), command));
     TRY(refuse_write_to_replica(entries, command));
+    if (!has_only_sentinels && may_repair_replica_link(command))
+        for (const InstanceState& state : instances) TRY(check_no_unsaved_writes(context, state));
     if (is_dangerous) return confirm_danger(instances.front(), targets, command, consent.confirm);
     if (!may_change) return {};
 

@@ -46,6 +46,18 @@ class DemotedMaster(Healing):
         self.assertEqual((old.command("CONFIG", "GET", "masterauth")[1], len(old.command("KEYS", "order:*"))), (b"", ORDERS))
         self.assertEqual(self.ask("config", "set", "min-replicas-to-write", "0", "--yes", nodes=nodes).code, 0)
 
+    def test_exec_and_resync_replica_lead_to_heal_too(self):
+        _, old = nodes = self.demoted("masterauth", "")
+        env = {"XDG_STATE_HOME": str(self.state), "REDISCLI_AUTH": PASSWORD}
+        confirmed = [*self.hosts(nodes), "--confirm", nodes[0].address]
+        for words in (["exec", *confirmed, "--node", old.address, "--", "config", "set", "timeout", "0", "MASTERAUTH", PASSWORD],
+                      ["exec", *confirmed, "--", "ACL", "SETUSER", "default", "nopass"], ["resync-replica", old.address, *confirmed]):
+            answer = redisctl(*words, env=env)
+            self.assertEqual(answer.code, 6, answer)
+            self.assertIn("redisctl heal", answer.err)
+            self.assertNotIn("password sync", answer.said)
+        self.assertEqual(len(old.command("KEYS", "order:*")), ORDERS)
+
     def test_a_link_that_heal_cannot_repair_may_be_repaired_after_the_save(self):
         _, old = nodes = self.demoted("masteruser", "unknown", "masterauth", PASSWORD)
         repair = ("config", "set", "masteruser", "default", "--node", old.address, "--yes")

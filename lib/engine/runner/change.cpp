@@ -2,8 +2,8 @@
 
 #include "backup_store/backup_save.h"
 #include "base/reasons.h"
-#include "changes/executor/data_safeguard.h"
 #include "changes/executor/live_instance_client.h"
+#include "changes/plan/lock_note.h"
 #include "changes/plan/replaceable.h"
 #include "changes/plan/same_system.h"
 #include "changes/plan/steps.h"
@@ -69,10 +69,10 @@ Error with_read_error(Error refusal, const InstanceState& state) {
     return refusal;
 }
 
-Error would_erase_writes(const std::string& replica) {
-    return {ErrorCode::refused, fmt::format("this change can erase writes that exist only on {}", replica),
-            "it can repair the link of that replica, which would then resync; heal saves the writes first",
-            Hint("heal"), data_at_risk_reason};
+// The executor's data safeguard sees only commands that change a role. These plans change logins, also when they are
+// resumed or undone.
+bool changes_logins(const Plan& plan) {
+    return plan.command.starts_with("password ");
 }
 
 // On plain hosts, the Sentinel that the user named may be the one that has failed.
@@ -187,9 +187,14 @@ Result<Ended> Change::run(Plan plan, const Proposal& proposal, const std::vector
         const std::string& what = proposal.what.empty() ? command() : proposal.what;
         return refuse(with_read_error(refused_by(what, plan.checks), state_));
     }
-    if (proposal.may_repair_links)
-        if (const std::vector<std::string> replicas = replicas_with_unsaved_writes(context_, state_); !replicas.empty())
-            return refuse(would_erase_writes(replicas.front()));
+    if (proposal.may_repair_links || changes_logins(plan))
+        if (Result<void> safe = check_no_unsaved_writes(context_, state_); !safe) {
+            // An open operation blocks heal.
+            if (resumed_)
+                safe.error().hint =
+                    fmt::format("close this operation: {}\nthen: {}", Hint("abort", id_, "--forget"), Hint("heal"));
+            return refuse(safe.error());
+        }
     if (is_dry_run() && sets_master(plan)) record_home_drift(context_, before_, plan.to);
     if (is_dry_run()) return Ended();
     // Writes may be blocked, so a closed stdout must not stop the resume.

@@ -1,10 +1,14 @@
 #include "session/unsaved_writes.h"
 
+#include "changes/executor/data_safeguard.h"
 #include "model/data_ranking.h"
 #include "session/identity.h"
 #include "session/journal_directory.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
+#include <array>
 
 namespace redisctl {
 
@@ -39,6 +43,22 @@ std::vector<std::string> replicas_with_unsaved_writes(Context& context, const In
     std::vector<std::string> names(holders.size());
     std::ranges::transform(holders, names.begin(), &NodeState::name);
     return names;
+}
+
+Result<void> check_no_unsaved_writes(Context& context, const InstanceState& state) {
+    const std::vector<std::string> replicas = replicas_with_unsaved_writes(context, state);
+    if (replicas.empty()) return {};
+    return fail(Error{ErrorCode::refused,
+                      fmt::format("this change can erase writes that exist only on {}", replicas.front()),
+                      "it can repair the link of that replica, which would then resync; heal saves the writes first",
+                      Hint("heal"), changes::data_at_risk_reason});
+}
+
+// Too many settings can break a link to list them. These cannot, and may be needed at once to make a master writable.
+bool may_affect_links(std::string_view parameter) {
+    constexpr auto harmless = std::to_array<std::string_view>(
+        {"min-replicas-", "maxmemory", "stop-writes-on-bgsave-error", "replica-priority", "slowlog-", "loglevel"});
+    return std::ranges::none_of(harmless, [&](std::string_view prefix) { return parameter.starts_with(prefix); });
 }
 
 }  // namespace redisctl

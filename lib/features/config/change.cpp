@@ -8,6 +8,7 @@
 #include "redis/info_fields.h"
 #include "redis/reply_error.h"
 #include "session/node_names.h"
+#include "session/unsaved_writes.h"
 
 #include <fmt/core.h>
 
@@ -113,13 +114,6 @@ Result<void> rewrite_file(Context& context, const fleet::Node& node) {
                                 error.message);
     error.reason = "NOT_REWRITTEN";
     return fail(std::move(error));
-}
-
-// Too many settings can break a link to list them. These cannot, and may be needed at once to make a master writable.
-bool may_affect_links(const std::string& parameter) {
-    constexpr auto harmless = std::to_array<std::string_view>(
-        {"min-replicas-", "maxmemory", "stop-writes-on-bgsave-error", "replica-priority", "slowlog-", "loglevel"});
-    return std::ranges::none_of(harmless, [&](std::string_view prefix) { return parameter.starts_with(prefix); });
 }
 
 // What the user is warned of; empty if no value can lose data or lock clients out.

@@ -23,6 +23,7 @@
 #include "rules/fixes.h"
 #include "rules/links/links.h"
 #include "session/node_names.h"
+#include "session/unsaved_writes.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -305,6 +306,10 @@ Result<Ended> resync_replica(Context& context, ResyncOptions options, ChangeObse
     if (is_attached(state, options)) return change.nothing_to_do();
     Plan plan = plan_resync(state, options);
     plan.checks = checks;
+    // Their own hints would repair the link, and the replica would resync before its writes are saved.
+    if (std::ranges::count(replicas_with_unsaved_writes(context, state), options.node) > 0)
+        for (Check& check : plan.checks)
+            if (check.name == "login" || check.name == "link") check.hint = Hint("heal");
     Proposal proposal{.what = "the resync", .sync_timeout = options.timeout};
     if (resync_risks_data(state, options)) proposal.consent.warning = "Recent writes can be lost. ";
     return change.run(std::move(plan), proposal);

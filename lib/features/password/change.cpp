@@ -76,7 +76,7 @@ class PasswordChange {
 
     Result<changes::Ended> run(Plan plan, std::vector<Check> checks) {
         plan.checks = std::move(checks);
-        return change_.run(std::move(plan), {.may_repair_links = true});
+        return change_.run(std::move(plan), {});
     }
 
   private:

@@ -98,6 +98,8 @@ class ImageChange {
                                    .about = printable(job_.sets.front().image),
                                    .baseline = {{"image", job_.sets.front().image}}};
         proposal.restarts_nodes = true;
+        // Any other rollout starts only if all replicas are linked.
+        proposal.may_repair_links = names_pods() && !continues_rollout();
         // The operator goes on replacing pods until it is held. Each task observes again.
         proposal.rechecks_state = !(job_.holds_operator && continues_rollout());
         proposal.describe = [&](changes::OperationResult& operation) {

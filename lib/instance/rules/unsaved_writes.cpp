@@ -11,11 +11,15 @@
 namespace redisctl::rules {
 
 void report_unsaved_writes(InstanceState& state, const std::string& replica) {
-    constexpr auto about_link = std::to_array<std::string_view>(
-        {"REPLICA_LINK_DOWN", "REPLICA_ON_OTHER_HISTORY", "REPLICA_CANNOT_LOG_IN", "LINK_MISCONFIGURED"});
+    constexpr auto about_link =
+        std::to_array<std::string_view>({"REPLICA_LINK_DOWN", "REPLICA_SYNCING", "REPLICA_ON_OTHER_HISTORY",
+                                         "REPLICA_CANNOT_LOG_IN", "LINK_MISCONFIGURED"});
     const NodeState& node = *state.node(replica);
+    // A replica that its master refuses also reports a sync, for a moment of each attempt.
+    const auto is_link_down = [&](const Finding& one) {
+        return one.node == replica && (one.code == "REPLICA_LINK_DOWN" || one.code == "REPLICA_SYNCING");
+    };
     // MASTER_EMPTIED and MASTER_OUTDATED replace the link's finding, and have their own hints.
-    const auto is_link_down = [&](const Finding& one) { return one.code == about_link.front() && one.node == replica; };
     if (std::ranges::none_of(state.findings, is_link_down)) return;
 
     Findings out(state);
