@@ -108,10 +108,12 @@ Result<void> select_namespaces(Invocation& invocation, const InventoryByNamespac
 
 Result<void> resolve_node_arguments(Invocation& invocation, const Environment& environment) {
     Globals& globals = invocation.flags.globals;
-    if (invocation.command->uses != Uses::target || globals.without_kubernetes()) return {};
-    const InventoryByNamespace namespaces = list_prefixes(invocation, environment);
-    TRY(take_instance_argument(invocation, namespaces));
-    TRY(select_namespaces(invocation, namespaces));
+    if (invocation.command->uses != Uses::target) return {};
+    if (!globals.without_kubernetes()) {
+        const InventoryByNamespace namespaces = list_prefixes(invocation, environment);
+        TRY(take_instance_argument(invocation, namespaces));
+        TRY(select_namespaces(invocation, namespaces));
+    }
     for (const NodeValue& value : node_values(invocation)) globals.named_nodes.push_back(value.name());
     return {};
 }

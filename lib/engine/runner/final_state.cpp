@@ -133,6 +133,9 @@ FinalRoles observe_once(InstanceClient& client, const Plan& plan, const std::str
     for (const auto& [node, view] : views) {
         // A failed master that is still loading accepts no writes, and the result warns of its return.
         if (view && emergency && node == plan.from && view->loading == true) continue;
+        // The address follows the role, as a proxy's does.
+        const Result<redis::NodeView>& intended = views.at(expected);
+        if (node != expected && view && intended && !view->run_id.empty() && view->run_id == intended->run_id) continue;
         const bool is_master = view ? view->role == redis::Role::master : rivals.contains(node);
         if (is_master) masters.push_back(node);
     }

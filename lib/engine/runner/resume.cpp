@@ -262,6 +262,12 @@ Result<Ended> end_operation(Context& context, const std::string& wanted, Continu
         if (recorded->ended) return ended_by_another(*recorded, how);
         target_instance_of(context, recorded->plan);
     }
+    // The plan names its nodes as its first run has found them.
+    if (recorded) {
+        const std::vector<net::HostPort> planned = hosts_in(recorded->plan);
+        const auto is_planned = [&](const net::HostPort& host) { return std::ranges::count(planned, host) > 0; };
+        context.moves_master = !std::ranges::all_of(context.globals().hosts, is_planned);
+    }
     Change change(context, command_for(how), observer);
     if (recorded) change.resume(*recorded, how);
     // Lock the journal before the instance is read. The watchdog may be ending the operation: it changes the roles,

@@ -66,6 +66,8 @@ class Context {
 
     // Whether observe::roles() also asks for the slow log and the latency events, in the same round trip.
     bool reads_stalls = false;
+    // Whether the command can move the master, so that --host may lead elsewhere afterwards (members/own_address.h).
+    bool moves_master = false;
     // For the next find(): see fleet::Selection::pod_scope.
     std::string pod_scope;
 

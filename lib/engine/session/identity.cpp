@@ -40,6 +40,8 @@ bool matches_named_hosts(const Globals& globals, const changes::Plan& plan) {
     const bool may_be_that_master = is_named_by_host || is_named || globals.master_name.empty();
     const auto is_member = [&](const net::HostPort& address) {
         const std::string key = changes::server_key(address);
+        // A change through a proxy is named after the proxy, which is none of its servers.
+        if (named_host && changes::server_key(*named_host) == key) return true;
         return system.servers.contains(key) || (may_be_that_master && system.sentinels.contains(key));
     };
     return std::ranges::any_of(globals.hosts, is_member) || std::ranges::any_of(globals.sentinels, is_member);

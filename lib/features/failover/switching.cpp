@@ -72,6 +72,7 @@ class Switch {
           is_part_(parent != nullptr),
           change_(context, command, observer, parent),
           request_{std::move(options), command, change_.id()} {
+        if (!is_part_) context.moves_master = true;  // a larger change has named the nodes
         options_.only_plan = change_.is_dry_run();
         progress_.may_recover = !is_part_;  // a rollout stops and starts pods itself
         if (options_.accept_data_loss && context.globals().without_kubernetes())

@@ -4,6 +4,7 @@
 #include "model/addresses.h"
 #include "observe/members/foreign_nodes.h"
 #include "observe/members/heard_sentinels.h"
+#include "observe/members/own_address.h"
 #include "observe/members/remembered_nodes.h"
 #include "observe/members/silent_addresses.h"
 #include "redis/client_list.h"
@@ -222,6 +223,8 @@ Result<void> ask_reported_nodes(Context& context, std::vector<fleet::Instance>& 
         ask_views(context, instances, views);
         drop_known(instance, views.front(), before);
     }
+    // Whoever names several hosts names the nodes themselves.
+    if (context.moves_master && named == 1) use_own_address(context, instance, views.front());
     drop_silent_aliases(context, instance, views.front(), named);
     set_strangers_apart(context, instance, views.front(), named);
     // With --sentinel, the Sentinels name the replicas before their master does. That order must not change a verdict.
