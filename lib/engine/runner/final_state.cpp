@@ -120,7 +120,15 @@ struct FinalRoles {
     Truth truth = Truth::yes;
     Error error;
     std::optional<Error> warning = {};
+    bool is_misrouted = false;
 };
+
+bool do_sentinels_report(InstanceClient& client, const Plan& plan, const std::string& master) {
+    std::vector<Condition> conditions = routes_to(plan, master);
+    std::erase_if(conditions, [](const Condition& one) { return !std::holds_alternative<SentinelsName>(one); });
+    return conditions.empty() ||
+           all_hold(client, plan, conditions, Deadline::after(final_probe_timeout)).truth == Truth::yes;
+}
 
 // `rivals`: the other nodes that were masters when they last responded. Silence does not show that they have stopped.
 FinalRoles observe_once(InstanceClient& client, const Plan& plan, const std::string& expected,
@@ -173,9 +181,10 @@ FinalRoles observe_once(InstanceClient& client, const Plan& plan, const std::str
     const Holds routes = all_hold(client, plan, routes_to(plan, expected), Deadline::after(final_probe_timeout));
     if (routes.truth == Truth::yes) return {Truth::yes, {}, missing_keys_warning(plan, expected, master)};
     if (routes.truth == Truth::no)
-        return {Truth::no,
-                {ErrorCode::conflict, fmt::format("clients are not directed to the master {}", expected), routes.found,
-                 Hint("status"), "OTHER_MASTER"}};
+        return {.truth = Truth::no,
+                .error = {ErrorCode::conflict, fmt::format("clients are not directed to the master {}", expected),
+                          routes.found, Hint("status"), "OTHER_MASTER"},
+                .is_misrouted = do_sentinels_report(client, plan, expected)};
     return {Truth::unknown,
             {ErrorCode::timeout, fmt::format("it is unknown whether clients are directed to {}", expected),
              routes.found, Hint("status"), reasons::uncertain}};
@@ -206,6 +215,7 @@ FinalState observe_final_state(InstanceClient& client, const Plan& plan, Report&
 
     if (seen.warning) report.warnings.push_back(*seen.warning);
     state.confirmed = seen.truth == Truth::yes;
+    state.misrouted = seen.is_misrouted;
     state.two_masters = seen.error.reason == reasons::two_masters;
     state.restarted = seen.error.reason == master_restarted;
     state.urgent = std::ranges::any_of(report.steps, [&](const StepReport& done) {

@@ -11,6 +11,7 @@ namespace redisctl::changes {
 
 struct FinalState {
     bool confirmed = false;    // the expected master is the only one, and everything directs clients to it
+    bool misrouted = false;    // that master is established, but a Service does not lead to it
     bool two_masters = false;  // so writes can be lost from now on
     bool restarted = false;    // the master is a new process, so it may have lost data
     bool urgent = false;       // a step after the promotion failed, and cannot wait for the user

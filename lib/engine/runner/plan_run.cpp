@@ -222,21 +222,25 @@ void report_running_sync(Report& report) {
     report.warnings.erase(running);
 }
 
-// After REPLICAOF a replica connects by itself, so `resume` could only wait again. If it cannot, `status` says why.
-bool has_only_late_replicas(const Plan& plan, const Report& report) {
+// Whether `resume` could only wait again. A replica connects by itself after REPLICAOF, and `status` says why if it
+// cannot. A Service that something else has reverted is a finding for `heal`.
+bool has_nothing_to_resume(const Plan& plan, const Report& report, const FinalState& state) {
     if (!report.committed || report.outcome != Outcome::incomplete || !plan.new_nodes.empty()) return false;
-    if (interrupt::count() > 0) return false;
+    if (interrupt::count() > 0 || (plan.is_switch() && !state.confirmed && !state.misrouted)) return false;
     // The role of a node that did not answer is unknown, so `resume` must observe it again.
     if (std::ranges::count(report.errors, reasons::uncertain, &Error::reason) > 0) return false;
     size_t failed_waits = 0;
     for (const Step& step : plan.steps) {
         const auto reported = std::ranges::find(report.steps, step.id, &StepReport::id);
         if (reported == report.steps.end()) return false;
-        const bool is_error = reported->status == StepStatus::failed && step.essential;
-        if (is_error && awaited_replicas(plan, step).empty()) return false;
-        if (is_error) failed_waits++;
+        if (reported->status != StepStatus::failed || !step.essential) continue;
+        const bool awaits_route = state.misrouted && std::holds_alternative<AwaitEndpoints>(step.action);
+        if (!awaits_route && awaited_replicas(plan, step).empty()) return false;
+        failed_waits++;
     }
-    return failed_waits == report.errors.size();
+    // If every step has succeeded, the one error is that of the final state.
+    const bool has_final_error = state.misrouted && failed_waits == 0;
+    return failed_waits + (has_final_error ? 1 : 0) == report.errors.size();
 }
 
 std::vector<std::string> names_in(const InstanceState& state) {
@@ -302,7 +306,7 @@ StepsEnded run_plan_steps(const PlanRun& run, Plan& plan, OperationResult& resul
         if (!undone) return {true, false};
     }
     const bool abort_came_late = run.how == Continue::backward && report.committed;
-    const bool is_established = (!is_switch || state.confirmed) && has_only_late_replicas(plan, report);
+    const bool is_established = has_nothing_to_resume(plan, report, state);
     const bool has_work_left =
         report.outcome == Outcome::unknown || (report.outcome == Outcome::incomplete && !is_established);
     if (!undone && (abort_came_late || has_work_left))
