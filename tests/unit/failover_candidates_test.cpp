@@ -105,7 +105,8 @@ TEST_CASE("Who cannot be it says why") {
         {[](auto& w) { w.view("redis-1").replid = history_b; }, "its replication history differs from the master's"},
         {[](auto& w) { w.view("redis-1").version = "6.2.0"; }, "its version (6.2.0) is older than the master's"},
         {[](auto& w) { w.view("redis-0").replicas[0].state = "send_bulk"; }, "the master lists it as send_bulk"},
-        {[](auto& w) { w.view("redis-0").replicas.clear(); }, "it cannot be identified in the master's replica list"},
+        {[](auto& w) { w.view("redis-0").replicas.clear(); },
+         "it cannot be identified in the master's replica list, so check its replica-announce-ip"},
         {[](auto& w) {
              w.world.follow("redis-1", "redis-2");
              w.renew();

@@ -181,7 +181,7 @@ class Scores {
                                                    : "its replication history differs from the master's");
         const auto* line = line_of(state_, state_.nodes[i].name);
         if (line == nullptr)
-            list.emplace_back("it cannot be identified in the master's replica list");
+            list.emplace_back("it cannot be identified in the master's replica list, so check its replica-announce-ip");
         else if (line->state != "online")
             list.push_back(fmt::format("the master lists it as {}", line->state));
         const NodeView* master = state_.view_of(state_.masters.current);

@@ -92,6 +92,23 @@ void add_directory_lead(const InspectedLink& at, LinkFault& fault) {
                              at.link.from.name());
 }
 
+// A Sentinel connects to the address that a process announces, or that the master sees it connect from.
+void add_address_lead(const InspectedLink& at, LinkFault& fault) {
+    const Link& link = at.link;
+    const fleet::Node& target = *link.to.node;
+    const net::HostPort used{link.host, static_cast<uint16_t>(link.port)};
+    // In Kubernetes every link uses a name.
+    if (link.host.empty() || used == target.address || !target.pod.empty()) return;
+    fault.why += fmt::format("; the link uses the address {}", printable(net::to_string(used)));
+    if (link.is_replication() || (link.to.redis != nullptr && link.to.redis->is_master())) return;
+    const std::string setting = link.to.sentinel != nullptr ? "announce-ip" : "replica-announce-ip";
+    const std::string value = at.to.setting(setting).value_or("");
+    fault.why += value.empty() ? fmt::format(", because {} has no {}", target.name, setting)
+                               : fmt::format(", because {} has {} {}", target.name, setting, printable(value));
+    fault.fix = fmt::format("if that address does not lead to {}: {}\n{}", target.name,
+                            set_on(at.hints, target, setting, target.address.host), fault.fix);
+}
+
 LinkFault unknown_fault(const InspectedLink& at) {
     const Link& link = at.link;
     LinkFault fault{Layer::unknown,
@@ -99,13 +116,14 @@ LinkFault unknown_fault(const InspectedLink& at) {
                     {},
                     "settings and statistics do not show the cause",
                     at.hints.read_log(*link.from.node, at.from.setting("logfile").value_or(""))};
+    if (link.state == LinkState::down) add_address_lead(at, fault);
     // A replica that gets as far as the handshake has passed any firewall.
     const std::string phase = link.is_replication() ? link.from.redis->view->role_state : "";
     const bool cannot_connect = !link.is_replication() || phase == "connect" || phase == "connecting";
     if (link.state == LinkState::down && cannot_connect && !model::is_loopback(link.host))
         fault.fix +=
-            fmt::format("\nif it cannot connect: a firewall or NetworkPolicy may block port {} between {} and {}",
-                        link.port, link.from.name(), link.to.name());
+            fmt::format("\nif it cannot connect: a firewall or NetworkPolicy may block connections from {} to {}",
+                        link.from.name(), printable(model::reported_address(link.host, link.port)));
     if (link.is_replication() && repeats_full_resyncs(at)) {
         fault.why += fmt::format("; {} has started {} full resyncs", link.to.name(), *at.to.counter("sync_full"));
         add_directory_lead(at, fault);
