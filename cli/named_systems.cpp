@@ -78,6 +78,13 @@ class ConfigReader {
         }
     }
 
+    void warn_of_repeated_key(const YAML::Node& key) {
+        const std::string message = fmt::format("{}, line {}: '{}' replaces an earlier value, which is ignored",
+                                                file_.path, key.Mark().line + 1, key.Scalar());
+        const std::string hint = fmt::format("for several values, write a list: {}: [ONE, TWO]", key.Scalar());
+        file_.warnings.push_back({ErrorCode::usage, message, "", hint, reasons::unknown_config_key});
+    }
+
     std::string hint_for_key(const std::string& key) const {
         if (nearest(key, {"read-only"}))
             return "to refuse changes, set REDISCTL_READ_ONLY=1, or add 'read-only: true' to each system";
@@ -108,9 +115,11 @@ class ConfigReader {
             return invalid(fields, fmt::format("system '{}' has no flags", system.name), example);
         used_positions_.insert(fields.Mark().pos);
         if (const YAML::Node merged = fields["<<"]) TRY(read_fields(system, merged));
+        std::set<std::string> keys;
         for (const auto& field : fields) {
             const std::string key = field.first.Scalar(), flag = "--" + key;
             if (key == "<<") continue;
+            if (!keys.insert(key).second) warn_of_repeated_key(field.first);
             if (!known_.has(flag)) {
                 const auto meant = nearest(key, known_.long_names());
                 return invalid(field.first,

@@ -1,5 +1,6 @@
 #include "base/input_text.h"
 #include "base/json_values.h"
+#include "base/reasons.h"
 #include "base/text.h"
 #include "commands/command.h"
 #include "commands/flags.h"
@@ -102,11 +103,20 @@ redis::Value without_secrets(redis::Value reply, const redis::Request& command) 
     return reply;
 }
 
+// Unlike a command that redisctl has chosen, this one may be misspelled.
+Error error_of_typed_command(const redis::Value& reply, const std::string& name) {
+    Error error = redis::reply_error(reply, name);
+    if (error.reason != reasons::unknown_command || lower(name) == "sentinel") return error;
+    error.message = fmt::format("the node does not recognize {}", printable(name));
+    error.hint = "check its spelling; it may also need a module or a newer version, or be disabled by rename-command";
+    return error;
+}
+
 // Returns the last reply, or the error. A connection may have failed after the command ran.
 Result<redis::Value> reply_of(const fleet::Outcome& outcome, const redis::Request& command) {
     TRY(outcome.replies);
     for (const redis::Value& reply : *outcome.replies)
-        if (reply.is_error()) return fail(redis::reply_error(reply, command.front()));
+        if (reply.is_error()) return fail(error_of_typed_command(reply, command.front()));
     return without_secrets(outcome.replies->back(), command);
 }
 

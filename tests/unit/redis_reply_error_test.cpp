@@ -28,7 +28,7 @@ TEST_CASE("passwords: each way to be turned away has its own sentence") {
     CHECK(show("WRONGPASS invalid username-password pair or user is disabled.", "AUTH") ==
           "UNAUTHENTICATED WRONGPASS: the node rejected the password | WRONGPASS invalid username-password pair or "
           "user is disabled | " +
-              hint);
+              hint + "; for an ACL user, add --user NAME");
     CHECK(show("ERR invalid password", "AUTH") ==
           "UNAUTHENTICATED WRONGPASS: the node rejected the password | ERR invalid password | " + hint);
     CHECK(show("ERR Client sent AUTH, but no password is set", "AUTH") ==
@@ -58,8 +58,8 @@ TEST_CASE("permissions: the command is named, and the rule that would allow it")
                "the default user. In this mode …") ==
           "FORBIDDEN DENIED: the node is in protected mode and accepts only local connections | DENIED Redis is "
           "running in "
-          "protected mode because protected mode is enabled and no password is set for the default user | set a "
-          "password on the node, or connect from its own host: --via port-forward");
+          "protected mode because protected mode is enabled and no password is set for the default user | on its own "
+          "machine, set a password, or run redisctl there; in Kubernetes, use --via port-forward");
     CHECK(show("ERR unknown command `INFO`, with args beginning with: `server`, ") ==
           "SERVER_ERROR UNKNOWN_COMMAND: the node does not recognize INFO: the command is renamed or disabled | ERR "
           "unknown "

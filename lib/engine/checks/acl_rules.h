@@ -13,8 +13,8 @@ inline constexpr std::string_view acl_rules =
     "+client|pause +client|unpause +command|info +module|list +acl|whoami +acl|dryrun ~redisctl:*";
 
 // ACL DRYRUN is new in Redis 7.0; older servers are asked with ACL GETUSER.
-inline std::string grant_acl_rules(const std::string& user) {
-    return "ask an administrator to run: ACL SETUSER " + (user.empty() ? "NAME" : user) + " " + std::string(acl_rules) +
+inline std::string grant_acl_rules(const std::string& user, std::string_view rules = acl_rules) {
+    return "ask an administrator to run: ACL SETUSER " + (user.empty() ? "NAME" : user) + " " + std::string(rules) +
            " (before Redis 7.0, add +acl|getuser)";
 }
 

@@ -294,10 +294,10 @@ void Keyring::explain_rejection(const Node& node, Error& error) const {
     const GivenLogin& flags = given(node);
     if (error.reason != reasons::wrongpass || !trusted_) return;
     // The default hint suggests the flags, which is no help to someone who has used one.
-    if (flags.secret && !flags.password)
-        error.hint = "check the user name, and the password in Secret " + flags.secret->name;
+    const std::string user = node.kind == NodeKind::sentinel ? "check --sentinel-user" : "check --user";
+    if (flags.secret && !flags.password) error.hint = user + ", and the password in Secret " + flags.secret->name;
     if (!flags.password || flags.password_file.empty()) return;
-    error.hint = "check the user name, and the password in " + flags.password_file;
+    error.hint = user + ", and the password in " + flags.password_file;
     const std::string_view password = flags.password->reveal();
     if (trim(password) == password) return;
     error.hint = fmt::format("remove the whitespace before or after the password in {}", flags.password_file);

@@ -1,5 +1,6 @@
 #include "fleet/link.h"
 
+#include "base/hint.h"
 #include "base/reasons.h"
 
 #include <algorithm>
@@ -107,7 +108,10 @@ Result<void> Link::move() {
     if (pumped || (connection && connection->complete())) return {};
     Error error = pumped.error();
     if (error.reason == reasons::closed && error.hint.empty() && !heard_ && !line_.encrypted())
-        error.hint = "if it is a TLS port, add --tls; if it is a proxy such as twemproxy, name a server behind it";
+        error.hint =
+            "if it is a TLS port, add --tls; if it is a proxy such as twemproxy or HAProxy, name a server behind it\n"
+            "an HAProxy without a backend closes connections; to find the cause: " +
+            Hint("haproxy check", "FILE");
     return fail(std::move(error));
 }
 

@@ -49,6 +49,12 @@ void about_no_master(Findings& out, const InstanceState& state, const std::vecto
     };
     if (const std::string dead = find_silent_master(state); !dead.empty())
         return add_silent_master_finding(out, state, dead);
+    // It is running, so neither heal nor a failover would replace it.
+    if (const NodeState* master = state.node(state.masters.current); master != nullptr && master == denying_node(state))
+        return out.add(
+            Severity::critical, "NO_MASTER", "",
+            fmt::format("no readable node is a master; the replicas follow {}, which denies access", master->name),
+            master->error()->hint);
     if (model::is_start_hook_working(state)) return add("no node is a master yet", out.command("heal"));
     if (const NodeState* best = model::best_restarted_master(state))
         return add(fmt::format("no reachable node is a master; {} has the best data", best->name), out.command("heal"));

@@ -140,7 +140,9 @@ const kube::Pod* pending_pod_behind(const ServiceState& route, const InstanceSta
 }
 
 std::string service_hint(const Findings& out, const ServiceState& service, const InstanceState& state) {
-    if (!service.closing.empty()) return out.kubectl("logs", service.closing.front(), "--all-containers", "--tail=20");
+    if (!service.closing.empty())
+        return out.kubectl("logs", service.closing.front(), "--all-containers", "--tail=20") +
+               "\nto check the configuration of an HAProxy: " + out.command("haproxy check", "FILE");
     if (service.ready.empty() && !service.not_ready.empty())
         return out.kubectl("describe pod", service.not_ready.front());
     if (service.type == "proxy") return out.kubectl("get deployments");

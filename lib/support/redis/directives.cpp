@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 #include <span>
 #include <utility>
 
@@ -83,6 +84,13 @@ std::optional<double> bytes_of(std::string_view text) {
     return static_cast<double>(*number) * found->second;
 }
 
+// The server reorders the letters. Which classes A stands for depends on its version.
+std::optional<bool> runs_with_events(std::string_view running, std::string_view written) {
+    const std::set<char> reported(running.begin(), running.end()), wanted(written.begin(), written.end());
+    if (reported == wanted) return true;
+    return reported.contains('A') ? std::nullopt : std::optional(false);
+}
+
 }  // namespace
 
 std::vector<std::string> unquoted_words(std::string_view line) {
@@ -120,6 +128,10 @@ Directives directives_of_command(const std::vector<std::string>& command) {
 std::optional<bool> runs_with(std::string_view name, std::string_view running, std::string_view written) {
     if (running == written) return true;
     if (written.find('$') != written.npos || name == kPartly) return std::nullopt;
+    // A relative path depends on where the server is started.
+    if (name == "dir")
+        return written.starts_with('/') ? std::optional(std::string(running) + '/' == written) : std::nullopt;
+    if (name == "notify-keyspace-events") return runs_with_events(running, written);
     if (lower(running) == lower(written)) return true;
     const auto bytes = bytes_of(running), wanted = bytes_of(written);
     return bytes && wanted && *bytes == *wanted;

@@ -33,8 +33,9 @@ constexpr auto show_replication = [] { return Hint("replication-info"); };
 constexpr std::array situations{
     Situation{"NOAUTH", ErrorCode::unauthenticated, "NOAUTH", "the node needs a password, but none was given or found",
               give_password},
-    Situation{"WRONGPASS", ErrorCode::unauthenticated, reasons::wrongpass, "the node rejected the password",
-              give_password},
+    Situation{
+        "WRONGPASS", ErrorCode::unauthenticated, reasons::wrongpass, "the node rejected the password",
+        "use --password-file FILE, or a Secret with --password-secret NAME:KEY; for an ACL user, add --user NAME"},
     Situation{"ERR invalid password", ErrorCode::unauthenticated, reasons::wrongpass, "the node rejected the password",
               give_password},
     Situation{"ERR Client sent AUTH, but no password is set", ErrorCode::unauthenticated, "NO_PASSWORD_SET",
@@ -52,7 +53,7 @@ constexpr std::array situations{
               "ask an administrator to run: ACL SETUSER NAME +{0}"},
     Situation{"DENIED", ErrorCode::forbidden, "DENIED",
               "the node is in protected mode and accepts only local connections",
-              "set a password on the node, or connect from its own host: --via port-forward"},
+              "on its own machine, set a password, or run redisctl there; in Kubernetes, use --via port-forward"},
     Situation{"ERR unknown command", ErrorCode::server, "UNKNOWN_COMMAND",
               "the node does not recognize {0}: the command is renamed or disabled",
               "check rename-command in the node's configuration"},
@@ -164,6 +165,7 @@ Error reply_error(const Value& reply, std::string_view command) {
 Error as_sentinel_error(Error error) {
     if (error.reason == "NOAUTH" || error.reason == reasons::wrongpass)
         error.hint = "use --sentinel-password-file FILE, or a Secret with --sentinel-password-secret NAME:KEY";
+    if (error.reason == "NOAUTH") error.hint += "; a Sentinel is not sent the servers' password or REDISCLI_AUTH";
     if (error.reason == reasons::max_clients)
         error.hint =
             "close some client connections, or raise maxclients in this Sentinel's configuration file and restart the "

@@ -3,6 +3,7 @@
 #include "checks/acl_rules.h"
 #include "checks/check_names.h"
 #include "model/hardening.h"
+#include "model/home.h"
 #include "promotion/checks/pre_checks_parts.h"
 
 #include <fmt/format.h>
@@ -18,7 +19,11 @@ namespace {
 // What the chart does with a switch that it did not make.
 void check_system(const InstanceState& state, Checks& out) {
     const bool is_undone = state.traits().home == model::Home::master_component && !model::is_hardened(state);
-    Verdicts(out, "system", {}, "a setup that keeps the new master after a restart",
+    // HOME_DRIFT warns of the other charts with fixed roles.
+    const bool lasts_until_restart = !is_undone && model::assigns_fixed_roles(state);
+    Verdicts(out, "system", {},
+             lasts_until_restart ? "a setup that keeps the new master while its pods run"
+                                 : "a setup that keeps the new master after a restart",
              "unless it is installed with Sentinel, this chart makes its initial master pod the master again at every "
              "restart and upgrade")
         .warn_unless(!is_undone, is_undone ? state.system + " undoes a failover at a restart" : state.system);
