@@ -51,6 +51,7 @@ class Trial:
     new: list[Finding]
     warnings: list[Finding]
     naming: list[Finding]
+    usual: set[tuple[str, str, str]]  # the identities of the healthy system's findings
 
 
 def names(finding: Finding, words: list[str]) -> bool:
@@ -84,7 +85,7 @@ def trial(mutation: Mutation, kind: str, version: str, certificates: Certificate
         warnings = [finding for finding in new if finding.severity in ("warning", "critical")]
         words = [expand(word, system, node) for word in mutation.words for node in mutation.nodes(system)]
         yield Trial(system, application, [finding for finding in findings if finding.severity == "critical"], new, warnings,
-                    [finding for finding in warnings if names(finding, words)])
+                    [finding for finding in warnings if names(finding, words)], usual)
 
 
 def fix_steps(findings: list[Finding]) -> list[re.Match]:

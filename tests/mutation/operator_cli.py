@@ -60,8 +60,12 @@ def error_of(answer: Answer) -> str:
 
 
 def doctor(system: System) -> list[Finding]:
-    """The findings. Errors of the document are listed too, with the severity "error", which the judge does not count as a warning."""
-    document = run(system, "doctor", "--json", "--timeout", DOCTOR_TIMEOUT, *target_flags(system)).document
+    return findings(system, "doctor")
+
+
+def findings(system: System, command: str) -> list[Finding]:
+    """Errors of the document are listed too, with the severity "error", which the judge does not count as a warning."""
+    document = run(system, command, "--json", "--timeout", DOCTOR_TIMEOUT, *target_flags(system)).document
     errors = [*document.get("errors", []), *([document["error"]] if "error" in document else [])]
     entries = [*document.get("findings", []), *({**error, "severity": "error"} for error in errors)]
     return [Finding(*(entry.get(name) or "" for name in Finding._fields)) for entry in entries]

@@ -77,7 +77,7 @@ LAYERS = {
     "redis": Layer(TESTS / "redis"),
     "kube": Layer(TESTS / "kube", ("redis", "failover")),
     "failover": Layer(TESTS / "failover", ("redis",)),
-    "mutation": Layer(TESTS / "mutation"),
+    "mutation": Layer(TESTS / "mutation", only_when_named=("test_contracts_table",)),
     "network": Layer(TESTS / "network", ("kube",), only_when_named=("test_matrix",)),
     # Each test runs applications on five client libraries.
     "clients": Layer(TESTS / "clients", ("redis", "cluster"), pool=Pool("clients", 1), limit_seconds=1800),
