@@ -54,6 +54,10 @@ rules:
 - apiGroups: [apps]
   resources: [statefulsets]
   verbs: [get, list]
+# To see a change that is running, or was interrupted, on another machine. `list` is for history, report and many instances.
+- apiGroups: [coordination.k8s.io]
+  resources: [leases]
+  verbs: [get, list]
 # For the Spotahome operator: to read the bootstrap mode, the expected number of pods, and the name of the password's Secret.
 # Optional ClusterRole rules: `list` on deployments lets status check the operator, and enables logs --operator;
 # `get` on nodes adds zones to status --mermaid.

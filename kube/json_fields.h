@@ -33,5 +33,7 @@ Labels texts_by_name_at(const nlohmann::json& value, const char* name);
 // "metadata" of an object.
 Meta meta_of(const nlohmann::json& object);
 LabelSelector label_selector(const nlohmann::json& in);
+// A Pod, or a workload's pod template.
+Pod pod_from_json(const nlohmann::json& in);
 
 }  // namespace redisctl::kube

@@ -32,10 +32,7 @@ Question lease_write(std::string_view verb, const Lease& lease) {
     return write_question(verb, resource::leases, lease.meta.ns, lease.meta.name, dumped(body));
 }
 
-}  // namespace
-
-Result<Lease> parse_lease(std::string_view text) {
-    TRY_ASSIGN(json object, read_object(text, "Lease"));
+Lease lease_from_json(const json& object) {
     const json& spec = member(object, "spec");
     return Lease{.meta = meta_of(object),
                  .holder = text_at(spec, "holderIdentity"),
@@ -43,6 +40,20 @@ Result<Lease> parse_lease(std::string_view text) {
                  .acquired = text_at(spec, "acquireTime"),
                  .renewed = text_at(spec, "renewTime"),
                  .transitions = integer_at(spec, "leaseTransitions")};
+}
+
+Result<Page<Lease>> parse_leases(std::string_view text) {
+    return read_page(text, "LeaseList", lease_from_json);
+}
+
+}  // namespace
+
+Result<Lease> parse_lease(std::string_view text) {
+    return read_object(text, "Lease").map(lease_from_json);
+}
+
+std::unique_ptr<Listing<Lease>> list_leases(Client& client, const std::string& ns, const std::string& selector) {
+    return list_objects(client, resource::leases, ns, parse_leases, selector);
 }
 
 Reading<Lease> read_lease(Client& client, const std::string& ns, const std::string& name, Deadline deadline) {

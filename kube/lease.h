@@ -8,6 +8,7 @@
 #include "kube/reads.h"
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -24,6 +25,7 @@ struct Lease {
 // Errors: as parse_pod.
 Result<Lease> parse_lease(std::string_view json);
 
+std::unique_ptr<Listing<Lease>> list_leases(Client& client, const std::string& ns, const std::string& selector);
 Reading<Lease> read_lease(Client& client, const std::string& ns, const std::string& name, Deadline deadline);
 
 // Both write meta's name, namespace, labels and annotations and the fields above, and give back what stands there now;

@@ -193,7 +193,8 @@ struct StatefulSet {
     int64_t partition = 0;           // pods below this ordinal wait for somebody's decision
     bool has_volume_claims = false;  // volumeClaimTemplates: its data outlive a pod
     LabelSelector selector = {};
-    bool creates_in_order = true;  // podManagementPolicy OrderedReady
+    bool creates_in_order = true;       // podManagementPolicy OrderedReady
+    std::optional<Pod> first_pod = {};  // as its template would make it; only while no pod is ready
 
     // The controller has seen the last change, and every pod has the newest revision and is ready.
     bool settled() const;

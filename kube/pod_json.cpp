@@ -120,7 +120,9 @@ PodStart::Init init_status(const json& in) {
     return out;
 }
 
-Pod pod(const json& in) {
+}  // namespace
+
+Pod pod_from_json(const json& in) {
     const json& spec = member(in, "spec");
     const json& status = member(in, "status");
     Pod out;
@@ -153,14 +155,12 @@ Pod pod(const json& in) {
     return out;
 }
 
-}  // namespace
-
 Result<Page<Pod>> parse_pods(std::string_view text) {
-    return read_page(text, "PodList", pod);
+    return read_page(text, "PodList", pod_from_json);
 }
 
 Result<Pod> parse_pod(std::string_view text) {
-    return read_object(text, "Pod").map(pod);
+    return read_object(text, "Pod").map(pod_from_json);
 }
 
 }  // namespace redisctl::kube

@@ -31,6 +31,17 @@ bool meets(const Labels& labels, const LabelSelector::Requirement& requirement) 
     return requirement.op == "DoesNotExist" && !has;
 }
 
+Pod first_pod_of(const Meta& set, const json& pod_template) {
+    Pod pod = pod_from_json(pod_template);
+    pod.meta.name = set.name + "-0";
+    pod.meta.ns = set.ns;
+    OwnerReference& owner = pod.meta.owners.emplace_back();
+    owner.kind = "StatefulSet";
+    owner.name = set.name;
+    owner.controller = true;
+    return pod;
+}
+
 StatefulSet stateful_set(const json& object) {
     const json& spec = member(object, "spec");
     const json& status = member(object, "status");
@@ -48,6 +59,7 @@ StatefulSet stateful_set(const json& object) {
     out.has_volume_claims = !list_at(spec, "volumeClaimTemplates").empty();
     out.selector = label_selector(member(spec, "selector"));
     out.creates_in_order = text_at(spec, "podManagementPolicy") != "Parallel";
+    if (out.ready_replicas == 0) out.first_pod = first_pod_of(out.meta, member(spec, "template"));
     return out;
 }
 

@@ -23,13 +23,18 @@ FEATURES_THAT_RUN_OTHERS = {
 # These do no I/O, so they include only the directories and headers of their row.
 FLEET_VALUES = {"fleet/grouping.h", "fleet/node.h", "fleet/process.h", "fleet/refusal.h"}
 KUBE_VALUES = {f"kube/{name}.h" for name in ("access_review", "failover_wishes", "managed_by", "network_policy", "objects", "pod_condition", "resource",
-                                             "rollout", "spotahome")}
+                                             "rollout", "rollout_note", "spotahome")}
 PURE = {
     "base": set(),
     "redis": {"base"},
     "model": {"base", "redis", "net/certificate.h", *KUBE_VALUES, *FLEET_VALUES},
     "rules": {"base", "redis", "model", *KUBE_VALUES, *FLEET_VALUES},
 }
+
+# These read facts, and leave the findings to rules/. A migration is explained by its plan, which rules/ cannot see.
+READERS = ("observe", "health")
+READERS_WITH_FINDINGS = {"health/migrations.cpp"}
+NEW_FINDING = re.compile(r"\bFindings \w+[({]|\bFindings\(|\bFinding ?\{|\bSeverity::\w+,")
 
 # How a library's headers begin, and the files and directories that may include them. Its types and exceptions end there.
 LIBRARIES = {
@@ -126,6 +131,16 @@ def cycles_in(includes: list[Include]) -> Iterator[str]:
         yield f"these directories include each other: {' <- '.join(cycle.args[1])}"
 
 
+def findings_made_by_readers(root: Path, directories: dict[str, Directory]) -> Iterator[str]:
+    for directory in (directories[name].path for name in READERS if name in directories):
+        for path in sorted(directory.rglob("*.cpp")):
+            if path.relative_to(directory.parent).as_posix() in READERS_WITH_FINDINGS:
+                continue
+            for number, line in enumerate(path.read_text(encoding="utf-8").splitlines(), 1):
+                if NEW_FINDING.search(line):
+                    yield f"{path.relative_to(root)}:{number}: {directory.name}/ only reads facts; make the finding in rules/"
+
+
 def violations(root: Path) -> list[str]:
     directories = directories_of(root)
     includes = list(includes_of(root, directories))
@@ -137,7 +152,7 @@ def violations(root: Path) -> list[str]:
     used = {(directory_name(include.file), include.header) for include in includes}
     found += [f"{feature}/ no longer includes {header}; remove it from the list" for feature, headers in FEATURES_THAT_RUN_OTHERS.items()
               for header in headers if (feature, header) not in used]
-    return [*found, *cycles_in(includes)]
+    return [*found, *findings_made_by_readers(root, directories), *cycles_in(includes)]
 
 
 if __name__ == "__main__":

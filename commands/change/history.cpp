@@ -1,10 +1,13 @@
-// `history` lists the changes in the local journals and in Kubernetes Events; `report` shows one in detail.
+// `history` lists the changes in the local journals, and in Kubernetes Events and Leases; `report` shows one in detail.
 #include "base/json_values.h"
 #include "base/reasons.h"
 #include "base/text.h"
+#include "changes/lock/lease_lock.h"
+#include "changes/plan/lock_note.h"
 #include "changes/plan/plan.h"
 #include "commands/command.h"
 #include "kube/client.h"
+#include "kube/lease.h"
 #include "output/document.h"
 #include "report/result_view.h"
 #include "runner/change_event.h"
@@ -60,8 +63,28 @@ bool is_change_of_target(const Globals& globals, const changes::Plan& plan) {
     return in_namespace && (globals.instance.empty() || plan.instance == globals.instance);
 }
 
+// A change publishes its Event when it ends, so only the Lease shows one that is running or was killed.
+void add_change_on_lease(const kube::Lease& lease, std::vector<changes::PublishedChange>& all) {
+    const changes::LockHolder lock = changes::LeaseLock::holder_of(lease);
+    std::optional<changes::LockNote> note = changes::read_lock_note(lock.note).value_or(std::nullopt);
+    if (!note) return;
+    const bool is_holder = changes::operation_of_holder(lease.holder) == note->operation;
+    auto change = std::ranges::find(all, note->operation, [](const auto& one) { return one.recorded.operation; });
+    if (change == all.end()) {
+        change = all.emplace(all.end());
+        change->by = is_holder ? changes::author_of_holder(lease.holder) : "another machine";
+        change->recorded.operation = note->operation;
+        if (const std::optional<int64_t> acquired = parse_rfc3339(lease.acquired))
+            change->recorded.started = rfc3339(*acquired);
+    }
+    change->recorded.plan = std::move(note->plan);
+    change->recorded.running = is_holder && !lock.holder.empty();
+    change->recorded.ended = false;
+    change->recorded.ended_at.clear();
+}
+
 // Context::find() is not used: the history must also list instances that no longer exist.
-Result<std::vector<changes::PublishedChange>> read_cluster_history(const Context& context) {
+Result<std::vector<changes::PublishedChange>> read_cluster_history(Context& context) {
     constexpr Millis timeout{3'000};
     const Globals& globals = context.globals();
     if (globals.without_kubernetes()) return {};
@@ -74,7 +97,15 @@ Result<std::vector<changes::PublishedChange>> read_cluster_history(const Context
     net::Loop loop;
     kube::Client client(loop, std::move(*config), globals.request_timeout);
     TRY(client.authenticate());
-    return changes::read_published_changes(client, ns, Deadline::after(globals.timeout.value_or(timeout)));
+    const Deadline deadline = Deadline::after(globals.timeout.value_or(timeout));
+    const auto listing = kube::list_leases(client, ns, changes::lease_selector);
+    TRY_ASSIGN(std::vector<changes::PublishedChange> all, changes::read_published_changes(client, ns, deadline));
+    const Result<std::vector<kube::Lease>> leases = kube::await(client, *listing, deadline);
+    if (!leases)
+        context.output().note("unfinished changes from other machines are not shown: " +
+                              printable(leases.error().message));
+    for (const kube::Lease& lease : leases.value_or(std::vector<kube::Lease>())) add_change_on_lease(lease, all);
+    return all;
 }
 
 // Newest first. A journal replaces the Event of the same operation.
@@ -197,8 +228,11 @@ Result<std::string> journal_text(const Recorded& recorded) {
 std::string event_text(const changes::PublishedChange& change) {
     const Recorded& recorded = change.recorded;
     const std::string user = change.user.empty() ? "" : fmt::format(" as {}", printable(change.user));
-    return fmt::format("{}: {}\n\nIt was run by {}{}. Its steps are in the journal on that machine.\n",
-                       printable(recorded.ended_at), printable(recorded.outcome), printable(change.by), user);
+    std::string outcome = fmt::format("{}: {}", recorded.ended_at, recorded.outcome);
+    if (!recorded.ended)
+        outcome = recorded.running ? "still running" : "unfinished: " + Hint("resume", recorded.operation);
+    return fmt::format("{}\n\nIt was run by {}{}. Its steps are in the journal on that machine.\n",
+                       recorded.ended ? printable(outcome) : outcome, printable(change.by), user);
 }
 
 Result<ExitCode> run_report(Context& context, const std::vector<std::string>& operation) {

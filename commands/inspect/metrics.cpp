@@ -116,8 +116,7 @@ Result<void> add_instances(Context& context, const MetricsOptions& options, Coll
 
 Result<Collected> collect(Context& context, const MetricsOptions& options) {
     Collected collected;
-    TRY_ASSIGN(Observation seen, observe::observe(context, {}));
-    TRY(health::assess(context, seen, health::Depth::health));
+    TRY_ASSIGN(Observation seen, health::assess(context, health::Depth::health));
     collected.states = std::move(seen.instances);
     TRY_ASSIGN(collected.asked,
                observe::ask_each(context, std::move(seen.found), options.nodes,

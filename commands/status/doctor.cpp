@@ -154,7 +154,6 @@ Result<void> print_doctor_screens(Context& context, const Observation& seen, con
 }
 
 Result<ExitCode> run_doctor(Context& context) {
-    context.reads_stalls = true;
     TRY_ASSIGN(Observation seen, examine(context, health::Depth::trends));
     for (InstanceState& state : seen.instances) rules::replace_impossible_hints(state);
     output::Document document = begin_document("Doctor", context, seen);

@@ -45,8 +45,7 @@ std::vector<Finding> first_finding_only(const InstanceState& state) {
 }
 
 Result<ExitCode> run_replication_info(Context& context, const std::string& fail_on) {
-    TRY_ASSIGN(Observation seen, observe::roles(context));
-    TRY(health::complete(context, seen, health::Depth::health));
+    TRY_ASSIGN(const Observation seen, health::assess(context, health::Depth::health, {.discovers_sentinels = false}));
     TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, {}, context.globals().nodes));
     output::Document document = begin_document("ReplicationInfo", context, seen, first_finding_only);
     for (const InstanceState& state : seen.instances) {

@@ -26,10 +26,7 @@ struct NamedInstances {
 };
 
 Result<Observation> observe_status(Context& context) {
-    context.reads_stalls = true;
-    TRY_ASSIGN(Observation seen, observe::observe(context, {observe::Depth::members}));
-    TRY(health::assess(context, seen, health::Depth::trends));
-    return seen;
+    return health::assess(context, health::Depth::trends, {observe::Depth::members});
 }
 
 void add_named_system(Context& context, NamedInstances& named) {

@@ -29,6 +29,7 @@ bool is_every_node_silent(const InstanceState& state) {
 }
 
 std::string sentence(const InstanceState& state) {
+    if (state.has_no_pods()) return state.findings.empty() ? "it has no pods" : state.findings.front().message;
     size_t replicas = 0, linked = 0;
     bool has_vouched_replica = false;
     for (const NodeState& node : state.nodes) {
@@ -237,6 +238,7 @@ const InstanceState& most_urgent(const std::vector<InstanceState>& states) {
 }
 
 std::string why_no_node_answers(const InstanceState& state) {
+    if (state.has_no_servers()) return {};
     if (state.nodes.empty()) return "only Sentinels were found or selected";
     if (!is_every_node_silent(state)) return {};
     for (const NodeState& node : state.nodes)

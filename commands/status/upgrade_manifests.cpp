@@ -1,8 +1,8 @@
 #include "commands/command.h"
 #include "commands/flags.h"
+#include "commands/status/manifest_findings.h"
 #include "kube/login/local_file.h"
 #include "kube/manifests.h"
-#include "observe/manifest_findings.h"
 #include "observe/roles.h"
 #include "report/answer.h"
 #include "report/fields.h"
@@ -95,7 +95,8 @@ Result<ExitCode> run_upgrade_manifests(Context& context, const std::vector<std::
         else if (answers[i])
             document.add_finding(refused(context, one, where, *answers[i]));
     }
-    for (Finding& finding : observe::find_in_manifests(manifests, ns, now)) document.add_finding(std::move(finding));
+    for (Finding& finding : manifest_review::find_in_manifests(manifests, ns, now))
+        document.add_finding(std::move(finding));
     document.add_table(std::move(table));
     TRY(context.output().print(document));
     Answered answered;

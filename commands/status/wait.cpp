@@ -4,7 +4,6 @@
 #include "commands/command.h"
 #include "commands/status/awaited_names.h"
 #include "health/assessment.h"
-#include "observe/observe.h"
 #include "report/answer.h"
 #include "report/fields.h"
 
@@ -185,8 +184,10 @@ class WaitingFor {
 
   private:
     Result<Observation> observe_health() {
-        TRY_ASSIGN(Observation seen, observe::observe(context_, {}));
-        TRY(health::assess(context_, seen, health::Depth::health));
+        TRY_ASSIGN(Observation seen, health::assess(context_, health::Depth::health));
+        // Beside running instances, no condition is meant for one that was turned off.
+        if (!std::ranges::all_of(seen.instances, &InstanceState::is_scaled_to_zero))
+            std::erase_if(seen.instances, [](const InstanceState& state) { return state.is_scaled_to_zero(); });
         return seen;
     }
 
@@ -214,7 +215,7 @@ class WaitingFor {
         for (const WaitCondition& condition : conditions_) {
             if (condition.kind != Awaited::master || states.empty()) continue;
             if (states.size() > 1) return fail(ambiguous_master(condition, states));
-            if (!are_nodes_checked_)
+            if (!are_nodes_checked_ && !states.front().is_scaled_to_zero())
                 TRY(check_awaited_node(context_, states.front(), awaited_node(condition, states.front())));
         }
         are_nodes_checked_ = true;

@@ -78,10 +78,7 @@ class LiveView {
     void look_again() {
         began_ = SteadyClock::now();
         // Discovering Sentinels can take seconds, so only the first observation tries it. The context keeps them.
-        seen_ = sources_ ? observe::roles(context_) : observe::observe(context_, {});
-        if (seen_)
-            if (const Result<void> assessed = health::complete(context_, *seen_, health::Depth::health); !assessed)
-                seen_ = fail(assessed.error());
+        seen_ = health::assess(context_, health::Depth::health, {.discovers_sentinels = !sources_});
         if (seen_) quickest_ = std::min(quickest_, std::chrono::ceil<Millis>(SteadyClock::now() - began_));
     }
 

@@ -45,6 +45,9 @@ rules:
 - apiGroups: [apps]
   resources: [statefulsets]
   verbs: [list]
+- apiGroups: [coordination.k8s.io]
+  resources: [leases]
+  verbs: [get, list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

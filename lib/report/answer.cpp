@@ -29,6 +29,7 @@ output::Document begin_document(std::string_view kind, const Context& context, c
             if (sentinel.error()) document.add_error({state.full_name(), sentinel.name, *sentinel.error()});
         document.add_findings(state.findings, summarize(state));
     }
+    if (observation.instances.size() > 1) document.sort_summary();
     if (count_answers(observation).yes > 0) document.tell_errors_once();
     if (observation.found.services_error)
         document.add_finding({"SERVICES_UNKNOWN", Severity::warning, "", "",
@@ -71,7 +72,7 @@ ExitCode judged(const Answered& answered, const std::vector<Finding>& findings, 
 }
 
 ExitCode judged(const Answered& answered, const std::vector<Finding>& findings, Severity limit) {
-    if (answered.yes == 0) return shown(answered);
+    if (answered.yes == 0 && answered.no > 0) return shown(answered);
     const bool bad = std::any_of(findings.begin(), findings.end(),
                                  [&](const Finding& finding) { return finding.severity >= limit; });
     return bad ? ExitCode::bad_answer : shown(answered);

@@ -32,3 +32,7 @@ class Includes(unittest.TestCase):
                 added.unlink()
                 self.assertEqual(done.returncode, 1)
                 self.assertIn(problem, done.stderr)
+        with self.subTest("a reader makes a finding"):
+            (root / "lib/engine/observe/added.cpp").write_text("rules::Findings out(state);\n")
+            done = subprocess.run([sys.executable, ROOT / "tests/check_includes.py", root], capture_output=True, text=True)
+            self.assertIn("only reads facts", done.stderr)

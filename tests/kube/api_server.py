@@ -177,6 +177,8 @@ class Fake:
         known = self.answers.get(path)
         if not known and path.endswith("/statefulsets"):  # every observation counts the pods
             return self.say(request, listing("StatefulSet", []))
+        if not known and request.command == "GET" and "/leases" in path:  # every verdict looks for unfinished changes
+            return self.say(request, listing("Lease", []) if path.endswith("/leases") else status(404, "NotFound", "no such Lease"))
         if not known:
             self.unexpected.append(f"{request.command} {request.path}")
             return self.say(request, status(500, "InternalError", "nobody announced this request"))

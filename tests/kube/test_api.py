@@ -26,11 +26,12 @@ class Api(Looking):
     def roles(self, answer) -> list:
         return [(node["name"], node["role"]) for node in answer.document["items"][0]["nodes"]]
 
-    def test_one_look_is_four_lists_and_one_port_forward_a_pod(self):
+    def test_one_look_is_four_lists_the_lease_and_one_port_forward_a_pod(self):
         api = self.good(self.fake())
         self.look(api)
         paths = sorted(path for path, _, _ in api.asked)
-        self.assertEqual(paths, sorted([PODS, SERVICES, SLICES, "/apis/apps/v1/namespaces/default/statefulsets", f"{PODS}/redis-0/portforward"]))
+        lease = "/apis/coordination.k8s.io/v1/namespaces/default/leases/redisctl-cache"
+        self.assertEqual(paths, sorted([PODS, SERVICES, SLICES, "/apis/apps/v1/namespaces/default/statefulsets", lease, f"{PODS}/redis-0/portforward"]))
 
     def test_pages_are_followed(self):
         api = self.good(self.fake())
@@ -91,12 +92,14 @@ class Api(Looking):
         api.on("/apis/databases.spotahome.com/v1/namespaces/default/redisfailovers/rf",
                Answer(200, {"kind": "RedisFailover", "metadata": {"name": "rf"}, "spec": {"auth": {"secretPath": "rf-auth"}}}))
         api.on("/api/v1/namespaces/default/secrets/rf-auth", Answer(200, {"kind": "Secret", "metadata": {"name": "rf-auth"}, "data": {"password": "cGE1NS1vZi1yZg=="}}))
+        api.on("/apis/apps/v1/deployments", listing("Deployment", []))
         self.assertEqual(self.roles(self.look(api, "--json")), [("rfr-rf-0", "master")])
 
     def test_an_operators_resource_that_may_not_be_read_is_no_failure(self):
         labels = {"app.kubernetes.io/part-of": "redis-failover", "app.kubernetes.io/component": "redis", "redisfailovers.databases.spotahome.com/name": "rf"}
         api = self.fake(pod("rfr-rf-0", labels=labels)).forward("rfr-rf-0", bridge(self.redis.port))
         api.on("/apis/databases.spotahome.com/v1/namespaces/default/redisfailovers/rf", status(403, "Forbidden", "no"))
+        api.on("/apis/apps/v1/deployments", listing("Deployment", []))
         self.assertEqual(self.roles(self.look(api, "--json")), [("rfr-rf-0", "master")])
 
     def test_an_empty_namespace(self):

@@ -1,5 +1,5 @@
-#include "observe/guard_presence.h"
 #include "observe/guard_record_format.h"
+#include "rules/guard_findings.h"
 
 #include <doctest/doctest.h>
 
@@ -54,8 +54,8 @@ TEST_CASE("A damaged record of a guard is rejected, or is stored again unchanged
 TEST_CASE("A guard is blind after a failed poll, or without a recent observation") {
     model::GuardRecord record = observe::parse_guard_record(first_version()).value();
     const model::WallTime seen = *record.observed_at;
-    CHECK(observe::why_guard_is_blind(record, seen + Millis(30'000)).empty());
-    CHECK_FALSE(observe::why_guard_is_blind(record, seen + Millis(90'000)).empty());
+    CHECK(rules::why_guard_is_blind(record, seen + Millis(30'000)).empty());
+    CHECK_FALSE(rules::why_guard_is_blind(record, seen + Millis(90'000)).empty());
     record.blind_because = "no route";
-    CHECK(observe::why_guard_is_blind(record, seen) == "no route");
+    CHECK(rules::why_guard_is_blind(record, seen) == "no route");
 }

@@ -1,28 +1,30 @@
-// The one verdict on an instance. Every command that reports its health passes its observation through here, and
-// commands differ only in the depth that they declare.
+// The one verdict on an instance. Every command that reports its health observes it here, and commands differ only in
+// the depth that they declare.
 #pragma once
 
 #include "base/result.h"
+#include "observe/observe.h"
 #include "observe/roles.h"
 #include "session/context.h"
 
 #include <cstdint>
+#include <functional>
 
 namespace redisctl::health {
 
 // Each depth includes the ones before it.
 enum class Depth : uint8_t {
-    data,    // lost and half-restored data; for the guard, which continues its own changes
-    health,  // unsaved writes, unfinished changes, migrations, and the operator
+    guard,   // lost data, unsaved writes and unfinished changes, of one instance
+    health,  // instances without pods, what a switch has left on the servers, migrations, and the operator
     causes,  // the settings and logs behind a finding
-    trends,  // further samples of suspicious counters; set Context::reads_stalls before the observation
+    trends,  // further samples of suspicious counters
 };
 
-// Adds the findings that do not follow from the roles alone, and sets the health. Errors: interrupted.
-Result<void> assess(Context& context, Observation& seen, Depth depth);
+// Replaces the search for causes, for a caller that examines every instance more deeply.
+using Examination = std::function<Result<void>(Observation&)>;
 
-// The same without the operator and the causes, for a caller that has examined both more deeply, or that must not wait
-// for another request to the API server.
-Result<void> complete(Context& context, Observation& seen, Depth depth);
+// Observes the instances, and sets their findings and their health. Errors: those of observe::observe().
+Result<Observation> assess(Context& context, Depth depth, observe::Options options = {},
+                           const Examination& examine = {});
 
 }  // namespace redisctl::health

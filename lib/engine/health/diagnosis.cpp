@@ -63,7 +63,8 @@ void replace_data_findings(std::vector<Finding>& findings, std::vector<Finding> 
 }
 
 void explain_unfinished_upgrades(Context& context, InstanceState& state) {
-    std::vector<Finding> explained = observe::find_unfinished_upgrades(context, state);
+    std::vector<Finding> explained =
+        rules::find_unfinished_upgrades(state, observe::read_unfinished_upgrades(context, state));
     const auto is_unfinished = [](const Finding& finding) { return finding.code == "UPGRADE_UNFINISHED"; };
     if (std::ranges::any_of(explained, is_unfinished)) std::erase_if(state.findings, is_unfinished);
     add_new(state.findings, std::move(explained));

@@ -6,9 +6,7 @@
 #include "redis/info_fields.h"
 #include "redis/keyspace.h"
 #include "redis/statistics.h"
-#include "rules/findings.h"
-
-#include <fmt/core.h>
+#include "rules/lost_data.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -48,15 +46,7 @@ void add_lost_data_finding(Context& context, InstanceState& state) {
     const auto was_erased = [&](const redis::InfoFields& replica) {
         return model::has_erased_replica(infos.front(), replica);
     };
-    if (std::none_of(infos.begin() + 1, infos.end(), was_erased)) return;
-
-    rules::Findings out(state);
-    out.add(Severity::warning, "DATA_LOST", master->name,
-            fmt::format("the data was lost: the master {} restarted empty {} s ago, and its replicas have copied that",
-                        master->name, master->view->uptime_seconds.value_or(0)),
-            fmt::format("find a backup to restore: {}\nto accept the loss: {}", out.command("backup list"),
-                        out.command("exec", "--node", master->name, "--", "CONFIG", "RESETSTAT")));
-    rules::add_findings(state, out);
+    if (std::any_of(infos.begin() + 1, infos.end(), was_erased)) rules::report_lost_data(state, *master);
 }
 
 }  // namespace

@@ -1,13 +1,9 @@
 #include "observe/crash_loop.h"
 
-#include "base/text.h"
 #include "kube/pod_log.h"
-#include "model/home.h"
-#include "rules/findings.h"
+#include "rules/crash_findings.h"
 #include "rules/pod_causes.h"
 #include "session/node_container.h"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <string>
@@ -23,13 +19,6 @@ const kube::ContainerStatus* container_status_of(const InstanceState& state, con
     if (pod == nullptr) return nullptr;
     const auto status = std::ranges::find(pod->statuses, container_of(*pod, node), &kube::ContainerStatus::name);
     return status == pod->statuses.end() ? nullptr : &*status;
-}
-
-// Without a responding node, no other rule can see that the master is gone.
-bool has_lost_probed_pod(const InstanceState& state) {
-    const auto responds = [](const NodeState& node) { return node.view.has_value(); };
-    return state.traits().home == model::Home::master_component &&
-           model::initial_master_pod(state, state.system).empty() && std::ranges::none_of(state.nodes, responds);
 }
 
 }  // namespace
@@ -56,24 +45,16 @@ Result<redis::FatalLine> read_fatal_line(Context& context, const InstanceState& 
 }
 
 void explain_crash_loops(Context& context, InstanceState& state) {
-    const rules::Findings hints(state);
     for (Finding& finding : state.findings) {
         if (finding.code != "NODE_NOT_RUNNING" && finding.code != "NODE_UNREACHABLE") continue;
         const fleet::Node* node = state.process(finding.node);
         if (node == nullptr || !is_crashing(state, *node)) continue;
         // The log is out of reach, or ends with an unrelated line.
         if (node->worker.has_failed() || rules::oom_killed_container(state, *node) != nullptr) continue;
-        if (has_lost_probed_pod(state))
-            finding.hint = fmt::format("if its liveness probe fails because the master's pod is missing: {}\n{}",
-                                       hints.command("failover", "--accept-data-loss"), finding.hint);
         const Result<redis::FatalLine> fatal = read_fatal_line(context, state, *node);
+        rules::explain_crash_loop(state, fatal.value_or(redis::FatalLine()), finding);
         // The other logs would fail in the same way, each after its timeout.
         if (!fatal && fatal.error().code != ErrorCode::not_found) return;
-        if (!fatal || fatal->text.empty()) continue;
-        finding.message += fmt::format("; its log says: \"{}\"", printable(fatal->text));
-        if (fatal->damage == redis::DamagedFile::none) continue;
-        finding.hint = hints.command("rebuild", node->name);
-        finding.hint_command = "rebuild";
     }
 }
 

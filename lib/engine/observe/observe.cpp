@@ -11,7 +11,7 @@
 #include "observe/sentinels.h"
 #include "redis/client_list.h"
 #include "redis/statistics.h"
-#include "rules/findings.h"
+#include "rules/unread_sentinels.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -27,9 +27,9 @@ namespace {
 constexpr Millis measurement_timeout{15'000};
 
 Result<Observation> read_roles(Context& context, const Options& options) {
-    if (options.scope == Scope::one) return roles_of_one(context);
-    if (options.depth == Depth::members) return roles(context, Extras::routes);
-    return roles(context, options.depth == Depth::measurements ? Extras::everything : Extras::none);
+    if (options.scope == Scope::one) return roles_of_one(context, options.purpose);
+    if (options.depth == Depth::members) return roles(context, Extras::routes, options.purpose);
+    return roles(context, options.depth == Depth::measurements ? Extras::everything : Extras::none, options.purpose);
 }
 
 Result<Observation> read_roles_again(Context& context, const Options& options, const Observation& before) {
@@ -71,26 +71,6 @@ Result<bool> has_connected_sentinel(const NodeState& node, const fleet::Outcome&
     const std::string why = outcome.replies ? "it refuses CLIENT LIST and PUBSUB" : outcome.replies.error().message;
     return fail(ErrorCode::not_found, fmt::format("cannot determine whether Sentinels monitor {}", node.name), why,
                 Hint::again("--sentinel", "HOST:26379"));
-}
-
-void report_unread_sentinels(InstanceState& state, const Error& error) {
-    rules::Findings out(state);
-    out.add(Severity::info, "CONDITION_UNKNOWN", "", fmt::format("{}: {}", error.message, error.cause),
-            out.command("status", "--sentinel", "HOST:26379"));
-    rules::add_findings(state, out);
-}
-
-// At a greater depth, rules/condition reports this.
-void report_unread_lists(InstanceState& state) {
-    std::vector<std::string> names;
-    for (const SentinelState& sentinel : state.sentinels)
-        if (sentinel.master && !sentinel.master->memory) names.push_back(sentinel.name);
-    if (names.empty()) return;
-    rules::Findings out(state);
-    out.add(Severity::info, "CONDITION_UNKNOWN", "",
-            fmt::format("the replicas and peers of {} could not be read, so they were not checked", some_of(names)),
-            "allow the Sentinels' user to run SENTINEL REPLICAS and SENTINEL SENTINELS");
-    rules::add_findings(state, out);
 }
 
 Error no_hello_received() {
@@ -229,6 +209,7 @@ Result<void> deepen(Context& context, const Options& options, Observation& seen)
     if (options.scope == Scope::with_sentinels) std::erase_if(seen.instances, has_no_sentinel);
     if (options.scope == Scope::one) seen.outdated.push_back(seen.state());
     for (InstanceState& state : seen.instances) {
+        if (state.has_no_pods()) continue;
         const bool compares_sentinels = owners && !state.sentinels.empty();
         if (compares_sentinels) add_stray_members(context, state, *owners);
         if (options.on_members) options.on_members(state);
@@ -291,12 +272,13 @@ Result<void> deepen_until_stable(Context& context, const Options& options, Obser
 
 Result<Observation> observe(Context& context, const Options& options) {
     TRY_ASSIGN(Observation seen, read_roles(context, options));
+    if (!options.discovers_sentinels) return seen;
     TRY_ASSIGN(const std::optional<Error> unread, add_discovered_sentinels(context, options, seen));
     if (unread && options.scope == Scope::with_sentinels) return fail(*unread);
-    if (options.depth == Depth::members) std::ranges::for_each(seen.instances, report_unread_lists);
+    if (options.depth == Depth::members) std::ranges::for_each(seen.instances, rules::report_unread_lists);
     if (options.depth > Depth::members) TRY(deepen_until_stable(context, options, seen));
     // Before a failover, the check `sentinels` reports it.
-    if (unread && options.depth != Depth::preflight) report_unread_sentinels(seen.state(), *unread);
+    if (unread && options.depth != Depth::preflight) rules::report_unread_sentinels(seen.state(), *unread);
     return seen;
 }
 

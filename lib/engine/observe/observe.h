@@ -29,6 +29,8 @@ struct Options {
     AccessNeeded access = {};  // for Depth::preflight
     // Called before the details of an instance are read, so that the caller's own requests can run meanwhile.
     std::function<void(const InstanceState&)> on_members = {};
+    Purpose purpose = Purpose::work;  // health/assessment.h sets it
+    bool discovers_sentinels = true;  // that can take seconds; the context keeps those that it has discovered
 };
 
 // Starts again if a role changes meanwhile. Errors: those of observe::roles(); not_found if the scope is empty or

@@ -67,21 +67,38 @@ Result<std::vector<kube::Pod>> operator_pods(Context& context) {
     return found;
 }
 
-Result<void> look_for_operator(Context& context, std::vector<InstanceState>& states, OperatorRights rights) {
-    const auto operated = [](const InstanceState& state) { return state.traits().has_operator(); };
-    if (context.client() == nullptr || std::ranges::none_of(states, operated)) return {};
-    const Deadline deadline = Deadline::after(operators_read_in);
-    auto page = kube::await(*context.client(), kube::read_operator_deployments(*context.client(), deadline), deadline);
+PendingOperator::PendingOperator(Context& context, const std::vector<fleet::Instance>& instances) : context_(context) {
+    const auto names_operator = [](const fleet::Instance& instance) { return !failover_name(instance).empty(); };
+    if (context.client() != nullptr && std::ranges::any_of(instances, names_operator)) start();
+}
+
+void PendingOperator::start() {
+    deadline_ = Deadline::after(operators_read_in);
+    reading_ = kube::read_operator_deployments(*context_.client(), deadline_);
+}
+
+Result<void> PendingOperator::add_to(Observation& seen) {
+    const auto has_operator = [](const InstanceState& state) { return state.traits().has_operator(); };
+    if (context_.client() == nullptr || std::ranges::none_of(seen.instances, has_operator)) return {};
+    // --system names the operator, and no label does.
+    if (!reading_) start();
+    const auto page = kube::await(*context_.client(), *reading_, deadline_);
     if (!page && page.error().code == ErrorCode::interrupted) return fail(page.error());
-    const Result<std::vector<kube::Deployment>> deployments = page.map([](const auto& read) { return read.items; });
-    for (InstanceState& state : states) {
-        rules::add_operator(state, deployments);
-        if (rights == OperatorRights::ignored || !operated(state) || !deployments || deployments->empty()) continue;
-        const kube::Deployment& found = deployments->front();
+    seen.operators = page.map([](const auto& read) { return read.items; });
+    for (InstanceState& state : seen.instances) rules::add_operator(state, seen.operators);
+    return {};
+}
+
+Result<void> review_operator_rights(Context& context, Observation& seen) {
+    if (!seen.operators || seen.operators->empty()) return {};
+    const kube::Deployment& deployment = seen.operators->front();
+    const Deadline deadline = Deadline::after(operators_read_in);
+    for (InstanceState& state : seen.instances) {
+        if (!state.traits().has_operator()) continue;
         TRY_ASSIGN(const std::vector<kube::Review> reviews,
-                   kube::review_access_of(*context.client(), {found.meta.ns, found.service_account},
+                   kube::review_access_of(*context.client(), {deployment.meta.ns, deployment.service_account},
                                           rules::operator_access(state.ns), deadline));
-        rules::add_operator_rights(state, found, reviews);
+        rules::add_operator_rights(state, deployment, reviews);
     }
     return {};
 }

@@ -4,9 +4,11 @@
 #include "base/result.h"
 #include "kube/spotahome.h"
 #include "model/instance_state.h"
+#include "observe/roles.h"
 #include "session/context.h"
 
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -36,10 +38,23 @@ class FailoverSpecs {
 // its name; those of the API: Deployments are listed in all namespaces, which only a ClusterRole can allow.
 Result<std::vector<kube::Pod>> operator_pods(Context& context);
 
-// Does the operator itself run, and (costs a review for each right) may it do its work? Asks nothing where it made none
-// of these. Errors: interrupted.
-enum class OperatorRights { ignored, reviewed };
-Result<void> look_for_operator(Context& context, std::vector<InstanceState>& states,
-                               OperatorRights rights = OperatorRights::ignored);
+// Whether the operator itself runs. Asks nothing unless an instance has one.
+class PendingOperator {
+  public:
+    PendingOperator(Context& context, const std::vector<fleet::Instance>& instances);
+
+    // Sets Observation::operators, and applies its rule. Errors: interrupted.
+    Result<void> add_to(Observation& seen);
+
+  private:
+    void start();
+
+    Context& context_;
+    Deadline deadline_ = Deadline::never();
+    std::optional<kube::Reading<kube::Page<kube::Deployment>>> reading_;
+};
+
+// Whether the operator may do its work. Costs a review for each permission. Errors: interrupted.
+Result<void> review_operator_rights(Context& context, Observation& seen);
 
 }  // namespace redisctl::observe

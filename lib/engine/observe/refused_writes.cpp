@@ -49,6 +49,19 @@ MasterCalls calls_to_masters(const std::vector<fleet::Instance>& instances, std:
     return masters;
 }
 
+// A stop hook pauses the master before the Sentinels replace it (rules/hand_over.h).
+void suspect_pause_of_replaced_masters(const std::vector<fleet::Instance>& instances, std::vector<Views>& views) {
+    const auto is_master = [](const Result<redis::NodeView>& view) {
+        return view && view->role == redis::Role::master;
+    };
+    for (size_t i = 0; i < instances.size(); i++) {
+        if (instances[i].sentinels.empty() || std::ranges::count_if(views[i].nodes, is_master) != 2) continue;
+        for (size_t n = 0; n < instances[i].nodes.size(); n++)
+            if (instances[i].nodes[n].terminating && is_master(views[i].nodes[n]))
+                views[i].nodes[n]->may_be_paused = true;
+    }
+}
+
 }  // namespace
 
 void ask_for_refused_writes(Context& context, const std::vector<fleet::Instance>& instances, std::vector<Views>& views,
@@ -62,6 +75,7 @@ void ask_for_refused_writes(Context& context, const std::vector<fleet::Instance>
     // A write that is queued and then discarded blocks where clients are paused, and changes nothing (redis
     // src/server.c processCommand). It comes last, because a master that refuses writes would count it like a client's
     // write.
+    suspect_pause_of_replaced_masters(instances, views);
     asked = calls_to_masters(
         instances, views, {{"MULTI"}, {"SET", "redisctl:probe:paused", "1"}, {"DISCARD"}},
         [&](const redis::NodeView& view) { return view.refuses_writes.empty() && (view.may_be_paused || everyone); });

@@ -22,6 +22,8 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
+#include <utility>
 
 namespace redisctl::observe {
 
@@ -52,10 +54,7 @@ void mark_outdated_pods(const kube::StatefulSet& set, fleet::Instance& instance)
 }
 
 // Sets Instance::owner_selectors, which decide what a role label is, and Node::outdated.
-StatefulSets await_stateful_sets(Context& context, kube::Listing<kube::StatefulSet>& listing,
-                                 std::vector<fleet::Instance>& instances) {
-    constexpr Millis timeout{3'000};
-    TRY_ASSIGN(std::vector<kube::StatefulSet> sets, kube::await(*context.client(), listing, Deadline::after(timeout)));
+void apply_stateful_sets(const std::vector<kube::StatefulSet>& sets, std::vector<fleet::Instance>& instances) {
     std::map<std::string, const kube::StatefulSet*> by_key;
     for (const kube::StatefulSet& set : sets) by_key.emplace(set.meta.ns + "/" + set.meta.name, &set);
     for (fleet::Instance& instance : instances)
@@ -64,7 +63,6 @@ StatefulSets await_stateful_sets(Context& context, kube::Listing<kube::StatefulS
                 instance.owner_selectors[set->second->meta.name] = set->second->selector;
                 mark_outdated_pods(*set->second, instance);
             }
-    return sets;
 }
 
 // A jump pod is tried after a port-forward, which may have timed out.
@@ -90,9 +88,7 @@ void report_patched_scripts(Context& context, InstanceState& state) {
     if (!is_away && std::ranges::none_of(state.pods, is_patched)) return;
     read_pod_scripts(context, state);
     if (!is_away && rules::patched_scripts(state).empty()) return;
-    rules::Findings out(state);
-    rules::find_about_scripts(out, state);
-    rules::add_findings(state, out);
+    rules::add_script_findings(state);
 }
 
 void recognize_by_mounted_files(Context& context, const std::vector<Views>& views, Observation& seen) {
@@ -111,16 +107,27 @@ void recognize_by_mounted_files(Context& context, const std::vector<Views>& view
 InstanceState state_of(const Context& context, const fleet::Instance& instance, const Views& views) {
     InstanceState state = model::with_views(instance, views);
     state.ignored = context.globals().ignored;
+    if (state.has_no_pods()) return state;
     return rules::evaluate(std::move(state), views.proxies, context.globals().system);
 }
 
-Result<Observation> roles(Context& context, Extras extras) {
+Result<Observation> roles(Context& context, Extras extras, Purpose purpose) {
+    using WithoutPods = Context::WithoutPods;
+    const bool is_for_health = purpose == Purpose::health;
     Observation result;
-    TRY_ASSIGN(result.found, context.find(Context::Services::listed));
+    TRY_ASSIGN(result.found,
+               context.find(Context::Services::listed, is_for_health ? WithoutPods::included : WithoutPods::left_out));
     std::vector<fleet::Instance>& instances = result.found.inventory.instances;
     std::vector<Views> views(instances.size());
     FailoverSpecs specs(context, instances);
-    const StatefulSetListing stateful_sets = start_listing_stateful_sets(context, instances);
+    std::optional<StatefulSets> sets = std::exchange(result.found.stateful_sets, std::nullopt);
+    const StatefulSetListing listing = sets ? nullptr : start_listing_stateful_sets(context, instances);
+    std::vector<const fleet::InstanceResources*> with_lease;
+    for (const fleet::Instance& instance : instances)
+        if (purpose != Purpose::work && !instance.has_no_pods()) with_lease.push_back(&instance);
+    PendingLeases leases(context, with_lease);
+    std::optional<PendingOperator> pending_operator;
+    if (is_for_health) pending_operator.emplace(context, instances);
     ask_views(context, instances, views);
     if (context.other_system().given()) TRY(context.join_systems(context, instances, views));
     // A process that times out may not become a member, such as a frozen Sentinel that the user did not name.
@@ -135,15 +142,17 @@ Result<Observation> roles(Context& context, Extras extras) {
     }
     ask_for_refused_writes(context, instances, views, extras == Extras::everything);
     if (extras != Extras::none) ask_proxies(context, instances, views);
-    StatefulSets sets;
-    if (stateful_sets) sets = await_stateful_sets(context, *stateful_sets, instances);
-    if (!sets && sets.error().code == ErrorCode::interrupted) return fail(sets.error());
+    if (listing) sets = kube::await(*context.client(), *listing, Deadline::after(fleet::stateful_sets_timeout));
+    if (sets && !*sets && sets->error().code == ErrorCode::interrupted) return fail(sets->error());
+    if (sets && *sets) apply_stateful_sets(**sets, instances);
     for (size_t i = 0; i < instances.size(); i++) result.instances.push_back(state_of(context, instances[i], views[i]));
     if (context.globals().system.empty()) {
         recognize_by_mounted_files(context, views, result);
         TRY(specs.add_to(result.instances));
     }
-    if (stateful_sets) count_pods(sets, result);
+    if (sets) count_pods(*sets, result);
+    result.leases = leases.await();
+    if (pending_operator) TRY(pending_operator->add_to(result));
     for (InstanceState& state : result.instances) report_patched_scripts(context, state);
     return result;
 }
@@ -159,8 +168,8 @@ Result<void> add_members(Context& context, fleet::Found& found) {
                 "give the address of a Redis server: --host HOST:PORT");
 }
 
-Result<Observation> roles_of_one(Context& context) {
-    TRY_ASSIGN(Observation seen, roles(context));
+Result<Observation> roles_of_one(Context& context, Purpose purpose) {
+    TRY_ASSIGN(Observation seen, roles(context, Extras::none, purpose));
     const std::vector<fleet::Instance>& instances = seen.found.inventory.instances;
     if (instances.size() == 1) return seen;
     if (instances.empty())
@@ -172,7 +181,7 @@ Result<Observation> roles_of_one(Context& context) {
     TRY_ASSIGN(const std::optional<size_t> chosen, choose_at_terminal(context.messages(), names));
     if (chosen) {
         context.choose(instances[*chosen].ns, instances[*chosen].name);
-        return roles_of_one(context);
+        return roles_of_one(context, purpose);
     }
     return fail(ErrorCode::not_found,
                 fmt::format("found {} instances, but this command works on one at a time", instances.size()),

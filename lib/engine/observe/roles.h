@@ -4,10 +4,13 @@
 #include "base/hint.h"
 #include "base/result.h"
 #include "fleet/finder.h"
+#include "kube/spotahome.h"
 #include "model/instance_state.h"
+#include "observe/leases.h"
 #include "session/context.h"
 #include "session/views.h"
 
+#include <cstdint>
 #include <vector>
 
 namespace redisctl::observe {
@@ -16,6 +19,8 @@ struct Observation {
     fleet::Found found;  // the discovery that it started from
     std::vector<InstanceState> instances;
     std::vector<InstanceState> outdated = {};  // earlier states of this observation, oldest first
+    InstanceLeases leases = {};                // from Purpose::guard on
+    model::Fact<std::vector<kube::Deployment>> operators = {};  // with Purpose::health, if an instance has one
 
     // For an observation of one instance.
     InstanceState& state() { return instances.front(); }
@@ -25,12 +30,16 @@ struct Observation {
 // routes: which server each proxy leads to. everything: also whether each master accepts writes.
 enum class Extras { none, routes, everything };
 
+// What is read beside the nodes. A guard needs the Leases. A report on health also needs the operator, and the
+// instances without pods.
+enum class Purpose : uint8_t { work, guard, health };
+
 // A node that does not respond is part of the state. On plain hosts, the masters and replicas that the hosts report are
 // asked too. Errors: those of Context::find().
-Result<Observation> roles(Context& context, Extras extras = Extras::none);
+Result<Observation> roles(Context& context, Extras extras = Extras::none, Purpose purpose = Purpose::work);
 
 // Errors: also not_found if there are several instances, or none.
-Result<Observation> roles_of_one(Context& context);
+Result<Observation> roles_of_one(Context& context, Purpose purpose = Purpose::work);
 
 // The state that these views give, without the findings that the user ignores.
 InstanceState state_of(const Context& context, const fleet::Instance& instance, const Views& views);

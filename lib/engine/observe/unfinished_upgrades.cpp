@@ -1,11 +1,6 @@
 #include "observe/unfinished_upgrades.h"
 
-#include "base/text.h"
 #include "kube/rollout.h"
-#include "kube/rollout_note.h"
-#include "rules/findings.h"
-
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <map>
@@ -16,30 +11,6 @@ namespace {
 
 constexpr Millis left_read_in{15'000};
 
-void about_rollout(rules::Findings& out, const InstanceState& state, const kube::Rollout& rollout) {
-    const std::string& set = rollout.set.meta.name;
-    const Result<kube::PreviousSet> before = kube::read_note(set, rollout.note);
-    const kube::Container* container = before ? rollout.find(before->container) : nullptr;
-    const std::string from = before ? printable(before->image) : std::string("an unknown image");
-    const std::string to = container != nullptr ? printable(container->image) : std::string("another image");
-    const Hint go_on = container != nullptr ? out.command("upgrade run", "--image", to) : out.command("upgrade check");
-    const Hint roll_back = out.command("upgrade rollback");
-    const auto lacks_image = [](const kube::Pod* pod) {
-        return std::ranges::any_of(pod->statuses, kube::cannot_pull_image);
-    };
-    const std::string hint = std::ranges::any_of(state.pods, lacks_image)
-                                 ? fmt::format("{}\nor, once the image can be pulled: {}", roll_back, go_on)
-                                 : fmt::format("{}, or to roll back: {}", go_on, roll_back);
-    // The template has the recorded image during a restart, and again once a rollback has begun.
-    const std::string change = from == to ? fmt::format("the restart or rollback of StatefulSet {} with {}", set, to)
-                                          : fmt::format("the upgrade of StatefulSet {} from {} to {}", set, from, to);
-    out.add(Severity::warning, "UPGRADE_UNFINISHED", "",
-            fmt::format("{} is running or was interrupted: until it finishes, Kubernetes does not roll out new "
-                        "revisions automatically",
-                        change),
-            hint);
-}
-
 bool is_known_without_upgrade(const InstanceState& state, const std::string& name) {
     if (!state.kubernetes || !state.kubernetes->workloads) return false;
     return std::ranges::any_of(*state.kubernetes->workloads, [&](const kube::StatefulSet& set) {
@@ -49,7 +20,7 @@ bool is_known_without_upgrade(const InstanceState& state, const std::string& nam
 
 }  // namespace
 
-std::vector<Finding> find_unfinished_upgrades(Context& context, const InstanceState& state) {
+rules::Rollouts read_unfinished_upgrades(Context& context, const InstanceState& state) {
     if (context.client() == nullptr) return {};
     const Deadline deadline = Deadline::after(left_read_in);
     std::map<std::string, kube::Reading<kube::Rollout>> readings;
@@ -58,19 +29,9 @@ std::vector<Finding> find_unfinished_upgrades(Context& context, const InstanceSt
             if (owner.controller && owner.kind == "StatefulSet" && !readings.contains(owner.name) &&
                 !is_known_without_upgrade(state, owner.name))
                 readings.emplace(owner.name, kube::read_rollout(*context.client(), pod->meta.ns, owner.name, deadline));
-    rules::Findings out(state);
-    for (auto& [name, reading] : readings) {
-        const Result<kube::Rollout> rollout = kube::await(*context.client(), reading, deadline);
-        if (rollout && !rollout->note.empty())
-            about_rollout(out, state, *rollout);
-        else if (!rollout && rollout.error().code != ErrorCode::not_found)
-            out.add(Severity::info, "CONDITION_UNKNOWN", "",
-                    fmt::format(
-                        "StatefulSet {} could not be read ({}), so it is unknown whether an upgrade was interrupted",
-                        name, rollout.error().message),
-                    rollout.error().hint);
-    }
-    return out.take();
+    rules::Rollouts rollouts;
+    for (auto& [name, reading] : readings) rollouts.emplace(name, kube::await(*context.client(), reading, deadline));
+    return rollouts;
 }
 
 }  // namespace redisctl::observe

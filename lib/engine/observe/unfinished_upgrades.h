@@ -1,17 +1,13 @@
-// What an upgrade that is not over has left on the StatefulSets of an instance. For `doctor`.
+// What an upgrade that is not over has left on the StatefulSets of an instance.
 #pragma once
 
-#include "base/finding.h"
-#include "fleet/inventory.h"
 #include "model/instance_state.h"
+#include "rules/upgrade_findings.h"
 #include "session/context.h"
-
-#include <vector>
 
 namespace redisctl::observe {
 
-// UPGRADE_UNFINISHED, one for each such StatefulSet; CONDITION_UNKNOWN for one that could not be read. Asks the API for
-// each StatefulSet that owns pods of the instance, all at once.
-std::vector<Finding> find_unfinished_upgrades(Context& context, const InstanceState& state);
+// Reads each StatefulSet that owns pods of the instance and may have such an upgrade, all at once.
+rules::Rollouts read_unfinished_upgrades(Context& context, const InstanceState& state);
 
 }  // namespace redisctl::observe

@@ -8,6 +8,7 @@
 #include "changes/plan/same_system.h"
 #include "changes/plan/steps.h"
 #include "kube/own_user.h"
+#include "observe/operations.h"
 #include "runner/change_event.h"
 #include "runner/final_state.h"
 #include "runner/home_drift.h"
@@ -200,6 +201,11 @@ Result<Ended> Change::run(Plan plan, const Proposal& proposal, const std::vector
     // Writes may be blocked, so a closed stdout must not stop the resume.
     if (is_stored && how_ == Continue::forward) (void)observer_.resuming(plan, steps_left(plan, *resumed_));
 
+    superseded_ = proposal.supersedes;
+    if (!resumed_ && parent_ == nullptr)
+        for (Recorded& replaced : observe::read_replaced_journals(context_, state_))
+            if (std::ranges::count(superseded_, replaced.operation, &Recorded::operation) == 0)
+                superseded_.push_back(std::move(replaced));
     Held held;
     Result<void> ready = confirm(plan, proposal);
     if (ready) ready = acquire(plan, proposal, !tasks.empty(), held);
@@ -274,7 +280,7 @@ Result<void> Change::confirm(const Plan& plan, const Proposal& proposal) {
     if (proposal.refusal) return fail(*proposal.refusal);
     if (!resumed_ || plan.steps.empty()) {
         std::set<std::string> ignored;
-        for (const Recorded& one : proposal.supersedes) ignored.insert(one.operation);
+        for (const Recorded& one : superseded_) ignored.insert(one.operation);
         if (parent_ != nullptr) ignored.insert(parent_->operation());
         TRY(none_unfinished(context_.environment(), system_to_change(plan, state_), ignored));
     }
@@ -289,7 +295,7 @@ Result<void> Change::acquire(const Plan& plan, const Proposal& proposal, bool ha
     std::set<std::string> taken_over;
     const SystemId system = system_to_change(plan, state_);
     const std::vector<Recorded> superseded =
-        resumed_ || has_tasks ? proposal.supersedes : superseded_in(environment, system, proposal.supersedes);
+        resumed_ || has_tasks ? superseded_ : superseded_in(environment, system, superseded_);
     for (const Recorded& one : superseded) {
         Result<Journal> journal = Journal::reopen(environment, one.path, one.operation);
         if (!journal && journal.error().reason != ended_meanwhile) return fail(std::move(journal).error());

@@ -110,6 +110,7 @@ class Change {
     TaskRun* parent_;
     std::string id_;
     std::optional<Recorded> resumed_;
+    std::vector<Recorded> superseded_;  // unfinished changes that block nothing, and are closed with this one
     Continue how_ = Continue::fresh;
     InstanceState state_;
     InstanceState before_;

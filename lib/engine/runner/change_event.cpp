@@ -94,8 +94,7 @@ ChangeEvent::ChangeEvent(Context& context, const InstanceState& state, const Ope
     }
     if (subject == nullptr) return;
 
-    const std::string holder = holder_identity(context.environment(), result.operation);
-    const std::string by = holder.substr(0, holder.find('/'));
+    const std::string by = author_of_holder(holder_identity(context.environment(), result.operation));
     const std::string& author = user.empty() ? by : user;
     std::string message =
         fmt::format("{} of {} by {}: {}", result.command, result.instance, author, outcome_name(result.report.outcome));

@@ -4,9 +4,9 @@
 #include "changes/lock/host_lock.h"
 #include "changes/lock/lease_lock.h"
 #include "changes/plan/journal.h"
+#include "changes/plan/lock_note.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <utility>
@@ -108,18 +108,21 @@ Takeover takeover_for(Context& context, std::set<std::string> holders, std::stri
     return takeover;
 }
 
-std::string lock_note_for(const Plan& plan, const std::string& operation) {
-    nlohmann::ordered_json whole = to_json(plan);
-    whole.erase("instead");  // an annotation holds 256 KiB
-    return nlohmann::ordered_json{{"operation", operation}, {"plan", std::move(whole)}}.dump();
-}
-
-Result<std::optional<LockNote>> read_lock_note(const std::string& text) {
-    const auto note = nlohmann::ordered_json::parse(text, nullptr, false);
-    if (!note.is_object() || !note.contains("plan") || !note.contains("operation") || !note["operation"].is_string())
-        return std::nullopt;
-    TRY_ASSIGN(Plan plan, plan_from_json(note["plan"]));
-    return LockNote{note["operation"], std::move(plan)};
+Result<void> remove_lock_note(Context& context, const Plan& plan, const std::string& operation,
+                              const std::set<std::string>& holders) {
+    constexpr Millis timeout{5'000};
+    const auto is_of_operation = [&](const std::string& text) {
+        const std::optional<LockNote> note = read_lock_note(text).value_or(std::nullopt);
+        return note && note->operation == operation;
+    };
+    kube::Client& client = *context.client();
+    TRY_ASSIGN(const LockHolder found, LeaseLock::peek(client, plan.ns, plan.instance, Deadline::after(timeout)));
+    if (!is_of_operation(found.note)) return {};
+    const std::string holder = holder_identity(context.environment(), operation);
+    TRY_ASSIGN(const auto lock,
+               LeaseLock::acquire(client, plan.ns, plan.instance, holder, takeover_for(context, holders, "")));
+    if (is_of_operation(lock->noted())) lock->note("");
+    return {};
 }
 
 }  // namespace redisctl::changes

@@ -26,14 +26,9 @@ Result<std::unique_ptr<Lock>> lock_instance(Context& context, const InstanceStat
 // shows that it left no temporary setting.
 Takeover takeover_for(Context& context, std::set<std::string> holders, std::string operation);
 
-// The operation and its plan as stored on the lock, so that another machine can resume it.
-std::string lock_note_for(const Plan& plan, const std::string& operation);
-
-struct LockNote {
-    std::string operation;
-    Plan plan;
-};
-// Parses the text of lock_note_for(); nullopt if there is none. Errors: protocol, if this version cannot read the plan.
-Result<std::optional<LockNote>> read_lock_note(const std::string& note);
+// Removes the plan of this operation from the instance's Lease, if it is there. `holders`: processes that have ended.
+// Errors: those of the API; refused, if the lock is held.
+Result<void> remove_lock_note(Context& context, const Plan& plan, const std::string& operation,
+                              const std::set<std::string>& holders);
 
 }  // namespace redisctl::changes

@@ -5,6 +5,7 @@
 #include "changes/executor/live_instance_client.h"
 #include "changes/lock/lease_lock.h"
 #include "changes/plan/journal_lock.h"
+#include "changes/plan/lock_note.h"
 #include "changes/plan/same_system.h"
 #include "net/endpoint.h"
 #include "observe/observe.h"
@@ -191,6 +192,17 @@ std::optional<RecordedRestore> restore_on_master(Context& context, const Result<
     return found && found->record.operation == operation ? found : std::nullopt;
 }
 
+// Tasks store no plan on the Lease.
+Result<void> forget_on_lease(Context& context, const Recorded& recorded) {
+    if (recorded.plan.ns.empty() || recorded.plan.steps.empty()) return {};
+    target_instance_of(context, recorded.plan);
+    // The Lease outlives the instance's pods.
+    const Result<fleet::Found> found = context.find();
+    if (!found && (!context.wired() || found.error().code != ErrorCode::not_found)) return fail(found.error());
+    if (context.client() == nullptr) return {};
+    return remove_lock_note(context, recorded.plan, recorded.operation, recorded.holders);
+}
+
 }  // namespace
 
 bool is_operation_of_other_target(const Globals& globals, const Environment& environment,
@@ -214,7 +226,9 @@ Result<Ended> forget_operation(Context& context, const std::string& operation, C
     if (has_journal && may_be_restore) target_instance_of(context, recorded.plan);
     const Result<Observation> seen = may_be_restore ? observe::roles_of_one(context) : fail(Error{});
     const std::optional<RecordedRestore> restore = restore_on_master(context, seen, operation);
-    if (!has_journal && !restore)
+    const bool is_on_lease = !has_journal && seen && context.client() != nullptr &&
+                             recorded_on_lease(context, seen->state(), operation).has_value();
+    if (!has_journal && !restore && !is_on_lease)
         return fail(ErrorCode::not_found, fmt::format("there is no operation {}", printable(operation)),
                     seen ? "" : seen.error().message, Hint("history"));
     if (restore && restore->is_running)
@@ -240,8 +254,13 @@ Result<Ended> forget_operation(Context& context, const std::string& operation, C
         TRY(journal.end({{"outcome", "incomplete"}, {"forgotten", true}}));
         result.journal = path;
     }
+    if (is_on_lease) TRY(remove_lock_note(context, recorded.plan, operation, {}));
+    if (has_journal)
+        if (const Result<void> removed = forget_on_lease(context, recorded); !removed)
+            result.report.warnings.push_back({removed.error().code, "other machines may still report this operation",
+                                              removed.error().message, Hint("status"), "UNFINISHED"});
     // Without an unused database, a restore has no record. A record of another restore means that the keys are its own.
-    if (seen && (restore || !find_recorded_restore(context, seen->state()))) {
+    if (seen && !is_on_lease && (restore || !find_recorded_restore(context, seen->state()))) {
         const NodeState* master = seen->state().node(seen->state().masters.agreed);
         if (master != nullptr && master->is_master()) TRY(remove_staging_keys(context, *master));
     }

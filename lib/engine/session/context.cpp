@@ -222,7 +222,7 @@ Result<void> Context::wire() {
     return {};
 }
 
-Result<fleet::Found> Context::find(Services services) {
+Result<fleet::Found> Context::find(Services services, WithoutPods without_pods) {
     asked_ = false;
     const bool again = wiring_ != nullptr;
     if (again) wiring_->begin_next_observation();
@@ -250,6 +250,7 @@ Result<fleet::Found> Context::find(Services services) {
         selection.choose = [this](const std::vector<std::string>& names) { return choose_at_terminal(output_, names); };
         selection.settle_membership = [this](fleet::Inventory& all) { wiring_->settle(all, false, globals_); };
         selection.services = services == Services::listed;
+        selection.stateful_sets = without_pods == WithoutPods::included;
         selection.port_forwards = !again && !wiring_->dialer->direct();
         // Each page of a list has its own timeout. The servers' timeout starts after discovery.
         const bool limited = end_ || globals_.timeout;
@@ -263,7 +264,8 @@ Result<fleet::Found> Context::find(Services services) {
         if (globals_.instance.empty() && !found.inventory.unselected.empty())
             choose(found.inventory.instances.front().ns, found.inventory.instances.front().name);
     }
-    wiring_->keyring->trust_nodes(!wiring_->client || found.inventory.instances.size() == 1);
+    const auto has_pods = [](const fleet::Instance& instance) { return !instance.has_no_pods(); };
+    wiring_->keyring->trust_nodes(!wiring_->client || std::ranges::count_if(found.inventory.instances, has_pods) == 1);
     if (!wiring_->client) read_tcp_addresses(found.inventory.instances.front());
     if (other_.given()) TRY(find_other(found));
     return found;

@@ -14,6 +14,7 @@
 #include "output/messages.h"
 #include "session/globals.h"
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <span>
@@ -46,7 +47,8 @@ class Context {
     // here. Errors: usage (no kubeconfig, unreadable password file), not_found, forbidden, unreachable, timeout,
     // interrupted. Again: by the same client and over the connections that are there, with --timeout from now.
     enum class Services { listed, left_out };
-    Result<fleet::Found> find(Services services = Services::left_out);
+    enum class WithoutPods : uint8_t { included, left_out };  // instances that only a StatefulSet shows
+    Result<fleet::Found> find(Services services = Services::left_out, WithoutPods without_pods = WithoutPods::left_out);
 
     // For the next find(): the target of an operation that is resumed. Flags that the user typed take precedence.
     // The cluster cannot change after the first find(); an attempt is an internal error.

@@ -22,7 +22,9 @@ Error unknown_node(const std::string& name, const std::vector<std::string>& know
 NodeNames NodeNames::all(const fleet::Found& found) {
     NodeNames names;
     // The two instances of a migration are joined, and the nodes of the new one have their own prefix.
-    const auto is_own = [](const fleet::Instance& instance) { return !fleet::is_other(instance); };
+    const auto is_own = [](const fleet::Instance& instance) {
+        return !fleet::is_other(instance) && !instance.has_no_pods();
+    };
     names.is_qualified_ = std::ranges::count_if(found.inventory.instances, is_own) > 1;
     return names;
 }

@@ -9,6 +9,7 @@
 #include "rules/condition/findings.h"
 #include "rules/drain_findings.h"
 #include "rules/findings.h"
+#include "rules/guard_findings.h"
 #include "rules/hardening_findings.h"
 #include "rules/links/link_findings.h"
 #include "rules/pod_scripts.h"
@@ -52,10 +53,10 @@ class PendingSurroundings {
     }
 
     // A Lease that exists is read again, because it may have expired since.
-    Result<observe::GuardLease> await_guard_lease(const InstanceState& state) {
+    Result<model::GuardLease> await_guard_lease(const InstanceState& state) {
         const Result<kube::Lease> lease = kube::await(client_, guard_lease_, Deadline::after(examination_timeout));
         if (lease) return observe::read_guard_lease(client_, state);
-        if (lease.error().code == ErrorCode::not_found) return observe::GuardLease{};
+        if (lease.error().code == ErrorCode::not_found) return model::GuardLease{};
         return fail(lease.error());
     }
 
@@ -91,13 +92,13 @@ void add_sentinel_findings(std::vector<Finding>& findings, std::vector<Finding> 
     add_new(findings, std::move(more));
 }
 
-void examine_guard(const Result<observe::GuardLease>& lease, InstanceState& state) {
+void examine_guard(const Result<model::GuardLease>& lease, InstanceState& state) {
     if (!lease) return;  // the Role that only reads has no access to Leases
     // An older guard keeps no record, so its flags are unknown.
     if (state.kubernetes && (lease->record || !lease->is_held))
         state.kubernetes->has_failover_guard = lease->record && lease->record->failover_after;
-    add_new(state.findings, observe::find_about_guard(*lease, state));
-    if (observe::has_working_guard(*lease))
+    add_new(state.findings, rules::find_about_guard(*lease, state, observe::guard_budget_name(state.name)));
+    if (rules::has_working_guard(*lease))
         add_new(state.findings, rules::find_drain_limits(state, observe::guard_budget_name(state.name)));
 }
 
@@ -132,16 +133,17 @@ Result<Observation> examine(Context& context, health::Depth depth) {
         if (context.client() == nullptr || state.ns.empty()) return;
         pending[state.full_name()] = std::make_unique<PendingSurroundings>(*context.client(), state);
     };
-    TRY_ASSIGN(Observation seen, observe::observe(context, options));
-    TRY(observe::look_for_operator(context, seen.instances, observe::OperatorRights::reviewed));
-    for (InstanceState& state : seen.instances) {
-        observe::explain_crash_loops(context, state);
-        examine_instance(context, state, pending[state.full_name()].get());
-        critical_first(state.findings);
-        rules::judge(state);
-    }
-    TRY(health::complete(context, seen, depth));
-    return seen;
+    return health::assess(context, depth, options, [&](Observation& seen) -> Result<void> {
+        TRY(observe::review_operator_rights(context, seen));
+        for (InstanceState& state : seen.instances) {
+            if (state.has_no_pods()) continue;
+            observe::explain_crash_loops(context, state);
+            examine_instance(context, state, pending[state.full_name()].get());
+            critical_first(state.findings);
+            rules::judge(state);
+        }
+        return {};
+    });
 }
 
 }  // namespace redisctl

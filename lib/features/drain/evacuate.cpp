@@ -12,6 +12,7 @@
 #include "promotion/node_selection.h"
 #include "promotion/switch_options.h"
 #include "rules/broken_replicas.h"
+#include "rules/guard_findings.h"
 
 #include <fmt/core.h>
 
@@ -58,10 +59,11 @@ class Evacuation {
     Result<void> observe_instance() {
         TRY_ASSIGN(observed_, observe::observe(context_, {observe::Depth::measurements, observe::Scope::one}));
         rules::disregard_stray_replicas(observed_.instances.front());
-        const Result<observe::GuardLease> lease = observe::read_guard_lease(*context_.client(), state());
+        const Result<model::GuardLease> lease = observe::read_guard_lease(*context_.client(), state());
         abandoned_budget_.clear();
-        if (lease) abandoned_budget_ = observe::find_abandoned_budget(*lease, state());
-        const Result<bool> guard_runs = lease.map(observe::has_working_guard);
+        if (lease)
+            abandoned_budget_ = rules::find_abandoned_budget(*lease, state(), observe::guard_budget_name(state().name));
+        const Result<bool> guard_runs = lease.map(rules::has_working_guard);
         guard_runs_ = guard_runs.value_or(false);
         checks_ = drain_checks(state(), k8s_node_, guard_runs);
         check_schedulable_replica();

@@ -67,10 +67,10 @@ std::optional<Error> why_incomplete(const InstanceState& state) {
 Result<Observation> Poller::observe_in_scope() {
     const observe::Options options{observe::Depth::roles, observe::Scope::one};
     if (full_listing_at_.passed()) context_.pod_scope.clear();
-    Result<Observation> seen = observe::observe(context_, options);
+    Result<Observation> seen = health::assess(context_, health::Depth::guard, options);
     if (!seen && seen.error().code == ErrorCode::not_found && !context_.pod_scope.empty()) {
         context_.pod_scope.clear();
-        return observe::observe(context_, options);
+        return health::assess(context_, health::Depth::guard, options);
     }
     if (!seen || !full_listing_at_.passed()) return seen;
 
@@ -86,7 +86,6 @@ Result<Observation> Poller::poll() {
     TRY_ASSIGN(Observation seen, observe_in_scope());
     if (!context_.in_kubernetes()) return seen;
     read_fence_settings(context_, seen.state());
-    TRY(health::assess(context_, seen, health::Depth::data));
     return seen;
 }
 

@@ -6,9 +6,9 @@
 #include "changes/executor/live_instance_client.h"
 #include "guard/own_pod.h"
 #include "guard/startup.h"
-#include "observe/guard_presence.h"
 #include "observe/guard_record_format.h"
 #include "output/messages.h"
+#include "rules/guard_findings.h"
 
 #include <fmt/core.h>
 
@@ -262,7 +262,7 @@ void Reconciler::report_master(const InstanceState& state, const std::string& ma
 void Reconciler::report_fencing(const InstanceState& state, const NodeState& master) {
     const bool stopped_during_poll = master.view->good_replicas && !master.settings;
     if (!options_.failover_after || stopped_during_poll) return;
-    const Finding forecast = observe::fencing_forecast(state, master);
+    const Finding forecast = rules::fencing_forecast(state, master);
     const bool can_fence = forecast.severity == Severity::info;
     log_.status.can_fence = can_fence;
     // Every restart of a replica would be logged twice, and one that stays away has its own alarm.

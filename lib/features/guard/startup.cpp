@@ -4,10 +4,10 @@
 #include "checks/verdicts.h"
 #include "guard/sentinel_master.h"
 #include "model/system_traits.h"
-#include "observe/guard_presence.h"
 #include "observe/observe.h"
 #include "promotion/access_needed.h"
 #include "promotion/switch_options.h"
+#include "rules/guard_findings.h"
 #include "runner/change.h"
 
 #include <fmt/core.h>
@@ -82,7 +82,7 @@ std::vector<changes::Task> describe_duties(const GuardOptions& options, const In
 
     std::string failover = "If the master stays down, delete its pod and promote a replica";
     if (const NodeState* master = state.only_master())
-        failover += "; " + observe::fencing_forecast(state, *master).message;
+        failover += "; " + rules::fencing_forecast(state, *master).message;
     steps.push_back({"failover", failover + "."});
     return steps;
 }

@@ -2,6 +2,7 @@
 
 #include "changes/lock/lease_lock.h"
 #include "changes/plan/journal.h"
+#include "changes/plan/lock_note.h"
 #include "output/messages.h"
 #include "runner/instance_lock.h"
 #include "runner/resume.h"

@@ -9,6 +9,7 @@
 #include "model/replication.h"
 #include "observe/measurements.h"
 #include "observe/observe.h"
+#include "observe/operations.h"
 #include "promotion/access_needed.h"
 #include "redis/history.h"
 #include "redis/info_fields.h"
@@ -173,9 +174,11 @@ class Heal {
         std::erase_if(journals, [](const Recorded& one) { return !one.ended; });
         const std::vector<Recorded> open = read_open_journals(context_.environment());
         journals.insert(journals.begin(), open.begin(), open.end());
+        const std::vector<Recorded> replaced = observe::read_replaced_journals(context_, state);
         for (Recorded& recorded : journals) {
             if (!concerns(recorded, system) || is_replaceable(recorded)) continue;
-            if (!recorded.ended && cannot_be_resumed(recorded, state)) {
+            const bool is_replaced = std::ranges::count(replaced, recorded.operation, &Recorded::operation) > 0;
+            if (!recorded.ended && (is_replaced || cannot_be_resumed(recorded, state))) {
                 superseded_.push_back(recorded);
                 recorded.ended = true;
             }

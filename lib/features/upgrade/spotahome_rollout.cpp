@@ -140,9 +140,10 @@ std::string pending_sentinel_reset(const InstanceState& state) {
 
 Result<void> check_spotahome(Context& context, const InstanceState& state, const RollJob& job,
                              std::vector<changes::Check>& checks) {
-    std::vector<InstanceState> with_operator{state};
-    TRY(observe::look_for_operator(context, with_operator, observe::OperatorRights::reviewed));
-    check_operator_works(with_operator.front(), checks);
+    Observation with_operator{{}, {state}};
+    TRY(observe::PendingOperator(context, {}).add_to(with_operator));
+    TRY(observe::review_operator_rights(context, with_operator));
+    check_operator_works(with_operator.state(), checks);
     check_operator_is_idle(state, job, checks);
     return {};
 }

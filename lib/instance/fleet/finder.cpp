@@ -1,6 +1,7 @@
 #include "fleet/finder.h"
 
 #include "base/text.h"
+#include "fleet/empty_stateful_sets.h"
 #include "fleet/grouping.h"
 #include "fleet/helpers.h"
 #include "fleet/process.h"
@@ -152,6 +153,11 @@ Result<Found> find_in_kubernetes(kube::Client& client, const Selection& selectio
     const auto services = selection.services ? kube::list_services(client, selection.ns) : nullptr;
     const bool lists_all_slices = selection.services && selection.pod_scope.empty();
     const auto slices = lists_all_slices ? kube::list_endpoint_slices(client, selection.ns) : nullptr;
+    // A label selector is about pods, so it cannot select an instance without any.
+    const auto sets =
+        selection.stateful_sets && selection.selector.empty()
+            ? kube::list_objects(client, kube::resource::stateful_sets, selection.ns, kube::parse_stateful_sets)
+            : nullptr;
     if (selection.port_forwards) client.warm(warm_connections);
     std::vector<kube::Fetch*> fetches{pods->fetch.get()};
     if (selected) fetches.push_back(selected->fetch.get());
@@ -183,8 +189,15 @@ Result<Found> find_in_kubernetes(kube::Client& client, const Selection& selectio
         }
     }
     const std::vector<std::string> for_redis = services_for_redis(listed.services);
+    const std::vector<kube::Service> all_services = sets ? listed.services : std::vector<kube::Service>();
     found.inventory = make_inventory(std::move(listed));
     if (selection.settle_membership) selection.settle_membership(found.inventory);
+    if (sets) {
+        const auto& known =
+            found.stateful_sets.emplace(kube::await(client, *sets, Deadline::after(stateful_sets_timeout)));
+        if (!known && known.error().code == ErrorCode::interrupted) return fail(known.error());
+        if (known) add_empty_stateful_sets(found.inventory, *known, all_services);
+    }
     if (selected) {
         TRY_ASSIGN(const std::vector<kube::Pod> matching, selected->take());
         std::set<std::string> names;

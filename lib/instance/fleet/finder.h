@@ -15,6 +15,9 @@
 
 namespace redisctl::fleet {
 
+// Longer waits would delay a command for a fact that it can do without.
+inline constexpr Millis stateful_sets_timeout{3'000};
+
 struct Selection {
     std::string ns;             // empty: all namespaces
     std::string selector;       // as kubectl's -l, for the pods
@@ -26,6 +29,7 @@ struct Selection {
     bool part_of_name = false;  // a part of it is enough, where only one has it
     bool port_forwards = true;  // connections to the API server will be wanted
     bool services = true;       // Services and EndpointSlices are wanted as witnesses
+    bool stateful_sets = false;  // an instance counts also if it has no pod
     // A label selector that all pods of the instance match. Other pods and their endpoints are then not listed at all,
     // at the price of a second round trip.
     std::string pod_scope = {};
@@ -37,6 +41,7 @@ struct Found {
     Inventory inventory;
     std::optional<Error>
         services_error;  // why Services and EndpointSlices could not be read; the rest stands without them
+    std::optional<Result<std::vector<kube::StatefulSet>>> stateful_sets = {};  // if the selection asked for them
 };
 
 // Errors: not_found (nothing there; no such instance, with the names there are), forbidden for the pods, unreachable,

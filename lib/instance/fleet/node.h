@@ -116,6 +116,8 @@ struct InstanceResources {
     std::vector<kube::EndpointSlice> slices;
     std::shared_ptr<const ListedPods> listed_pods;  // owns `pods` and `helpers`
     std::vector<const kube::Pod*> pods;
+    // Those of its servers that have no pod. Only the commands that report health look for them.
+    std::vector<std::string> empty_stateful_sets;
     std::vector<Node> unselected;           // its servers that the label selector excludes; they are never asked
     size_t leaving_sentinels = 0;           // in pods of its workloads that are being deleted
     std::vector<const kube::Pod*> helpers;  // its pods without Redis or Sentinel (helpers.h)
@@ -138,6 +140,9 @@ struct InstanceResources {
                 if (follower == node) return &stranger;
         return nullptr;
     }
+
+    // Only a StatefulSet shows that the instance exists.
+    bool has_no_pods() const { return pods.empty() && !empty_stateful_sets.empty(); }
 
     // "default/redis", or the bare name without Kubernetes.
     std::string full_name() const { return ns.empty() ? name : ns + "/" + name; }

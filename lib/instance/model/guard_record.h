@@ -60,4 +60,9 @@ struct GuardRecord {
     bool operator==(const GuardRecord&) const = default;
 };
 
+struct GuardLease {
+    bool is_held = false;
+    std::optional<GuardRecord> record;  // only if the holder has written it
+};
+
 }  // namespace redisctl::model

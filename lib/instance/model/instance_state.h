@@ -6,6 +6,7 @@
 #include "kube/access_review.h"
 #include "kube/objects.h"
 #include "model/node_state.h"
+#include "model/operation.h"
 #include "model/sentinel_state.h"
 #include "model/system_traits.h"
 
@@ -90,6 +91,7 @@ struct InstanceState : fleet::InstanceResources {
     std::vector<std::string> ignored;  // codes of findings that the user accepts
     int64_t missing_pods = 0;          // Redis pods that a StatefulSet specifies, but that are absent or terminating
 
+    Fact<Operations> operations;                // for a verdict on health (health/assessment.h)
     SentinelGroup sentinel_group;               // Depth::details and Depth::measurements
     std::optional<KubernetesState> kubernetes;  // from Depth::measurements on
 
@@ -108,6 +110,8 @@ struct InstanceState : fleet::InstanceResources {
     std::optional<size_t> index_of(std::string_view node_name) const;
     std::vector<std::string> names() const;  // of the nodes
     bool has_master() const { return !masters.claimed.empty(); }
+    bool has_no_servers() const { return nodes.empty() && !empty_stateful_sets.empty(); }
+    bool is_scaled_to_zero() const { return has_no_servers() && missing_pods == 0; }
     const SystemTraits& traits() const { return traits_of(system); }
     // Whether a restarted server reads what CONFIG REWRITE has written.
     bool config_stays() const { return traits().config_stays && !loses_config; }

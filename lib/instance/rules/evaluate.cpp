@@ -3,6 +3,7 @@
 #include "model/join.h"
 #include "rules/address_findings.h"
 #include "rules/findings.h"
+#include "rules/hand_over.h"
 #include "rules/hardening_findings.h"
 #include "rules/listed_replicas.h"
 #include "rules/pod_causes.h"
@@ -55,6 +56,7 @@ InstanceState evaluate(InstanceState state, const std::vector<model::ProxyAnswer
     state.findings = findings.take();
     if (!state.masters.unselected.empty() || follows_another_system(state, graph))
         std::erase_if(state.findings, follows_from_external_master);
+    explain_hand_over(state);
     add_worker_findings(state);
     advise_about_start_hook(state);
     judge(state);

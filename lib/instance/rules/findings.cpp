@@ -55,7 +55,8 @@ void judge(InstanceState& state) {
     auto worst = Severity::info;
     for (const auto& finding : state.findings) worst = std::max(worst, finding.severity);
     const bool answered = std::ranges::any_of(state.nodes, [](const auto& node) { return node.view.has_value(); });
-    state.health = !answered                     ? model::Health::unknown
+    const bool is_known = answered || state.has_no_servers();
+    state.health = !is_known                     ? model::Health::unknown
                    : worst == Severity::critical ? model::Health::critical
                    : worst == Severity::warning  ? model::Health::degraded
                                                  : model::Health::healthy;

@@ -1,5 +1,6 @@
 #include "rules/missing_pods.h"
 
+#include "base/text.h"
 #include "fleet/grouping.h"
 #include "kube/rollout.h"
 #include "rules/findings.h"
@@ -38,6 +39,7 @@ std::string release_key(const kube::Meta& meta) {
 std::set<std::string> stateful_sets_of(const fleet::InstanceResources& instance) {
     std::set<std::string> keys;
     for (const kube::Pod* pod : instance.pods) keys.insert(owning_stateful_set(*pod));
+    for (const std::string& name : instance.empty_stateful_sets) keys.insert(instance.ns + "/" + name);
     keys.erase("");
     return keys;
 }
@@ -88,12 +90,17 @@ void PodCounts::add_to(InstanceState& state) const {
             out.add_undiagnosed(Severity::warning, "UPGRADE_UNFINISHED", "",
                                 fmt::format("the upgrade of StatefulSet {} is running or was interrupted", count.name));
         if (count.present >= count.desired) continue;
-        if (!runs_only_sentinels(state, key)) state.missing_pods += count.desired - count.present;
-        if (is_reported) continue;
-        out.add(Severity::warning, "PODS_MISSING", "",
+        const bool has_servers = !runs_only_sentinels(state, key);
+        if (has_servers) state.missing_pods += count.desired - count.present;
+        const bool is_outage = has_servers && state.has_no_servers();
+        if (is_reported && !is_outage) continue;
+        out.add(is_outage ? Severity::critical : Severity::warning, "PODS_MISSING", "",
                 fmt::format("StatefulSet {} has {} of {} pods", count.name, count.present, count.desired),
                 out.kubectl("describe statefulset", count.name));
     }
+    if (state.is_scaled_to_zero())
+        out.add(Severity::info, "SCALED_TO_ZERO", "",
+                fmt::format("StatefulSet {} is scaled to zero, so no server runs", some_of(state.empty_stateful_sets)));
     add_findings(state, out);
 }
 

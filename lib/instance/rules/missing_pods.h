@@ -14,7 +14,7 @@
 
 namespace redisctl::rules {
 
-// "namespace/name" of the StatefulSets that own a pod of the instance.
+// "namespace/name" of the StatefulSets that own a pod of the instance, or would.
 std::set<std::string> stateful_sets_of(const fleet::InstanceResources& instance);
 
 class PodCounts {

@@ -299,4 +299,10 @@ void find_about_scripts(Findings& out, const InstanceState& state) {
             out.command("return-home"));
 }
 
+void add_script_findings(InstanceState& state) {
+    Findings out(state);
+    find_about_scripts(out, state);
+    add_findings(state, out);
+}
+
 }  // namespace redisctl::rules

@@ -65,4 +65,7 @@ std::string probe_remedy(const InstanceState& state);
 // PROBE_DEPENDS_ON_POD and SCRIPTS_PATCHED. Requires Instance::scripts.
 void find_about_scripts(Findings& out, const InstanceState& state);
 
+// Adds those findings to the state.
+void add_script_findings(InstanceState& state);
+
 }  // namespace redisctl::rules

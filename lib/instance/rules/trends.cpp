@@ -127,6 +127,8 @@ std::optional<Trend> rejected_requests(const SampledNode& at) {
         if (rejections_of_clients(at, rejection.field) < least_count) continue;
         const bool is_about_logins = rejection.hint == login_hint || rejection.hint == permission_hint;
         if (is_about_logins && has_reconnecting_links(at.state)) continue;
+        // The counter also includes the connections that protected mode refuses, which the links' findings explain.
+        if (rejection.hint == maxclients_hint && 2 * at.latest("connected_clients") < at.latest("maxclients")) continue;
         if (is_first && is_idle && rejection.field.starts_with("errorstat_")) continue;
         if (!keeps_rising(at.samples, rejection.field, rejection.least_step)) continue;
         return Trend{std::string(rejection.code),
@@ -401,6 +403,26 @@ std::optional<Trend> dominating_client_buffers(const SampledNode& at) {
                  slow_reader_hint(at)};
 }
 
+// With an allkeys policy, a server refuses a write only after it has evicted every key. The counters show that also
+// between two such writes.
+std::optional<Trend> emptied_cache(const SampledNode& at) {
+    const int64_t limit = at.latest("maxmemory"), peak = at.latest("used_memory_peak");
+    const int64_t refusals = sampled_value(at.samples.back(), "errorstat_OOM");
+    const bool evicts_any_key = redis::text_of(at.samples.back().info, "maxmemory_policy").starts_with("allkeys-");
+    if (!at.node.is_master() || !evicts_any_key || limit == 0 || at.latest("evicted_keys") == 0) return std::nullopt;
+    // Without the peak, the refusals may date from another policy.
+    if (refusals < 2 || peak < limit + limit / 4) return std::nullopt;
+    return Trend{"CACHE_EMPTIED",
+                 fmt::format("{} has evicted all its keys and still refused {} with OOM: a value or a client buffer "
+                             "is too large for its maxmemory {} (peak: {})",
+                             at.node.name, counted(refusals, "write"), human_bytes(limit), human_bytes(peak)),
+                 fmt::format("store smaller values, or raise maxmemory; to find the client: {}\n"
+                             "once it is corrected: {}",
+                             at.hints.command("clients", at.node.name),
+                             at.hints.command("exec", "--node", at.node.name, "--", "CONFIG", "RESETSTAT")),
+                 is_count_recent(at, refusals) ? Severity::warning : Severity::info};
+}
+
 std::optional<Trend> nearly_full_machine(const SampledNode& at) {
     const int64_t total = at.latest("total_system_memory"), used = at.latest("used_memory");
     if (total == 0 || used < total / 10 * 9) return std::nullopt;
@@ -454,6 +476,7 @@ constexpr std::array trend_rules{
     TrendRule{displacing_client_buffers, max_samples},
     TrendRule{dominating_client_buffers, max_samples},
     TrendRule{repeated_restarts, 1},
+    TrendRule{emptied_cache, 1},
     TrendRule{rejected_requests, max_samples},
     TrendRule{failing_command, max_samples},
     TrendRule{unknown_commands, max_samples},

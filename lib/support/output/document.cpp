@@ -57,6 +57,10 @@ void Document::add_findings(const std::vector<Finding>& all, const std::vector<F
     summary_.insert(summary_.end(), summary.begin(), summary.end());
 }
 
+void Document::sort_summary() {
+    critical_first(summary_);
+}
+
 void Document::add_error(ErrorItem item) {
     (*json_)["errors"].push_back(to_json(item));
     errors_.push_back(std::move(item));

@@ -45,6 +45,8 @@ class Document {
     // Somebody answered, and what others did not is among the findings: people are not told it again as errors.
     void tell_errors_once() { tells_errors_once_ = true; }
     // The document covers several instances, so the text of each finding and error names its own.
+    // For several instances, so that a note about one does not push an outage of another off the screen.
+    void sort_summary();
     void name_instances() { names_instances_ = true; }
     void add_table(Table table) { tables_.push_back(std::move(table)); }
     // A file for another program: with table and wide it is printed instead of tables, byte by byte, and findings go to

@@ -33,6 +33,9 @@ rules:
 {{- if has $name (list "guard" "exporter") }}
 - {apiGroups: [""], resources: [pods, pods/log, configmaps], verbs: [get]}
 {{- end }}
+{{- if eq $name "exporter" }}
+- {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get]}
+{{- end }}
 {{- if eq $name "guard" }}
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, update]}
 - {apiGroups: [""], resources: [pods, services, configmaps], verbs: [get, patch]}

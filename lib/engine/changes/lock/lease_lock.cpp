@@ -76,10 +76,14 @@ std::string LeaseLock::live_holder(const kube::Lease& lease) {
     return may_have_expired(lease) ? std::string() : lease.holder;
 }
 
+LockHolder LeaseLock::holder_of(const kube::Lease& lease, const LeaseTerms& terms) {
+    return {live_holder(lease), note_of(lease, terms)};
+}
+
 Result<LockHolder> LeaseLock::peek(kube::Client& client, const std::string& ns, const std::string& instance,
                                    Deadline deadline, const LeaseTerms& terms) {
     TRY_ASSIGN(const std::optional<kube::Lease> lease, find_lease(client, ns, lease_name(instance), deadline));
-    return lease ? LockHolder{live_holder(*lease), note_of(*lease, terms)} : LockHolder{};
+    return lease ? holder_of(*lease, terms) : LockHolder{};
 }
 
 Result<std::unique_ptr<LeaseLock>> LeaseLock::acquire(kube::Client& client, const std::string& ns,

@@ -17,6 +17,9 @@
 
 namespace redisctl::changes {
 
+// Matches every Lease that redisctl has written.
+inline constexpr const char* lease_selector = "app.kubernetes.io/managed-by=redisctl";
+
 // The holder of an instance's lock, and its operation.
 struct LockHolder {
     std::string holder;  // "user@host/pid/operation"; empty: it is free, or has expired
@@ -42,6 +45,7 @@ class LeaseLock final : public Lock, private net::Task {
     // Empty if the Lease is free, or may have expired. Only acquire() needs certainty.
     static std::string live_holder(const kube::Lease& lease);
 
+    static LockHolder holder_of(const kube::Lease& lease, const LeaseTerms& terms = {});
     // A Lease that does not exist is free.
     static Result<LockHolder> peek(kube::Client& client, const std::string& ns, const std::string& instance,
                                    Deadline deadline, const LeaseTerms& terms = {});

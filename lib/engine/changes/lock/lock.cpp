@@ -23,6 +23,10 @@ std::string operation_of_holder(const std::string& holder) {
     return holder.substr(holder.rfind('/') + 1);
 }
 
+std::string author_of_holder(const std::string& holder) {
+    return holder.substr(0, holder.find('/'));
+}
+
 Error lock_held(const std::string& instance, std::string by_whom, Millis lifetime) {
     return {ErrorCode::refused, fmt::format("another change to {} is in progress", printable(instance)),
             std::move(by_whom),

@@ -41,6 +41,7 @@ class Lock {
 // "user@host/pid/operation"
 std::string holder_identity(const Environment& environment, const std::string& operation);
 std::string operation_of_holder(const std::string& holder);
+std::string author_of_holder(const std::string& holder);  // "user@host"
 
 Error lock_held(const std::string& instance, std::string by_whom, Millis lifetime = lock_lifetime);
 Error lock_lost(const std::string& instance, std::string why);

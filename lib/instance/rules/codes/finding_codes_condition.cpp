@@ -9,7 +9,8 @@ std::vector<FindingCode> condition_finding_codes() {
         heading_row("Condition", FindingScope::instance),
         {"CONDITION_UNKNOWN",
          info,
-         "settings, ACL users, Sentinels, a pod or NetworkPolicies could not be read, so they were not checked",
+         "settings, ACL users, Sentinels, a pod, a Lease or NetworkPolicies could not be read, so they were not "
+         "checked",
          "see the message for the reason, and the hint for the next step",
          {"redisctl pods -o wide", "kubectl auth can-i list networkpolicies.networking.k8s.io"}},
         {"DRAIN_BLOCKED",
@@ -89,6 +90,13 @@ std::vector<FindingCode> condition_finding_codes() {
          "store",
          "set `maxmemory-policy noeviction` for a data store",
          {"redisctl memory"}},
+        {"CACHE_EMPTIED",
+         warning,
+         "a value or a client buffer is too large for `maxmemory`: the server has evicted all its keys for it, and "
+         "has still refused writes",
+         "store smaller values, or raise `maxmemory`; `CONFIG RESETSTAT` clears the finding",
+         {"redisctl clients NODE"},
+         "info if it has happened less often than every ten minutes"},
         {"MEMORY_NEARLY_FULL",
          warning,
          "over 90 % of `maxmemory` is in use, or it will be full within ten minutes, and no key can be evicted: "
