@@ -93,6 +93,14 @@ TEST_CASE("Each trouble with a node has its finding") {
         {[](auto& w) {
              w.view("redis-1").link_up = false;
              w.view("redis-1").sync_in_progress = true;
+             w.view("redis-0").replicas.erase(w.view("redis-0").replicas.begin());
+         },
+         {"REPLICA_LINK_DOWN", Severity::critical, "redis-1", "redis-1 is disconnected from its master redis-0",
+          "redisctl doctor" + at_redis},
+         Health::critical},
+        {[](auto& w) {
+             w.view("redis-1").link_up = false;
+             w.view("redis-1").sync_in_progress = true;
          },
          {"REPLICA_SYNCING", Severity::warning, "redis-1",
           "redis-1 is doing a full resync from redis-0: it cannot be promoted until the resync finishes",

@@ -151,10 +151,20 @@ void about_writes(Findings& out, const fleet::Node& asked, const NodeState& node
     out.add(Severity::critical, "WRITES_REFUSED", node.name, std::move(message), out.look_at(asked));
 }
 
+// A replica that its master refuses also reports a sync, for a moment of each attempt. The master does not list it.
+bool is_resyncing(const InstanceState& state, const NodeState& node, const NodeState* master) {
+    if (node.view->sync_in_progress != true) return false;
+    if (master == nullptr || !master->view || node.view->loading == true) return true;
+    const auto is_linked = [&](const NodeState& other) {
+        return other.master_node == master->name && other.is_connected_replica();
+    };
+    return std::ssize(master->view->replicas) > std::ranges::count_if(state.nodes, is_linked);
+}
+
 // `master`: the node that it replicates from, if that belongs to the instance.
-void about_link(Findings& out, const fleet::Node& asked, const NodeState& node, const NodeState* master) {
+void about_link(Findings& out, const InstanceState& state, const NodeState& node, const NodeState* master) {
     const auto& view = *node.view;
-    if (view.sync_in_progress == true) {
+    if (is_resyncing(state, node, master)) {
         out.add(Severity::warning, "REPLICA_SYNCING", node.name,
                 fmt::format("{} is doing a full resync from {}: it cannot be promoted until the resync finishes",
                             node.name, master_text(node)),
@@ -166,7 +176,7 @@ void about_link(Findings& out, const fleet::Node& asked, const NodeState& node, 
     std::string message = fmt::format("{} is disconnected from its master {}{}", node.name, master_text(node), since);
     if (master && master->view)
         return out.add_undiagnosed(Severity::critical, "REPLICA_LINK_DOWN", node.name, std::move(message));
-    out.add(Severity::critical, "REPLICA_LINK_DOWN", node.name, std::move(message), out.look_at(asked));
+    out.add(Severity::critical, "REPLICA_LINK_DOWN", node.name, std::move(message), out.look_at(node));
 }
 
 void about_terminating_master(Findings& out, const InstanceState& state, const NodeState& replica,
@@ -291,7 +301,7 @@ void find_about_nodes(Findings& out, const InstanceState& state, const model::Gr
         // Repairing such a link would erase the last copy of the data.
         const bool may_be_last_copy = out.has("MASTER_EMPTIED") || out.has("MASTER_OUTDATED");
         if (view.link_up != true && may_be_last_copy) continue;
-        about_link(out, asked, node, graph.master[i] ? &state.nodes[*graph.master[i]] : nullptr);
+        about_link(out, state, node, graph.master[i] ? &state.nodes[*graph.master[i]] : nullptr);
         if (cluster) continue;
         if (view.read_only == false)
             out.add(Severity::warning, "WRITABLE_REPLICA", node.name,

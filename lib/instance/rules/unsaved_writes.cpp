@@ -15,7 +15,7 @@ void report_unsaved_writes(InstanceState& state, const std::string& replica) {
         std::to_array<std::string_view>({"REPLICA_LINK_DOWN", "REPLICA_SYNCING", "REPLICA_ON_OTHER_HISTORY",
                                          "REPLICA_CANNOT_LOG_IN", "LINK_MISCONFIGURED"});
     const NodeState& node = *state.node(replica);
-    // A replica that its master refuses also reports a sync, for a moment of each attempt.
+    // Its data is replaced only when the transfer is complete.
     const auto is_link_down = [&](const Finding& one) {
         return one.node == replica && (one.code == "REPLICA_LINK_DOWN" || one.code == "REPLICA_SYNCING");
     };
