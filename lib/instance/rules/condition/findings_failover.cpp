@@ -240,6 +240,13 @@ void about_users_of_sentinels(Findings& out, const InstanceState& state, const s
     }
 }
 
+// A resync alone does not help while the cause of different data remains. That cause's fix ends with the resync.
+std::string fix_with_cause(const Difference& data, const std::vector<Difference>& all) {
+    const auto is_cause = [&](const Difference& other) { return other.fix.ends_with("\n" + data.fix); };
+    const auto cause = std::ranges::find_if(all, is_cause);
+    return cause == all.end() ? data.fix : cause->fix;
+}
+
 }  // namespace
 
 std::vector<Finding> find_about_candidates(const InstanceState& state, const std::vector<FaultyLink>& faulty) {
@@ -250,14 +257,16 @@ std::vector<Finding> find_about_candidates(const InstanceState& state, const std
     for (const NodeState& node : state.nodes) {
         if (!node.is_replica()) continue;
         const bool is_candidate = node.view->priority != 0;
-        for (const Difference& difference : compare_with_master(state, master->name, node.name)) {
+        const std::vector<Difference> differences = compare_with_master(state, master->name, node.name);
+        for (const Difference& difference : differences) {
             const bool is_data =
                 difference.kind == Difference::Kind::data || difference.kind == Difference::Kind::replication_errors;
             if (refused_users.contains(difference.user)) continue;
             const bool matters = is_candidate || difference.kind != Difference::Kind::users;
             out.add(matters && difference.harm == Difference::Harm::certain ? Severity::critical : Severity::warning,
                     is_data ? "REPLICA_DATA_DIFFERS" : "CANDIDATE_DIFFERS", node.name,
-                    fmt::format("{} differs from {}: {}", node.name, master->name, difference.what), difference.fix);
+                    fmt::format("{} differs from {}: {}", node.name, master->name, difference.what),
+                    is_data ? fix_with_cause(difference, differences) : difference.fix);
         }
         if (is_candidate) about_required_replicas(out, state, master->name, node.name);
     }
