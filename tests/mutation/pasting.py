@@ -1,5 +1,6 @@
 """Pastes the first hint about a mutated system under a writer, and checks that it does no harm and leads somewhere."""
 import itertools
+import re
 import threading
 
 import fixes
@@ -15,7 +16,7 @@ from waiting import NotMet, problem_of, wait_for
 DIVERGENT_KEYS = [f"divergent:{number:03}" for number in range(80)]
 WRITE_INTERVAL_SECONDS = 0.05
 # Commands that only show more, so the finding stays.
-READING = ("replication-info", "role", "replica-lag", "info", "clients", "status", "doctor", "sentinel check", "failover --dry-run")
+READING = ("replication-info", "role", "replica-lag", "info", "stats", "bigkeys", "clients", "status", "doctor", "sentinel check", "failover --dry-run")
 
 
 class Writer:
@@ -68,11 +69,18 @@ def require_lost(node: Node) -> None:
         raise NotMet("it still has its writes")
 
 
+def changing_steps(hint: str) -> list[re.Match]:
+    def only_reads(command: str) -> bool:
+        return command.startswith(READING) or command.endswith("-- ACL LOG")
+
+    return [step for step in fixes.steps_in(hint) if step.re is not COMMAND or not only_reads(step[2])]
+
+
 def first_finding(system: System, usual: set[tuple[str, str, str]]) -> Finding | None:
-    """The first with a hint that `status` prints, or else `doctor`. `usual`: the findings of the healthy system."""
+    """The first of `status`, or else of `doctor`, whose hint changes something. `usual`: the findings of the healthy system."""
     for command in ("status", "doctor"):
         for finding in operator_cli.findings(system, command):
-            if finding.severity in ("warning", "critical") and finding.hint and identity(finding) not in usual:
+            if finding.severity in ("warning", "critical") and changing_steps(finding.hint) and identity(finding) not in usual:
                 return finding
     return None
 
@@ -86,24 +94,24 @@ def unsaved(system: System, keys: list[str]) -> list[str]:
     return [key for key in keys if key.encode() not in present and key.encode() not in saved]
 
 
-def only_reads(step: str) -> bool:
-    return step.startswith(READING) or step.endswith("-- ACL LOG")
-
-
 def harm_of_first_hint(trial: Trial, seconds: float, with_divergent_writes: bool) -> str | None:
     """What went wrong, or None."""
     system, application = trial.system, trial.application
+    is_cache = system.master.process.poll() is None and system.master.info("stats")["evicted_keys"] != "0"
 
     def write() -> None:
         application.log_in()
         application.write()
+        # A cache keeps growing, and has some room only after a large write.
+        for number in range(50 if is_cache else 0):
+            application.connections["master"].command("SET", f"app:{application.batch}:cached:{number}", b"x" * 100_000)
 
     if with_divergent_writes and diverge(system) is None:
         return None
     finding = first_finding(system, trial.usual)
-    steps = [step for step in fixes.steps_in(finding.hint) if step.re is not COMMAND or not only_reads(step[2])] if finding else []
-    if not steps:
+    if finding is None:
         return None
+    steps = changing_steps(finding.hint)
     accepted_writes = problem_of(write) is None
     with Writer(system) as writer:
         refusals = [problem for step in steps if (problem := problem_of(lambda step=step: fixes.carry_out(system, step)))]
@@ -111,9 +119,7 @@ def harm_of_first_hint(trial: Trial, seconds: float, with_divergent_writes: bool
     pasted = f"after the hint of {finding.code} ({[step[0] for step in steps]}, refused: {refusals})"
     if accepted_writes and (problem := wait_for(write, seconds, every=0.5) or problem_of(write)):
         return f"{pasted}, the master refuses writes: {problem}"
-    # A cache drops keys on purpose.
-    evicts = system.master.process.poll() is None and system.master.info("stats")["evicted_keys"] != "0"
-    if lost := unsaved(system, [*([] if evicts else writer.acknowledged), *(DIVERGENT_KEYS if with_divergent_writes else [])]):
+    if lost := unsaved(system, [*([] if is_cache else writer.acknowledged), *(DIVERGENT_KEYS if with_divergent_writes else [])]):
         return f"{pasted}, {len(lost)} acknowledged writes are lost, such as {lost[0]}"
     following = first_finding(system, trial.usual)
     if following and (following.code, following.hint) == (finding.code, finding.hint):
