@@ -38,6 +38,15 @@ class TwoMasters(Watched):
             self.assert_sentinels_name(nodes[0])
             time.sleep(0.5)
 
+    def test_a_sentinel_that_monitors_the_demoted_master_is_corrected(self):
+        nodes = self.split()
+        stray = self.sentinels[0]
+        stray.command("SENTINEL", "REMOVE", NAME)
+        stray.command("SENTINEL", "MONITOR", NAME, nodes[1].host, nodes[1].port, 2)
+        self.change("heal", "--apply", "--keep", nodes[0].address, "--confirm", nodes[0].address, nodes=nodes)
+        self.assert_sentinels_name(nodes[0])
+        self.assert_one_master(nodes, nodes[0])
+
     def test_reading_the_backlog_adds_no_replica_to_their_lists(self):
         nodes = self.split()
         running = self.start("heal", nodes=nodes, env=dying.at_send("*3\r\n$5\r\nPSYNC\r\n$40")).until_stopped()

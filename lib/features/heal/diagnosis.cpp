@@ -233,7 +233,15 @@ class Diagnoser {
             return result_.notes.push_back(
                 "the Sentinels monitor none of these masters; the operator will point the Sentinels at the remaining "
                 "master");
-        if (result_.survivor.empty() || settled_on(state_, result_.survivor)) return;
+        if (result_.survivor.empty()) return;
+        if (settled_on(state_, result_.survivor)) {
+            // Within one epoch, a Sentinel does not learn the master from the others.
+            const auto monitors_loser = [&](const SentinelState& one) {
+                return one.details && std::ranges::count(result_.losers, one.master_node) > 0;
+            };
+            result_.notify_sentinels = std::ranges::any_of(state_.sentinels, monitors_loser);
+            return;
+        }
         result_.notify_sentinels |= masters.empty() || is_requested;
         if (result_.notify_sentinels) return check_overruled_master();
         const std::string& monitored = state_.masters.monitored;

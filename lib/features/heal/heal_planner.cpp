@@ -10,6 +10,7 @@
 #include "model/services.h"
 #include "model/system_traits.h"
 #include "promotion/checks/reversal_checks.h"
+#include "promotion/election.h"
 #include "promotion/master_address.h"
 #include "promotion/planner.h"
 #include "promotion/save_steps.h"
@@ -306,7 +307,9 @@ class HealPlanner {
                      sentinel_notice(watch, nodes_.at(plan_.to)));
         if (diagnosis_.promote) return;
         step.before = {SameProcess{plan_.to, nodes_.at(plan_.to).run_id}, RoleIs{plan_.to, "master"}};
-        step.already = {SentinelsName{watch.sentinels, watch.master, plan_.to, std::ssize(watch.sentinels) / 2 + 1}};
+        const int64_t all = std::ssize(watch.sentinels);
+        const bool corrects_minority = settled_on(state_, plan_.to);
+        step.already = {SentinelsName{watch.sentinels, watch.master, plan_.to, corrects_minority ? all : all / 2 + 1}};
         step.commits = true;
     }
 
