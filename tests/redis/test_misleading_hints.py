@@ -5,6 +5,7 @@ from pathlib import Path
 from asking import PASSWORD, Asking
 from conditions import LongUptime, SamePort
 from instance import NAME, Instance, known, master
+from namespaces import TOOL, ServerNetwork
 from program import redisctl
 from servers import Sentinel, Server, Speaker, eventually
 
@@ -92,3 +93,35 @@ class MisleadingHints(Asking):
             instance.wait_settled()
             old, new = new, old
         self.assertEqual(self.finding("FAILOVERS_REPEAT", "status", *instance.flags())["severity"], "warning")
+
+    def test_a_sentinel_announces_the_name_of_another_machine(self):
+        net = self.enterContext(ServerNetwork())
+        server = self.enterContext(net.server())
+        options = ("sentinel resolve-hostnames yes", f"sentinel down-after-milliseconds {NAME} 500")
+        other = self.enterContext(net.sentinel(*options, monitors={NAME: server}))
+        # The other Sentinel resolves the name to its own machine, where nothing listens on that port.
+        misnamed = self.enterContext(net.sentinel(*options, "sentinel announce-hostnames yes", "sentinel announce-ip localhost", monitors={NAME: server}))
+        eventually("the link is down", lambda: any("s_down" in peer["flags"] for peer in known(other, "SENTINELS")))
+        with net.entered(TOOL):
+            answer = redisctl("doctor", "--sentinel", other.address, "--sentinel", misnamed.address)
+        self.assertIn("announce-ip localhost", " ".join(answer.out.split()))
+
+    def test_a_master_in_protected_mode_is_not_replaced(self):
+        net = self.enterContext(ServerNetwork())
+        server = self.enterContext(net.server())
+        replica = self.enterContext(net.server(replica_of=server)).wait_linked()
+        with server.client() as client:
+            client.command("CONFIG", "SET", "protected-mode", "yes")
+            client.command("CLIENT", "KILL", "TYPE", "replica")
+            with net.entered(TOOL):
+                hint = self.finding("NO_MASTER", "status", "--host", replica.address)["hint"]
+        self.assertNotRegex(hint, "redisctl (heal|failover)")
+
+    def test_a_misspelled_command(self):
+        server = self.enterContext(Server())
+        self.assertIn("spelling", self.ask("exec", "--host", server.address, "--", "GTE", "key", code=1).err)
+
+    def test_a_repeated_key_in_the_configuration(self):
+        server = self.enterContext(Server())
+        config = self.file("config.yaml", f"systems:\n  cache:\n    host: 127.0.0.1:1\n    host: {server.address}\n")
+        self.assertIn("line 4", self.ask("status", "cache", "--config", config).err)

@@ -29,6 +29,10 @@ TEST_CASE("What is written is compared as the server understands it") {
     CHECK(runs_with("maxmemory", "100000000", "100M") == true);
     CHECK(runs_with("maxmemory", "104857600", "100m") == false);
     CHECK(runs_with("appendonly", "yes", "YES") == true);
+    CHECK(runs_with("notify-keyspace-events", "xE", "Ex") == true);
+    CHECK(runs_with("notify-keyspace-events", "xE", "ex") == false);
+    CHECK(runs_with("dir", "/data", "/data/") == true);
+    CHECK(!runs_with("dir", "/data", "./").has_value());
     CHECK(runs_with("save", "", "") == true);
     CHECK(runs_with("save", "900 1", "") == false);
     CHECK_FALSE(runs_with("maxmemory", "1", "$LIMIT"));

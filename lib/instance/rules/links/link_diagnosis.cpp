@@ -121,9 +121,10 @@ LinkFault unknown_fault(const InspectedLink& at) {
     const std::string phase = link.is_replication() ? link.from.redis->view->role_state : "";
     const bool cannot_connect = !link.is_replication() || phase == "connect" || phase == "connecting";
     if (link.state == LinkState::down && cannot_connect && !model::is_loopback(link.host))
-        fault.fix +=
-            fmt::format("\nif it cannot connect: a firewall or NetworkPolicy may block connections from {} to {}",
-                        link.from.name(), printable(model::reported_address(link.host, link.port)));
+        fault.fix += fmt::format(
+            "\nif it cannot connect: a firewall, NetworkPolicy or network partition may block connections from {} to "
+            "{}",
+            link.from.name(), printable(model::reported_address(link.host, link.port)));
     if (link.is_replication() && repeats_full_resyncs(at)) {
         fault.why += fmt::format("; {} has started {} full resyncs", link.to.name(), *at.to.counter("sync_full"));
         add_directory_lead(at, fault);
