@@ -123,7 +123,7 @@ class Emergency(Changing):
     def test_row_53_the_old_master_is_back_in_the_middle(self):
         """Row 53: it comes back with its data right before the promotion, which is then not sent."""
         nodes = self.written()
-        nodes[0].command("SAVE")
+        nodes[0].save()
         self.kill(nodes)
         running = self.start("failover", "--accept-data-loss", "--confirm", nodes[0].address, nodes=nodes, env=dying.at_intent("promote")).until_stopped()
         nodes[0].start()

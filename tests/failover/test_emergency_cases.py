@@ -22,7 +22,7 @@ class WithoutAMaster(Watched):
             with self.subTest(sentinels=sentinels):
                 master, *replicas = nodes = self.system("rdbcompression no", sentinels=sentinels)
                 master.command("MSET", *(word for i in range(600) for word in (f"key:{i}", "x" * 2000)))
-                master.command("SAVE")
+                master.save()
                 master.command("SET", "late", "1")
                 for replica in replicas:
                     replica.wait_linked()
@@ -107,7 +107,7 @@ class Addresses(Changing):
 class OldMaster(Changing):
     def test_status_and_the_printed_line_see_it_when_it_returns(self):
         old, *replicas = nodes = self.written()
-        old.command("SAVE")
+        old.save()
         self.kill(nodes)
         change = self.change("failover", "--accept-data-loss", "--confirm", replicas[0].address, nodes=replicas)
         self.assertEqual(redisctl("status", *self.hosts(replicas), env=self.environment()).code, 0, "while it is away it is no finding")

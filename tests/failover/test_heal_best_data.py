@@ -105,7 +105,7 @@ class Restarted(Healing):
 
     def test_status_notices_an_older_rdb_with_as_many_keys(self):
         master, replica = nodes = self.written(replicas=1)
-        master.command("SAVE")
+        master.save()
         master.command("SET", "one", "newer")
         replica.wait_linked()
         master.stop()

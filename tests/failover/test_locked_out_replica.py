@@ -27,7 +27,7 @@ class LockedOutReplica(Changing):
         self.assertEqual(errors, {self.broken.address: "NOT_FOLLOWED"})
 
     def test_a_restore_does_not_wait_a_minute_for_it(self):
-        self.master.command("SAVE")
+        self.master.save()
         flags = (self.master.folder / "dump.rdb", "--merge", "--no-safety-backup", *self.confirmed)
         answer = self.start("restore rdb", *flags, nodes=self.nodes).finish(45)
         self.assertEqual((answer.code, "REPLICA_BEHIND" in answer.out), (0, True), answer)

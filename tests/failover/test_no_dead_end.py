@@ -127,7 +127,7 @@ class WithoutSentinels(Outages):
 
     def recover_from_older_rdb(self, nodes: list[Server], missing: int) -> None:
         nodes[0].command("DEL", *(f"key:{number}" for number in range(missing)))
-        nodes[0].command("SAVE")
+        nodes[0].save()
         for number in range(missing):
             nodes[0].command("SET", f"key:{number}", number)
         for replica in nodes[1:]:

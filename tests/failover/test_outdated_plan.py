@@ -43,7 +43,7 @@ class AtThePrompt(Changing):
 
     def test_the_failed_master_returns(self):
         nodes = self.written()
-        nodes[0].command("SAVE")
+        nodes[0].save()
         self.kill(nodes)
         with self.refused_after(nodes, "failover", "--accept-data-loss"):
             nodes[0].start()

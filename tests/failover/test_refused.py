@@ -59,7 +59,7 @@ class Refused(Changing):
         nodes[0].command("CONFIG", "SET", "rdbcompression", "no")
         for number in range(2000):
             nodes[0].command("SET", f"key:{number}", "x" * 1000)
-        nodes[0].command("SAVE")
+        nodes[0].save()
         dump = (nodes[0].folder / "dump.rdb").read_bytes()
         late = self.enterContext(Server("key-load-delay 5000", "loading-process-events-interval-bytes 1024", replica_of=nodes[0], dump=dump, wait=False))
         eventually("loads", lambda: late.info("persistence")["loading"] == "1")

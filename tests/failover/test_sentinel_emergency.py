@@ -364,7 +364,7 @@ class LostRole(Dead):
     def back_as_a_replica_of(self, number: int, *options: str, promote: int = None):
         nodes = self.written(*options)
         writer = self.writing(nodes)
-        nodes[0].command("SAVE")
+        nodes[0].save()
         self.kill(nodes)
         nodes[0].options.append(f"replicaof 127.0.0.1 {nodes[number].port}")
         nodes[0].start()

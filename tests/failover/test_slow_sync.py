@@ -31,7 +31,7 @@ class SlowSync(Changing):
         self.until_loading(node)
 
     def restart_slowly(self, node: Server) -> None:
-        node.command("SAVE")
+        node.save()
         node.stop()
         node.options.append(f"key-load-delay {KEY_DELAY_US}")
         node.wait = False

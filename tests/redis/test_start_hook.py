@@ -22,7 +22,7 @@ class Hooked(unittest.TestCase):
             eventually("the AOF is written", lambda: self.master.info("persistence")["aof_rewrite_in_progress"] == "0")
             self.master.command("CONFIG", "SET", "appendonly", "no")
         else:
-            self.master.command("SAVE")
+            self.master.save()
         self.release.write(self.master, "new")
         keys = self.master.keys()
         self.master.stop()
@@ -158,7 +158,7 @@ class Recovery(Hooked):
 
     def test_the_replica_with_the_most_writes_is_the_source(self):
         self.started(*RDB)
-        self.master.command("SAVE")
+        self.master.save()
         self.release.write(self.master, "on-both")
         self.release.net.cut(self.master, self.first)
         self.release.write(self.master, "on-second", replicas=1)
@@ -240,7 +240,7 @@ class StaleService(Hooked):
         self.release.net.isolate(self.master)
         self.fail_over_behind_the_service()
         self.master.command("SET", "unreplicated", "kept")
-        self.master.command("SAVE")
+        self.master.save()
         self.master.stop()
         self.release.route_to(self.first)
         self.master.run().wait_for_log("waiting for Service")
