@@ -133,6 +133,8 @@ WORKLOADS = [
     Workload("rejected.buffers_fill_memory", both(unread_replies, WRITER), "WRITES_REFUSED", "client buffers", errors("OOM"), ("maxmemory 12mb",)),
     Workload("rejected.value_empties_the_cache", both(WRITER, sends("SET", "report", b"x" * 7 * MIB, pause=3)), "CACHE_EMPTIED", "peak",
              lambda system: system.experience.errors.count("OOM") >= 2, ("maxmemory 6mb", "maxmemory-policy allkeys-lru")),
+    Workload("growth.accepted_value_empties_the_cache", both(WRITER, sends("SET", "report", b"x" * 9 * MIB, pause=5)), "CACHE_EMPTIED", "peak",
+             counter("evicted_keys", 2), ("maxmemory 8mb", "maxmemory-policy allkeys-lru")),
     Workload("rejected.missing_script", sends("EVALSHA", "0" * 40, 0), "COMMANDS_REJECTED", "EVALSHA", errors("NOSCRIPT")),
     Workload("rejected.wrong_type", both(once("SET", "key", 1), sends("LPUSH", "key", 1)), "COMMANDS_REJECTED", "LPUSH", errors("WRONGTYPE")),
     Workload("rejected.missing_module", sends("JSON.GET", "key", pause=0.01), "COMMANDS_REJECTED", "unknown",

@@ -403,24 +403,34 @@ std::optional<Trend> dominating_client_buffers(const SampledNode& at) {
                  slow_reader_hint(at)};
 }
 
-// With an allkeys policy, a server refuses a write only after it has evicted every key. The counters show that also
-// between two such writes.
+// A cache that evicts stays full, unless its keys expire or are flushed.
+bool is_cold_after_evictions(const SampledNode& at) {
+    const bool was_flushed = command_calls(at, "flushall") + command_calls(at, "flushdb") > 0;
+    const int64_t removed = at.latest("expired_keys") + command_calls(at, "del") + command_calls(at, "unlink");
+    return at.latest("used_memory") < at.latest("maxmemory") / 2 && at.latest("evicted_keys") > removed && !was_flushed;
+}
+
+// A server evicts every key for a value that exceeds maxmemory. With an allkeys policy, it refuses a write only after
+// that, so the counters show it also between two such values.
 std::optional<Trend> emptied_cache(const SampledNode& at) {
     const int64_t limit = at.latest("maxmemory"), peak = at.latest("used_memory_peak");
     const int64_t refusals = sampled_value(at.samples.back(), "errorstat_OOM");
     const bool evicts_any_key = redis::text_of(at.samples.back().info, "maxmemory_policy").starts_with("allkeys-");
     if (!at.node.is_master() || !evicts_any_key || limit == 0 || at.latest("evicted_keys") == 0) return std::nullopt;
     // Without the peak, the refusals may date from another policy.
-    if (refusals < 2 || peak < limit + limit / 4) return std::nullopt;
+    if (peak < limit + limit / 8) return std::nullopt;
+    const bool is_cold = is_cold_after_evictions(at);
+    if (refusals < 2 && !is_cold) return std::nullopt;
+    const std::string effect = refusals > 0 ? fmt::format(", and refused {} with OOM", counted(refusals, "write")) : "";
     return Trend{"CACHE_EMPTIED",
-                 fmt::format("{} has evicted all its keys and still refused {} with OOM: a value or a client buffer "
-                             "is too large for its maxmemory {} (peak: {})",
-                             at.node.name, counted(refusals, "write"), human_bytes(limit), human_bytes(peak)),
+                 fmt::format("{} has evicted most of its keys at once{}: a value or a client buffer is too large for "
+                             "its maxmemory {} (peak: {})",
+                             at.node.name, effect, human_bytes(limit), human_bytes(peak)),
                  fmt::format("store smaller values, or raise maxmemory; to find the client: {}\n"
                              "once it is corrected: {}",
                              at.hints.command("clients", at.node.name),
                              at.hints.command("exec", "--node", at.node.name, "--", "CONFIG", "RESETSTAT")),
-                 is_count_recent(at, refusals) ? Severity::warning : Severity::info};
+                 is_cold || is_count_recent(at, refusals) ? Severity::warning : Severity::info};
 }
 
 std::optional<Trend> nearly_full_machine(const SampledNode& at) {

@@ -92,11 +92,11 @@ std::vector<FindingCode> condition_finding_codes() {
          {"redisctl memory"}},
         {"CACHE_EMPTIED",
          warning,
-         "a value or a client buffer is too large for `maxmemory`: the server has evicted all its keys for it, and "
-         "has still refused writes",
+         "a value or a client buffer is too large for `maxmemory`: the server has evicted most of its keys for it, and "
+         "may have refused writes",
          "store smaller values, or raise `maxmemory`; `CONFIG RESETSTAT` clears the finding",
          {"redisctl clients NODE"},
-         "info if it has happened less often than every ten minutes"},
+         "info once the cache has refilled, if it happens less often than every ten minutes"},
         {"MEMORY_NEARLY_FULL",
          warning,
          "over 90 % of `maxmemory` is in use, or it will be full within ten minutes, and no key can be evicted: "
