@@ -56,9 +56,9 @@ void add_missing_route(Findings& out, const fleet::Node& process, model::Voucher
     if (voucher == model::Voucher::sentinels) peer = "the Sentinels";
     if (voucher == model::Voucher::replicas) peer = "its replicas";
     std::string message = fmt::format(
-        "{} is connected to {}, but unreachable from this machine: check its bind and port settings, or pass a "
+        "{} is connected to {}, but unreachable from this machine: check its bind, port and {} settings, or pass a "
         "reachable address with {}",
-        process.name, peer, flag);
+        process.name, peer, process.kind == fleet::NodeKind::sentinel ? "announce-ip" : "replica-announce-ip", flag);
     if (voucher == model::Voucher::sentinels && process.kind != fleet::NodeKind::sentinel)
         message +=
             "; the Sentinels give this address to clients, so clients on this machine need a route to it, or another "
