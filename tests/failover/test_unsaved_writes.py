@@ -1,7 +1,10 @@
 """No hint and no change repairs the link of a replica that has the only copy of some writes."""
+from pathlib import Path
+
 from changing import PASSWORD
 from healing import Healing, await_link, commands_in
 from program import redisctl
+from servers import Server
 
 ORDERS = 80
 
@@ -45,6 +48,27 @@ class DemotedMaster(Healing):
             self.assertIn("redisctl heal", answer.said)
         self.assertEqual((old.command("CONFIG", "GET", "masterauth")[1], len(old.command("KEYS", "order:*"))), (b"", ORDERS))
         self.assertEqual(self.ask("config", "set", "min-replicas-to-write", "0", "--yes", nodes=nodes).code, 0)
+
+    def test_a_planned_failover_is_refused(self):
+        new, old = self.demoted("masterauth", "")
+        third = self.enterContext(Server(password=PASSWORD, replica_of=new)).wait_linked()
+        new.command("CONFIG", "SET", "masterauth", PASSWORD)
+        change = self.change("failover", "--promote", third.address, "--yes", nodes=[new, old, third], code=6, outcome="refused")
+        self.assertEqual(change.result["errors"][0]["code"], "DATA_AT_RISK", change)
+
+    def test_writes_without_a_common_history_are_saved_too(self):
+        new, old = nodes = self.demoted("masterauth", "")
+        # As after a restart from an AOF.
+        for _ in range(2):
+            old.command("REPLICAOF", "NO", "ONE")
+            old.command("REPLICAOF", new.host, new.port)
+        self.assertEqual(self.suggested_commands("status", nodes), {"heal"})
+        refused = self.ask("password", "sync", "--yes", nodes=nodes)
+        self.assertEqual(refused.code, 6, refused)
+        self.assertIn(f"redisctl heal --keep {new.address}", refused.said)
+        change = self.heal("--keep", new.address, nodes=nodes, confirmed=True)
+        self.assertIn(b"order:79", Path(self.saved(change, old)["file"]).read_bytes())
+        self.assert_one_master(nodes, new)
 
     def test_exec_and_resync_replica_lead_to_heal_too(self):
         _, old = nodes = self.demoted("masterauth", "")

@@ -192,8 +192,8 @@ Result<Ended> Change::run(Plan plan, const Proposal& proposal, const std::vector
         if (Result<void> safe = check_no_unsaved_writes(context_, state_); !safe) {
             // An open operation blocks heal.
             if (resumed_)
-                safe.error().hint =
-                    fmt::format("close this operation: {}\nthen: {}", Hint("abort", id_, "--forget"), Hint("heal"));
+                safe.error().hint = fmt::format("close this operation: {}\nthen: {}", Hint("abort", id_, "--forget"),
+                                                safe.error().hint);
             return refuse(safe.error());
         }
     if (is_dry_run() && sets_master(plan)) record_home_drift(context_, before_, plan.to);

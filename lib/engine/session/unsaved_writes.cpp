@@ -2,6 +2,7 @@
 
 #include "changes/executor/data_safeguard.h"
 #include "model/data_ranking.h"
+#include "rules/unsaved_writes.h"
 #include "session/identity.h"
 #include "session/journal_directory.h"
 
@@ -51,7 +52,7 @@ Result<void> check_no_unsaved_writes(Context& context, const InstanceState& stat
     return fail(Error{ErrorCode::refused,
                       fmt::format("this change can erase writes that exist only on {}", replicas.front()),
                       "it can repair the link of that replica, which would then resync; heal saves the writes first",
-                      Hint("heal"), changes::data_at_risk_reason});
+                      Hint("heal", rules::arguments_to_save(state, replicas.front())), changes::data_at_risk_reason});
 }
 
 // Too many settings can break a link to list them. These cannot, and may be needed at once to make a master writable.

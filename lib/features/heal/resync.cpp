@@ -22,6 +22,7 @@
 #include "redis/node_view.h"
 #include "rules/fixes.h"
 #include "rules/links/links.h"
+#include "rules/unsaved_writes.h"
 #include "session/node_names.h"
 #include "session/unsaved_writes.h"
 
@@ -309,7 +310,8 @@ Result<Ended> resync_replica(Context& context, ResyncOptions options, ChangeObse
     // Their own hints would repair the link, and the replica would resync before its writes are saved.
     if (std::ranges::count(replicas_with_unsaved_writes(context, state), options.node) > 0)
         for (Check& check : plan.checks)
-            if (check.name == "login" || check.name == "link") check.hint = Hint("heal");
+            if (check.name == "login" || check.name == "link")
+                check.hint = Hint("heal", rules::arguments_to_save(state, options.node));
     Proposal proposal{.what = "the resync", .sync_timeout = options.timeout};
     if (resync_risks_data(state, options)) proposal.consent.warning = "Recent writes can be lost. ";
     return change.run(std::move(plan), proposal);

@@ -3,6 +3,7 @@
 #include "model/data_comparison.h"
 #include "model/hardening.h"
 #include "model/home.h"
+#include "model/replication.h"
 #include "model/surviving_data.h"
 #include "redis/history.h"
 #include "redis/keyspace.h"
@@ -162,7 +163,10 @@ bool may_have_own_writes(const InstanceState& state, const NodeState& node) {
     if (!master->view->data || redis::key_count(*node.view) == 0) return false;
     const DataRanking ranking = rank_data(state, {master, &node});
     if (!ranking.is_best(master->name)) return true;
-    return ranking.confidence != Confidence::proven && redis::compare(*node.view, *master->view).only_first > 0;
+    if (ranking.confidence == Confidence::proven) return false;
+    if (const std::optional<int64_t> ahead = redis::compare(*node.view, *master->view).only_first) return *ahead > 0;
+    // A restart or two failovers erase the common history. That is usual for a replica whose resync has begun.
+    return !has_waiting_replica(*master->view);
 }
 
 const NodeState* best_restarted_master(const InstanceState& state) {

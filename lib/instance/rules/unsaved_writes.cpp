@@ -1,5 +1,6 @@
 #include "rules/unsaved_writes.h"
 
+#include "redis/history.h"
 #include "rules/findings.h"
 
 #include <fmt/core.h>
@@ -9,6 +10,13 @@
 #include <string_view>
 
 namespace redisctl::rules {
+
+Hint::Words arguments_to_save(const InstanceState& state, const std::string& replica) {
+    const NodeState& node = *state.node(replica);
+    // Without a common history, heal saves the whole dataset, and only if the user has chosen the master.
+    if (redis::compare(*node.view, *state.view_of(node.master_node)).only_first) return {};
+    return {"--keep", node.master_node};
+}
 
 void report_unsaved_writes(InstanceState& state, const std::string& replica) {
     constexpr auto about_link =
@@ -23,7 +31,7 @@ void report_unsaved_writes(InstanceState& state, const std::string& replica) {
     if (std::ranges::none_of(state.findings, is_link_down)) return;
 
     Findings out(state);
-    const Hint heal = out.command("heal");
+    const Hint heal = out.command("heal", arguments_to_save(state, replica));
     for (Finding& finding : state.findings) {
         const bool is_at_either_end = finding.node == replica || finding.node == node.master_node;
         if (!is_at_either_end || std::ranges::count(about_link, finding.code) == 0) continue;
