@@ -102,6 +102,7 @@ void haproxy_config_fields(Fields& out, const clients::Upstream& upstream, const
 Result<ExitCode> run(Context& context, const HaproxyGenerateOptions& options) {
     TRY_ASSIGN(const clients::HaproxyWish request, request_of(options));
     TRY_ASSIGN(clients::HaproxyDeployment deployment, deployment_of(context, options));
+    context.needs_own_addresses = true;
     TRY_ASSIGN(const Observation seen, observe::observe(context, {.scope = observe::Scope::one}));
     const InstanceState& state = seen.state();
     clients::Upstream upstream = upstream_of(context, seen, 0);

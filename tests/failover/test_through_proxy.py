@@ -29,6 +29,11 @@ class ThroughProxy(Changing):
     def test_with_sentinels(self):
         self.check_failover(self.start_instance().servers)
 
+    def test_a_generated_configuration_has_the_own_addresses(self):
+        nodes = self.system()
+        text = redisctl("haproxy", "generate", "--host", self.proxy_of(nodes[0])).out
+        self.assertEqual({line.split()[2] for line in text.splitlines() if line.strip().startswith("server ")}, {node.address for node in nodes})
+
     def test_a_resume(self):
         nodes = self.system()
         proxy = self.proxy_of(nodes[0])

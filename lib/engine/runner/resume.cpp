@@ -285,7 +285,7 @@ Result<Ended> end_operation(Context& context, const std::string& wanted, Continu
     if (recorded) {
         const std::vector<net::HostPort> planned = hosts_in(recorded->plan);
         const auto is_planned = [&](const net::HostPort& host) { return std::ranges::count(planned, host) > 0; };
-        context.moves_master = !std::ranges::all_of(context.globals().hosts, is_planned);
+        context.needs_own_addresses = !std::ranges::all_of(context.globals().hosts, is_planned);
     }
     Change change(context, command_for(how), observer);
     if (recorded) change.resume(*recorded, how);

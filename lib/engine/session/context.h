@@ -68,8 +68,8 @@ class Context {
 
     // Whether observe::roles() also asks for the slow log and the latency events, in the same round trip.
     bool reads_stalls = false;
-    // Whether the command can move the master, so that --host may lead elsewhere afterwards (members/own_address.h).
-    bool moves_master = false;
+    // Whether the nodes' addresses must stay valid when the master moves (observe/members/own_address.h).
+    bool needs_own_addresses = false;
     // For the next find(): see fleet::Selection::pod_scope.
     std::string pod_scope;
 

@@ -72,7 +72,7 @@ class Switch {
           is_part_(parent != nullptr),
           change_(context, command, observer, parent),
           request_{std::move(options), command, change_.id()} {
-        if (!is_part_) context.moves_master = true;  // a larger change has named the nodes
+        if (!is_part_) context.needs_own_addresses = true;  // a larger change has named the nodes
         options_.only_plan = change_.is_dry_run();
         progress_.may_recover = !is_part_;  // a rollout stops and starts pods itself
         if (options_.accept_data_loss && context.globals().without_kubernetes())
@@ -298,6 +298,9 @@ class Switch {
         changes::Proposal proposal{.what = "the failover", .supersedes = std::move(superseded_)};
         if (!options_.move_services)
             proposal.expected_findings = {"MASTER_DISAGREEMENT", "ROLE_LABEL_MISMATCH", "SERVICE_ROUTES_TO_REPLICA"};
+        // Such a replica may reach the new master. An emergency failover saves its writes, and a rollout needs all
+        // links.
+        proposal.may_repair_links = plan.mode == Mode::planned && !is_part_;
         if (plan.mode == Mode::emergency) {
             proposal.consent.warning = "Recent writes can be lost. ";
             // The key would be a write that has to be saved.

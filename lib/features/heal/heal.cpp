@@ -51,7 +51,7 @@ class Heal {
           reports_faults_(!is_part_ && !observer.keeps_watching()),
           change_(context, "heal", observer, parent),
           options_(request.options) {
-        if (!is_part_) context.moves_master = true;  // a larger change has named the nodes
+        if (!is_part_) context.needs_own_addresses = true;  // a larger change has named the nodes
         options_.operation = change_.id();
         options_.directory = journal_directory(context.environment());
     }

@@ -224,7 +224,7 @@ Result<void> ask_reported_nodes(Context& context, std::vector<fleet::Instance>& 
         drop_known(instance, views.front(), before);
     }
     // Whoever names several hosts names the nodes themselves.
-    if (context.moves_master && named == 1) use_own_address(context, instance, views.front());
+    if (context.needs_own_addresses && named == 1) use_own_address(context, instance, views.front());
     drop_silent_aliases(context, instance, views.front(), named);
     set_strangers_apart(context, instance, views.front(), named);
     // With --sentinel, the Sentinels name the replicas before their master does. That order must not change a verdict.
