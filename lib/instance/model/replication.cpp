@@ -129,7 +129,16 @@ bool is_in_full_resync(const InstanceState& state, std::string_view replica) {
     const NodeView* view = state.view_of(replica);
     if (view == nullptr || view->role != Role::replica) return false;
     const redis::AttachedReplica* line = line_of(state, replica);
-    return view->sync_in_progress == true || (line != nullptr && line->state != "online");
+    if (line != nullptr && line->state != "online") return true;
+    if (view->sync_in_progress != true) return false;
+    // A replica that its master refuses also reports a sync, for a moment of each attempt. The master does not list it.
+    const std::string& master = state.node(replica)->master_node;
+    const NodeView* master_view = state.view_of(master);
+    if (master_view == nullptr || view->loading == true) return true;
+    const auto is_linked = [&](const NodeState& other) {
+        return other.master_node == master && other.is_connected_replica();
+    };
+    return std::ssize(master_view->replicas) > std::ranges::count_if(state.nodes, is_linked);
 }
 
 bool has_waiting_replica(const redis::NodeView& master) {

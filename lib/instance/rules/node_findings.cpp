@@ -3,6 +3,7 @@
 #include "model/data_difference.h"
 #include "model/lag.h"
 #include "model/liveness.h"
+#include "model/replication.h"
 #include "model/role_labels.h"
 #include "redis/keyspace.h"
 #include "rules/address_findings.h"
@@ -151,20 +152,10 @@ void about_writes(Findings& out, const fleet::Node& asked, const NodeState& node
     out.add(Severity::critical, "WRITES_REFUSED", node.name, std::move(message), out.look_at(asked));
 }
 
-// A replica that its master refuses also reports a sync, for a moment of each attempt. The master does not list it.
-bool is_resyncing(const InstanceState& state, const NodeState& node, const NodeState* master) {
-    if (node.view->sync_in_progress != true) return false;
-    if (master == nullptr || !master->view || node.view->loading == true) return true;
-    const auto is_linked = [&](const NodeState& other) {
-        return other.master_node == master->name && other.is_connected_replica();
-    };
-    return std::ssize(master->view->replicas) > std::ranges::count_if(state.nodes, is_linked);
-}
-
 // `master`: the node that it replicates from, if that belongs to the instance.
 void about_link(Findings& out, const InstanceState& state, const NodeState& node, const NodeState* master) {
     const auto& view = *node.view;
-    if (is_resyncing(state, node, master)) {
+    if (view.sync_in_progress == true && model::is_in_full_resync(state, node.name)) {
         out.add(Severity::warning, "REPLICA_SYNCING", node.name,
                 fmt::format("{} is doing a full resync from {}: it cannot be promoted until the resync finishes",
                             node.name, master_text(node)),
