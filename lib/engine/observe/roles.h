@@ -18,8 +18,8 @@ namespace redisctl::observe {
 struct Observation {
     fleet::Found found;  // the discovery that it started from
     std::vector<InstanceState> instances;
-    std::vector<InstanceState> outdated = {};  // earlier states of this observation, oldest first
-    InstanceLeases leases = {};                // from Purpose::guard on
+    std::vector<InstanceState> outdated = {};                   // earlier states of this observation, oldest first
+    InstanceLeases leases = {};                                 // from Purpose::guard on
     model::Fact<std::vector<kube::Deployment>> operators = {};  // with Purpose::health, if an instance has one
 
     // For an observation of one instance.
