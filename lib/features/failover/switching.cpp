@@ -298,8 +298,8 @@ class Switch {
         changes::Proposal proposal{.what = "the failover", .supersedes = std::move(superseded_)};
         if (!options_.move_services)
             proposal.expected_findings = {"MASTER_DISAGREEMENT", "ROLE_LABEL_MISMATCH", "SERVICE_ROUTES_TO_REPLICA"};
-        // Such a replica may reach the new master. An emergency failover saves its writes, and a rollout needs all
-        // links.
+        // A disconnected replica with writes of its own may link to the new master and lose them. An emergency
+        // failover saves those writes, and a rollout starts only if all replicas are linked.
         proposal.may_repair_links = plan.mode == Mode::planned && !is_part_;
         if (plan.mode == Mode::emergency) {
             proposal.consent.warning = "Recent writes can be lost. ";

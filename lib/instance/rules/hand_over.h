@@ -6,7 +6,7 @@
 
 namespace redisctl::rules {
 
-// In that situation, replaces the findings of a split brain with MASTER_HANDING_OVER.
+// During such a hand-over, replaces the findings of a split brain with MASTER_HANDING_OVER.
 void explain_hand_over(InstanceState& state);
 
 }  // namespace redisctl::rules
