@@ -10,10 +10,6 @@
 
 namespace redisctl::model {
 
-bool is_loopback(std::string_view host) {
-    return host.substr(0, 4) == "127." || host == "::1" || host == "localhost";
-}
-
 std::string first_dns_label(std::string_view host) {
     return std::string(host.substr(0, host.find('.')));
 }

@@ -16,8 +16,7 @@
 
 namespace redisctl::model {
 
-// 127.x, ::1, localhost
-bool is_loopback(std::string_view host);
+using net::is_loopback;
 bool is_host_name(std::string_view host);  // not an IP address
 std::string first_dns_label(std::string_view host);
 

@@ -29,6 +29,9 @@ Result<HostPort> parse_host_port(std::string_view text, uint16_t default_port);
 inline bool is_socket_path(std::string_view text) {
     return text.starts_with('/');
 }
+inline bool is_loopback(std::string_view host) {
+    return host.starts_with("127.") || host == "::1" || host == "localhost";
+}
 // "10.1.2.3:6379", "[::1]:6379", "/run/redis.sock"
 std::string to_string(const HostPort& address);
 
