@@ -7,6 +7,7 @@
 #include "changes/plan/journal_lock.h"
 #include "changes/plan/lock_note.h"
 #include "changes/plan/same_system.h"
+#include "fleet/moved_address.h"
 #include "net/endpoint.h"
 #include "observe/observe.h"
 #include "observe/roles.h"
@@ -177,6 +178,20 @@ void target_instance_of(Context& context, const Plan& plan) {
     context.aim_at_hosts(hosts_in(plan), addresses_in(plan.sentinels, 26379), plan.instance);
 }
 
+// The plan may call its old master by a virtual IP or a DNS name that has since moved to the new one.
+Result<void> pin_old_master(Context& context, const Plan& plan) {
+    const auto address = net::parse_host_port(plan.from, 6379);
+    const auto run_id = plan.baseline.run_ids.find(plan.from);
+    if (!plan.ns.empty() || !plan.new_nodes.empty() || !address || run_id == plan.baseline.run_ids.end()) return {};
+    fleet::Node node = fleet::host_node(*address, fleet::NodeKind::redis);
+    if (!fleet::may_lose_address(node)) return {};
+    if (const auto known = plan.addresses.find(plan.from); known != plan.addresses.end())
+        node.aliases = addresses_in(known->second, 6379);
+    TRY(context.find());
+    context.fleet().pin(node, run_id->second);
+    return {};
+}
+
 // Lists the unfinished operations outside the target.
 std::string unfinished_elsewhere(const Context& context) {
     std::vector<Recorded> all = read_open_journals(context.environment());
@@ -298,6 +313,7 @@ Result<Ended> end_operation(Context& context, const std::string& wanted, Continu
         TRY_ASSIGN(recorded, read_journal(recorded->path));
         if (recorded->ended) return ended_by_another(*recorded, how);
     }
+    if (recorded) TRY(pin_old_master(context, recorded->plan));
     TRY_ASSIGN(Observation one, observe::roles_of_one(context));
     if (!recorded) {
         if (!context.client())

@@ -71,7 +71,8 @@ std::unique_ptr<net::Stream> Dialer::dial(const Node& node, const std::optional<
         // libcurl verifies one name, and a pod has two.
         const bool its_tls = tls && node.pod.empty();
         net::TransferOptions options;
-        options.url = fmt::format("{}://{}", its_tls ? "https" : "http", net::to_string(node.address));
+        const net::HostPort& address = is_redirected(node) ? redirects_.at(node_key(node)) : node.address;
+        options.url = fmt::format("{}://{}", its_tls ? "https" : "http", net::to_string(address));
         options.connect_only = true;
         options.resolves_anew = true;  // a failover or a new pod gives a name another address
         // With `tls-session-caching no`, Redis still issues tickets, but aborts a handshake that presents one.

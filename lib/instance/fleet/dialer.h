@@ -44,6 +44,10 @@ class Dialer {
     // Sets what is remembered in a node that has just been listed.
     void recall_unreachable_kubelet(Node& node) const;
 
+    // From now on, this plain host is dialed at another address.
+    void redirect(const Node& node, const net::HostPort& address) { redirects_[node_key(node)] = address; }
+    bool is_redirected(const Node& node) const { return redirects_.contains(node_key(node)); }
+
     std::unique_ptr<net::Stream> dial(const Node& node, const std::optional<net::TlsOptions>& tls,
                                       Deadline connect_deadline);
 
@@ -53,7 +57,8 @@ class Dialer {
         Deadline expires;
     };
 
-    std::map<std::string, Detour> detours_;  // by node_key()
+    std::map<std::string, Detour> detours_;           // by node_key()
+    std::map<std::string, net::HostPort> redirects_;  // the same
     net::Loop& loop_;
     kube::Client *client_, *others_;
     Via via_;

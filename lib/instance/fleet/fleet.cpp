@@ -2,6 +2,7 @@
 
 #include "base/reasons.h"
 #include "fleet/link.h"
+#include "fleet/moved_address.h"
 #include "fleet/subscription.h"
 #include "redis/reply_error.h"
 
@@ -153,7 +154,27 @@ void Fleet::put_away(const Call& call, std::unique_ptr<Link> link) {
         idle_[route_key(*call.node)].push_back(std::move(link));
 }
 
+void Fleet::pin(const Node& node, const std::string& run_id) {
+    if (may_lose_address(node) && !run_id.empty() && !dialer_.is_redirected(node))
+        pins_.try_emplace(node_key(node), Pin{node, run_id});
+}
+
+void Fleet::follow_pinned_process(const Node& node, Deadline deadline) {
+    const auto pin = pins_.find(node_key(node));
+    // An open connection stays with its process.
+    if (pin == pins_.end() || std::ranges::any_of(idle_[route_key(node)], &Link::usable)) return;
+    const Exec exec = [this](std::span<const Call> calls, Deadline end) { return exec_once(calls, end); };
+    const std::optional<net::HostPort> found = locate_process(exec, pin->second.node, pin->second.run_id, deadline);
+    if (found == node.address) return;
+    pins_.erase(pin);
+    if (!found) return;
+    idle_.erase(route_key(node));
+    dialer_.redirect(node, *found);
+}
+
 std::vector<Outcome> Fleet::exec(std::span<const Call> calls, Deadline deadline) {
+    if (!pins_.empty())
+        for (const Call& call : calls) follow_pinned_process(*call.node, deadline);
     std::vector<Outcome> outcomes = exec_once(calls, deadline);
     for (;;) {
         std::vector<Call> again;

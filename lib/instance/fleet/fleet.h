@@ -67,6 +67,9 @@ class Fleet {
     Micros round_trip(const Node& node) const;
     // While this fails, a change sends nothing more, not even its undo. A guard ties it to its own Lease.
     std::function<Result<void>()> check_authority = [] { return Result<void>(); };
+    // From now on, requests to this node go to the process with this run ID, also if the node's address moves to
+    // another one (moved_address.h). It costs a round trip for each new connection, and ends when the process is gone.
+    void pin(const Node& node, const std::string& run_id);
     // What CLIENT LIST shows for connections made from now on.
     void rename(std::string client_name);
 
@@ -105,6 +108,7 @@ class Fleet {
 
   private:
     std::vector<Outcome> exec_once(std::span<const Call> calls, Deadline deadline);
+    void follow_pinned_process(const Node& node, Deadline deadline);
     std::unique_ptr<Link> link_for(const Call& call, Deadline deadline);
     Outcome conclude(const Node& node, const Link* link, std::span<const redis::Request> kills, Outcome outcome);
     void put_away(const Call& call, std::unique_ptr<Link> link);
@@ -114,6 +118,11 @@ class Fleet {
     std::string client_name_;
     bool keep_ = false, track_ = false;
     AbandonedConnections abandoned_;
+    struct Pin {
+        Node node;  // with the aliases that were known before the address moved
+        std::string run_id;
+    };
+    std::map<std::string, Pin> pins_;  // by node_key()
     std::map<std::string, Micros> round_trips_;
     std::map<std::string, std::vector<std::unique_ptr<Link>>> idle_;  // by the node's namespace, name and address
 };

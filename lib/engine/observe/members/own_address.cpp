@@ -90,4 +90,11 @@ void use_own_address(Context& context, fleet::Instance& instance, const Views& v
     if (responds_as(context, direct, view->run_id)) node = std::move(direct);
 }
 
+void pin_named_masters(Context& context, const fleet::Instance& instance, const Views& views) {
+    for (size_t i = 0; i < instance.nodes.size(); i++)
+        if (const Result<redis::NodeView>& view = views.nodes[i];
+            instance.nodes[i].named && view && view->role == redis::Role::master)
+            context.fleet().pin(instance.nodes[i], view->run_id);
+}
+
 }  // namespace redisctl::observe

@@ -12,4 +12,7 @@ namespace redisctl::observe {
 // and responds. The typed address becomes an alias.
 void use_own_address(Context& context, fleet::Instance& instance, const Views& views);
 
+// Nothing shows which of a server's two addresses is a virtual IP, until that has moved (fleet::Fleet::pin).
+void pin_named_masters(Context& context, const fleet::Instance& instance, const Views& views);
+
 }  // namespace redisctl::observe

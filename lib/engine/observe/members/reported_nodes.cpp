@@ -1,7 +1,9 @@
 #include "observe/members/reported_nodes.h"
 
+#include "base/reasons.h"
 #include "base/text.h"
 #include "model/addresses.h"
+#include "net/resolve.h"
 #include "observe/members/foreign_nodes.h"
 #include "observe/members/heard_sentinels.h"
 #include "observe/members/own_address.h"
@@ -165,6 +167,22 @@ OwnAddresses ask_own_addresses(Context& context, const fleet::Instance& instance
     return own;
 }
 
+// On its own machine, a server in protected mode answers at the loopback address, and refuses the one of its replicas.
+void drop_protected_aliases(fleet::Instance& instance, Views& views, size_t named) {
+    for (size_t i = instance.nodes.size(); i-- > named;) {
+        const net::HostPort address = instance.nodes[i].address;
+        const bool is_protected = !views.nodes[i] && views.nodes[i].error().reason == reasons::denied;
+        if (!is_protected || !net::is_this_machine(address.host)) continue;
+        for (size_t local = 0; local < named; local++) {
+            const Result<redis::NodeView>& view = views.nodes[local];
+            if (!view || !model::is_loopback(instance.nodes[local].address.host) || view->tcp_port != address.port)
+                continue;
+            drop(instance, views, i, local);
+            break;
+        }
+    }
+}
+
 void drop_silent_aliases(Context& context, fleet::Instance& instance, Views& views, size_t named) {
     const auto responds = [](const Result<redis::NodeView>& view) { return view.has_value(); };
     if (std::all_of(views.nodes.begin() + static_cast<std::ptrdiff_t>(named), views.nodes.end(), responds)) return;
@@ -225,6 +243,8 @@ Result<void> ask_reported_nodes(Context& context, std::vector<fleet::Instance>& 
     }
     // Whoever names several hosts names the nodes themselves.
     if (context.needs_own_addresses && named == 1) use_own_address(context, instance, views.front());
+    if (context.needs_own_addresses) pin_named_masters(context, instance, views.front());
+    drop_protected_aliases(instance, views.front(), named);
     drop_silent_aliases(context, instance, views.front(), named);
     set_strangers_apart(context, instance, views.front(), named);
     // With --sentinel, the Sentinels name the replicas before their master does. That order must not change a verdict.
