@@ -16,7 +16,7 @@ from waiting import NotMet, problem_of, wait_for
 DIVERGENT_KEYS = [f"divergent:{number:03}" for number in range(80)]
 WRITE_INTERVAL_SECONDS = 0.05
 # Commands that only show more, so the finding stays.
-READING = ("replication-info", "role", "replica-lag", "info", "stats", "bigkeys", "clients", "status", "doctor", "sentinel check", "failover --dry-run")
+READING = ("replication-info", "role", "replica-lag", "info", "stats", "bigkeys", "clients", "status", "doctor", "sentinel check")
 
 
 class Writer:
@@ -71,7 +71,7 @@ def require_lost(node: Node) -> None:
 
 def changing_steps(hint: str) -> list[re.Match]:
     def only_reads(command: str) -> bool:
-        return command.startswith(READING) or command.endswith("-- ACL LOG")
+        return command.startswith(READING) or command.endswith("-- ACL LOG") or "--dry-run" in command.split()
 
     return [step for step in fixes.steps_in(hint) if step.re is not COMMAND or not only_reads(step[2])]
 
@@ -121,6 +121,9 @@ def harm_of_first_hint(trial: Trial, seconds: float, with_divergent_writes: bool
         return f"{pasted}, the master refuses writes: {problem}"
     if lost := unsaved(system, [*([] if is_cache else writer.acknowledged), *(DIVERGENT_KEYS if with_divergent_writes else [])]):
         return f"{pasted}, {len(lost)} acknowledged writes are lost, such as {lost[0]}"
+    # `status` cannot see the writes while it cannot log in to their master. The refusal then has the next hint.
+    if with_divergent_writes and any("hint: redisctl heal" in refusal for refusal in refusals):
+        return None
     following = first_finding(system, trial.usual)
     if following and (following.code, following.hint) == (finding.code, finding.hint):
         return f"{pasted}, the finding and its hint are the same"

@@ -117,6 +117,38 @@ class MisleadingHints(Asking):
                 hint = self.finding("NO_MASTER", "status", "--host", replica.address)["hint"]
         self.assertNotRegex(hint, "redisctl (heal|failover)")
 
+    def test_protected_mode_on_the_machine_of_the_master(self):
+        net = self.enterContext(ServerNetwork())
+        server = self.enterContext(net.server("bind 0.0.0.0"))
+        replica = self.enterContext(net.server(replica_of=server)).wait_linked()
+        with server.client() as client:
+            client.command("CONFIG", "SET", "protected-mode", "yes")
+            client.command("CLIENT", "KILL", "TYPE", "replica")
+        with net.entered(server.host_name):
+            findings = redisctl("status", "--host", f"127.0.0.1:{server.port}", "--host", replica.address, "--json").document["findings"]
+        self.assertEqual([(finding["code"], finding["hint"].split()[1:3]) for finding in findings], [("REPLICA_LINK_DOWN", ["password", "rotate"])])
+
+    def test_a_partition_is_one_cause(self):
+        instance = self.enterContext(Instance(conditions=(SamePort(),)))
+        alone = instance.sentinels[0]
+        instance.net.isolate(alone, TOOL)
+        eventually("it is cut off", lambda: all("s_down" in peer["flags"] for peer in known(alone, "SENTINELS")))
+        for other in instance.sentinels[1:]:
+            eventually("it is missed", lambda other=other: any("s_down" in peer["flags"] for peer in known(other, "SENTINELS")))
+        with instance.operator():
+            findings = redisctl("status", *instance.target(), "--json").document["findings"]
+        links = [finding for finding in findings if finding["code"] == "SENTINEL_LINK_DOWN"]
+        self.assertEqual([("partition" in finding["message"], finding["hint"].count("\n")) for finding in links], [(True, 0)] * 3, links)
+
+    def test_a_sentinel_that_runs_at_another_address_is_not_restarted(self):
+        net = self.enterContext(ServerNetwork())
+        server = self.enterContext(net.server())
+        other = self.enterContext(net.sentinel(monitors={NAME: server}))
+        self.enterContext(net.sentinel(f"sentinel announce-ip {server.host}", "sentinel announce-port 1", monitors={NAME: server}))
+        eventually("it is only heard", lambda: any(int(peer["last-ok-ping-reply"]) > 4500 for peer in known(other, "SENTINELS")), 20)
+        with net.entered(TOOL):
+            self.assertIn("announce-ip", self.finding("NODE_UNREACHABLE", "status", "--host", server.address)["hint"])
+
     def test_a_misspelled_command(self):
         server = self.enterContext(Server())
         self.assertIn("spelling", self.ask("exec", "--host", server.address, "--", "GTE", "key", code=1).err)

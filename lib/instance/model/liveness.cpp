@@ -2,6 +2,7 @@
 
 #include "base/reasons.h"
 #include "model/addresses.h"
+#include "model/candidacy.h"
 #include "redis/sentinel_view.h"
 
 #include <algorithm>
@@ -89,6 +90,26 @@ Voucher who_vouches_for(const InstanceState& state, const SentinelState& sentine
     const auto entries =
         sentinel_entries_at(state, book, book.find(sentinel.address.host, sentinel.address.port, sentinel));
     return !entries.empty() && std::ranges::all_of(entries, answers_sentinel) ? Voucher::sentinels : Voucher::nobody;
+}
+
+bool announces_wrong_address(const InstanceState& state, const SentinelState& sentinel) {
+    constexpr int64_t hello_period_ms = 2'000;
+    const auto is_only_heard = [&](const redis::Remembered& entry) {
+        return entry.hello_ms && entry.silent_ms && *entry.hello_ms < 2 * hello_period_ms &&
+               *entry.hello_ms + hello_period_ms < *entry.silent_ms;
+    };
+    const AddressBook book = AddressBook::of_sentinels(state);
+    const auto entries =
+        sentinel_entries_at(state, book, book.find(sentinel.address.host, sentinel.address.port, sentinel));
+    return !entries.empty() && std::ranges::all_of(entries, is_only_heard);
+}
+
+bool may_be_forgotten(const InstanceState& state, const NodeState& node) {
+    int64_t patience_ms = 0;
+    for (const SentinelState& sentinel : state.sentinels)
+        if (sentinel.master) patience_ms = std::max(patience_ms, gone_after_ms(*sentinel.master));
+    const auto is_overdue = [&](const redis::Remembered& entry) { return entry.silent_ms.value_or(0) >= patience_ms; };
+    return std::ranges::any_of(sentinel_entries_at(state, AddressBook(state), state.index_of(node.name)), is_overdue);
 }
 
 int64_t sentinels_in_contact(const InstanceState& state) {

@@ -18,6 +18,12 @@ enum class Voucher : uint8_t { nobody, master, sentinels, replicas };
 Voucher who_vouches_for(const InstanceState& state, const NodeState& node);
 Voucher who_vouches_for(const InstanceState& state, const SentinelState& sentinel);
 
+// It has published a hello message since it last answered its peers, so it runs, but not at the address in it.
+bool announces_wrong_address(const InstanceState& state, const SentinelState& sentinel);
+
+// Whether `sentinel reset` would remove this silent replica from a Sentinel.
+bool may_be_forgotten(const InstanceState& state, const NodeState& node);
+
 // The most Sentinels that one of them is in contact with, including itself.
 int64_t sentinels_in_contact(const InstanceState& state);
 

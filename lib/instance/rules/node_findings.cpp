@@ -52,11 +52,20 @@ void about_error(Findings& out, const std::string& name, const Error& error, con
     auto message = error.cause.empty() ? error.message : fmt::format("{} ({})", error.message, error.cause);
     // A node that is only remembered may have been removed permanently.
     const bool may_be_removed = node.remembered && model::is_gone(error);
-    if (may_be_removed && node.kind == fleet::NodeKind::redis && !state.sentinels.empty())
-        return out.add(
-            Severity::warning, code, name,
-            fmt::format("{}; start it again, or remove it from the Sentinels if it is permanently gone", message),
-            out.command("sentinel reset"));
+    if (may_be_removed && node.kind == fleet::NodeKind::redis && !state.sentinels.empty()) {
+        message += "; start it again, or remove it from the Sentinels if it is permanently gone";
+        if (model::may_be_forgotten(state, *state.node(name)))
+            return out.add(Severity::warning, code, name, std::move(message), out.command("sentinel reset"));
+        return out.add(Severity::warning, code, name, std::move(message),
+                       "to see from when it can be removed: " + out.command("sentinel reset", "--dry-run"));
+    }
+    if (const SentinelState* sentinel = state.sentinel(name); sentinel != nullptr && node.pod.empty() &&
+                                                              model::is_gone(error) &&
+                                                              model::announces_wrong_address(state, *sentinel))
+        return out.add(Severity::critical, code, name,
+                       message + "; it still publishes hello messages, so it runs at another address than it announces",
+                       "correct its announce-ip or announce-port; to check it at its own address: " +
+                           Hint::again("--sentinel", "HOST:26379"));
     const bool is_out_of_reach = node.worker.has_failed() && model::is_gone(error);
     std::string hint = error.hint.empty() || is_out_of_reach ? out.look_at(node) : error.hint;
     if (error.reason == reasons::connect_timeout && !node.pod.empty())

@@ -3,6 +3,7 @@
 #include "changes/executor/promotion.h"
 #include "changes/plan/steps.h"
 #include "fleet/fleet.h"
+#include "net/endpoint.h"
 #include "redis/node_view.h"
 #include "redis/reply_error.h"
 
@@ -219,9 +220,21 @@ class HandOverSupervisor {
             return promoted_ ? Result<void>{} : fail(promotion_unknown());
         }
         (void)client_.ask_one({over_.from, {{"CLIENT", "UNPAUSE"}}}, hand_over_request_timeout);
-        return fail(Error{ErrorCode::server, fmt::format("FAILOVER to {} hung and was aborted", over_.to),
-                          fmt::format("{} did not take over within {} s", over_.to, hand_over_grace.count() / 1000),
-                          Hint("status"), gave_up});
+        return fail(hung_error());
+    }
+
+    Error hung_error() const {
+        Error error{ErrorCode::server, fmt::format("FAILOVER to {} hung and was aborted", over_.to),
+                    fmt::format("{} did not take over within {} s", over_.to, hand_over_grace.count() / 1000),
+                    Hint("status"), gave_up};
+        // The name of a plain host is its address. FAILOVER accepts only the one that the master lists.
+        const auto own = net::parse_host_port(over_.to, 0);
+        if (!own || own->port == 0 || (own->host == over_.host && own->port == over_.port)) return error;
+        error.cause += fmt::format("; {} knows it by the address {}:{}", over_.from, over_.host, over_.port);
+        error.hint =
+            fmt::format("if that address does not lead to it, correct replica-announce-ip or replica-announce-port: {}",
+                        Hint("config get", "replica-announce-*"));
+        return error;
     }
 
     InstanceClient& client_;

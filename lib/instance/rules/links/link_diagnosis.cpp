@@ -4,6 +4,7 @@
 #include "redis/log_text.h"
 #include "rules/fixes.h"
 #include "rules/links/link_layers.h"
+#include "rules/links/partition.h"
 
 #include <fmt/format.h>
 
@@ -201,6 +202,7 @@ std::vector<FaultyLink> faulty_links(const InstanceState& state) {
     for (Link& link : links_of(state))
         if (std::optional<LinkFault> fault = diagnose(state, link))
             found.push_back({std::move(link), std::move(*fault)});
+    explain_partition(found);
     std::ranges::stable_partition(found, [](const FaultyLink& one) { return one.link.is_in_trouble(); });
     return found;
 }

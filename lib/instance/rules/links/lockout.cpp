@@ -60,6 +60,11 @@ std::optional<LinkFault> listener_lockout(const Refusal& at) {
                         fmt::format("if {} is not the replica's own address, set its replica-announce-ip and "
                                     "replica-announce-port; otherwise check its bind and port settings",
                                     address.host));
+    if (at.is_sentinel() && at.node.pod.empty() && !model::is_loopback(address.host))
+        return at.fault(Layer::address, "the process is running: it has open connections to the other Sentinels",
+                        fmt::format("if {} is not the Sentinel's own address, correct its announce-ip and "
+                                    "announce-port; otherwise check its bind and port settings",
+                                    net::to_string(address)));
     return at.fault(Layer::address,
                     at.is_sentinel() ? "the process is running: it has open connections to the other Sentinels" : "",
                     "if it is not listening on this address: " +
