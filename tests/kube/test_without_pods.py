@@ -11,7 +11,7 @@ class WithoutPods(Switching):
     def add_stateful_set(self, name, replicas, labels=QUEUE, container=None):
         container = container or {"name": "redis", "image": "redis:7", "command": ["redis-server"]}
         template = {"metadata": {"labels": labels}, "spec": {"containers": [container]}}
-        self.cluster.store("statefulsets", {"metadata": {"name": name}, "spec": {"replicas": replicas, "template": template}, "status": {}})
+        self.cluster.store("statefulsets", {"metadata": {"name": name, "labels": labels}, "spec": {"replicas": replicas, "template": template}, "status": {}})
 
     def ask(self, *words):
         return redisctl(words[0], "--kubeconfig", self.config, "--via", "port-forward", *words[1:])
@@ -36,6 +36,12 @@ class WithoutPods(Switching):
         self.assertIn("critical", self.ask("watch", "queue", "--duration", "100ms").out)
         for words in (["status"], ["status", "queue"], ["status", "--mermaid"], ["status", "queue", "-o", "wide"], ["doctor"]):
             self.assertEqual(self.ask(*words).code, 1, words)
+
+    def test_a_label_selector_matches_the_stateful_set(self):
+        self.add_stateful_set("queue", 2)
+        label = "app.kubernetes.io/instance"
+        self.assertEqual(self.health("status", "-l", f"{label}=queue"), (1, {"queue": "critical"}))
+        self.assertEqual(self.health("status", "-l", f"{label}={LABELS[label]}"), (0, {NAME: "healthy"}))
 
     def test_the_only_instance_of_a_namespace(self):
         for pod in self.cluster.names:

@@ -153,11 +153,10 @@ Result<Found> find_in_kubernetes(kube::Client& client, const Selection& selectio
     const auto services = selection.services ? kube::list_services(client, selection.ns) : nullptr;
     const bool lists_all_slices = selection.services && selection.pod_scope.empty();
     const auto slices = lists_all_slices ? kube::list_endpoint_slices(client, selection.ns) : nullptr;
-    // A label selector is about pods, so it cannot select an instance without any.
-    const auto sets =
-        selection.stateful_sets && selection.selector.empty()
-            ? kube::list_objects(client, kube::resource::stateful_sets, selection.ns, kube::parse_stateful_sets)
-            : nullptr;
+    // A label selector selects an instance without pods by the labels of its StatefulSet.
+    const auto sets = selection.stateful_sets ? kube::list_objects(client, kube::resource::stateful_sets, selection.ns,
+                                                                   kube::parse_stateful_sets, selection.selector)
+                                              : nullptr;
     if (selection.port_forwards) client.warm(warm_connections);
     std::vector<kube::Fetch*> fetches{pods->fetch.get()};
     if (selected) fetches.push_back(selected->fetch.get());
@@ -193,10 +192,10 @@ Result<Found> find_in_kubernetes(kube::Client& client, const Selection& selectio
     found.inventory = make_inventory(std::move(listed));
     if (selection.settle_membership) selection.settle_membership(found.inventory);
     if (sets) {
-        const auto& known =
-            found.stateful_sets.emplace(kube::await(client, *sets, Deadline::after(stateful_sets_timeout)));
+        auto known = kube::await(client, *sets, Deadline::after(stateful_sets_timeout));
         if (!known && known.error().code == ErrorCode::interrupted) return fail(known.error());
         if (known) add_empty_stateful_sets(found.inventory, *known, all_services);
+        if (selection.selector.empty()) found.stateful_sets.emplace(std::move(known));
     }
     if (selected) {
         TRY_ASSIGN(const std::vector<kube::Pod> matching, selected->take());

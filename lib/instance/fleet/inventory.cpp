@@ -247,7 +247,10 @@ void join_sentinels(Inventory& inventory, const std::string& group, const std::s
 
 void keep_selected(Inventory& inventory, const std::set<std::string>& selected) {
     for (Instance& instance : inventory.instances) narrow_to(instance, selected);
-    std::erase_if(inventory.instances, [](const Instance& instance) { return instance.pods.empty(); });
+    // Its empty StatefulSets were listed with the selector. An instance that runs is not reported as one without pods.
+    std::erase_if(inventory.instances, [](const Instance& instance) {
+        return instance.pods.empty() && (instance.empty_stateful_sets.empty() || !instance.unselected.empty());
+    });
 }
 
 }  // namespace redisctl::fleet
