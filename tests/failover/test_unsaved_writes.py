@@ -1,6 +1,7 @@
 """No hint and no change repairs the link of a replica that has the only copy of some writes."""
 from pathlib import Path
 
+import dying
 from changing import PASSWORD
 from healing import Healing, await_link, commands_in
 from program import redisctl
@@ -91,6 +92,25 @@ class DemotedMaster(Healing):
         answer = self.ask(*repair, nodes=nodes)
         self.assertEqual(answer.code, 0, answer)
         await_link(old, "up")
+
+    def test_heal_does_not_wait_for_a_link_that_an_acl_forbids(self):
+        new, old = nodes = self.demoted("masteruser", "replicator", "masterauth", PASSWORD)
+        new.command("ACL", "SETUSER", "replicator", "on", f">{PASSWORD}", "+ping", "+replconf")
+        change = self.heal(nodes=nodes, confirmed=True, code=9, outcome="incomplete")
+        self.assert_orders_saved(change, old)
+        self.assertNotIn("replicas-linked", change.steps())
+
+    def test_a_resumed_password_change_is_refused(self):
+        master, replica = nodes = self.written(replicas=1, password=PASSWORD)
+        killed = self.change("password rotate", "--new-password-file", self.state / "new", "--yes", nodes=nodes, code=None,
+                             env=dying.at_intent("masterauth", "die", die_whole=1))
+        self.assertEqual(killed.code, dying.KILLED, killed)
+        for words in (["REPLICAOF", "NO", "ONE"], ["SET", "order", 1], ["CONFIG", "SET", "masterauth", ""], ["REPLICAOF", master.host, master.port]):
+            replica.command(*words)
+        for command in ("resume", "abort"):
+            change = self.change(command, "--yes", nodes=nodes, code=6, outcome="refused")
+            self.assertEqual(change.result["errors"][0]["code"], "DATA_AT_RISK", change)
+        self.assertEqual(replica.command("EXISTS", "order"), 1)
 
     def test_a_replica_that_is_only_behind_keeps_its_repair(self):
         master, replica = nodes = self.written(replicas=1, password=PASSWORD)

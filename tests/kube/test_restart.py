@@ -42,6 +42,13 @@ class Restart(Switching):
         self.assertEqual((self.replaced(change), self.cluster.deleted), ([f"replace-{SECOND}"], [SECOND]))
         self.check_state(FIRST)
 
+    def test_a_replica_with_writes_of_its_own_is_not_restarted(self):
+        master, replica = self.server(FIRST), self.server(SECOND)
+        for words in (["REPLICAOF", "NO", "ONE"], ["SET", "order", 1], ["CONFIG", "SET", "masterauth", ""], ["REPLICAOF", master.host, master.port]):
+            replica.command(*words)
+        change = self.restart(SECOND, "--override", "findings", code=6, outcome="refused")
+        self.assertEqual((change.result["errors"][0]["code"], self.cluster.deleted), ("DATA_AT_RISK", []), change)
+
     def fail_to_pull(self, name: str) -> None:
         def wait_for_image(pod: dict) -> None:
             pod["status"]["conditions"][0]["status"] = "False"

@@ -15,6 +15,7 @@
 #include "redis/node_view.h"
 #include "rules/emergency_findings.h"
 #include "rules/fixes.h"
+#include "rules/links/links.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -429,6 +430,13 @@ std::optional<std::string> working_tls_replication(const InstanceState& state, c
     return std::nullopt;
 }
 
+bool lacks_permission_to_replicate(const InstanceState& state, const std::string& replica, const std::string& master) {
+    return std::ranges::any_of(rules::faulty_links(state), [&](const rules::FaultyLink& one) {
+        return one.fault.layer == rules::Layer::permissions && one.link.is_replication() && one.link.is_broken() &&
+               one.link.from.name() == replica && one.link.to.name() == master;
+    });
+}
+
 }  // namespace
 
 std::vector<std::string> Diagnosis::followers() const {
@@ -469,8 +477,9 @@ void check_logins(const InstanceState& state, Diagnosis& diagnosis, bool knows_d
         const std::optional<Result<void>>& tried = node.admitted_by_master;
         const bool is_refused = tried && !*tried && !model::is_gone(tried->error());
         // The hints of the checks below would repair its link, and so erase the writes.
-        if ((has_wrong_tls || is_refused) && node.is_replica() && diagnosis.has_lost_writes(name)) {
-            const bool is_password = !has_wrong_tls && tried->error().code == ErrorCode::unauthenticated;
+        if (node.is_replica() && diagnosis.has_lost_writes(name) &&
+            (has_wrong_tls || is_refused || lacks_permission_to_replicate(state, name, diagnosis.survivor))) {
+            const bool is_password = !has_wrong_tls && is_refused && tried->error().code == ErrorCode::unauthenticated;
             if (is_password && knows_default_password && rules::replicates_as_default_user(node)) {
                 diagnosis.wrong_masterauth.push_back(name);
                 continue;
