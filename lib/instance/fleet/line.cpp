@@ -3,6 +3,7 @@
 #include "base/reasons.h"
 #include "base/trace.h"
 #include "fleet/command_trace.h"
+#include "kube/api_error.h"
 #include "net/tls_stream.h"
 
 #include <fmt/core.h>
@@ -38,12 +39,24 @@ Result<void> Line::pump(std::span<const redis::Request> questions) {
         if (login_) {
             connection_.emplace(login_, client_name_);
         } else if (const auto login = keyring_.login(node_, owner_)) {
-            TRY(*login);
+            if (!*login) return fail(explain_login_error(login->error()));
             connection_.emplace(**login, client_name_);
         }
         if (connection_) connection_->ask(questions, out);
     }
-    return trace_ ? pump_traced() : stream_->pump(out, in);
+    if (!denial_) {
+        Result<void> pumped = trace_ ? pump_traced() : stream_->pump(out, in);
+        if (pumped || pumped.error().code != ErrorCode::forbidden) return pumped;
+        denial_ = std::move(pumped).error();
+    }
+    // A Role such as `view` denies both requests. The error must not depend on which answer comes first.
+    return connection_ ? fail(*denial_) : Result<void>();
+}
+
+Error Line::explain_login_error(Error error) const {
+    if (error.code != ErrorCode::forbidden || error.hint.empty() || !dialer_.forwards(node_)) return error;
+    error.hint += "\nthe port-forward also needs: " + kube::rbac_rule({"get", "", "pods/portforward", node_.ns, ""});
+    return error;
 }
 
 Result<void> Line::pump_traced() {

@@ -38,7 +38,7 @@ class Line {
     // Whether a port-forward is still being opened. A TLS handshake through an open one waits for the server instead.
     bool awaits_tunnel() const;
     bool encrypted() const { return encrypted_; }
-    net::Interest interest() const { return stream_ ? stream_->interest(!out.empty()) : net::Interest{}; }
+    net::Interest interest() const { return stream_ && !denial_ ? stream_->interest(!out.empty()) : net::Interest{}; }
     Deadline connect_deadline() const { return connect_deadline_; }
     // Once that has passed without a connection.
     Error not_connected_in_time() const;
@@ -50,6 +50,7 @@ class Line {
 
   private:
     Result<void> pump_traced();
+    Error explain_login_error(Error error) const;
 
     const Node& node_;
     Dialer& dialer_;
@@ -61,6 +62,7 @@ class Line {
     std::unique_ptr<net::Stream> stream_;
     std::optional<redis::Connection> connection_;
     std::unique_ptr<CommandTrace> trace_;  // only with -vv
+    std::optional<Error> denial_;          // of the port-forward, until the Secret's answer has come too
     bool encrypted_ = false, resets_ = false;
 };
 
