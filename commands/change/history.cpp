@@ -66,13 +66,13 @@ bool is_change_of_target(const Globals& globals, const changes::Plan& plan) {
 // A change publishes its Event when it ends, so only the Lease shows one that is running or was killed.
 void add_change_on_lease(const kube::Lease& lease, std::vector<changes::PublishedChange>& all) {
     const changes::LockHolder lock = changes::LeaseLock::holder_of(lease);
-    std::optional<changes::LockNote> note = changes::read_lock_note(lock.note).value_or(std::nullopt);
+    std::optional<changes::LockNote> note = changes::find_lock_note(lock.note);
     if (!note) return;
     const bool is_holder = changes::operation_of_holder(lease.holder) == note->operation;
     auto change = std::ranges::find(all, note->operation, [](const auto& one) { return one.recorded.operation; });
     if (change == all.end()) {
         change = all.emplace(all.end());
-        change->by = is_holder ? changes::author_of_holder(lease.holder) : "another machine";
+        change->by = is_holder ? changes::LeaseLock::author_of(lease) : "another machine";
         change->recorded.operation = note->operation;
         if (const std::optional<int64_t> acquired = parse_rfc3339(lease.acquired))
             change->recorded.started = rfc3339(*acquired);

@@ -1,4 +1,5 @@
 """Another machine and the guard see the unfinished changes that the first machine sees."""
+import json
 import time
 
 import dying
@@ -36,6 +37,8 @@ class OtherMachines(Switching):
             self.assertEqual(self.codes(env), ["CHANGE_UNDER_WAY"])
         self.assertEqual(self.ask("wait", "--for", "healthy", "--timeout", "1s").code, 4)
         self.assertEqual([item["running"] for item in self.ask("history").document["items"]], [True])
+        for words in (["status"], ["config", "set", "timeout", "300", "--yes"]):
+            self.assertIn("oidc:on-call", self.ask(*words).said, words)
         self.assertEqual(running.go_on().finish().code, 0)
         self.assertEqual(self.codes(), ["HOME_DRIFT"])
 
@@ -82,6 +85,20 @@ class OtherMachines(Switching):
         guard = self.begin("guard", "--interval", "300ms")
         eventually("the alarm", lambda: "CHANGE_UNFINISHED" in str(guard.events()), 30)
 
+    def test_a_change_that_the_guard_has_abandoned(self):
+        self.assertEqual(self.ask("config", "set", "timeout", "300", "--yes").code, 0)
+        record = json.dumps({"version": 1, "holder": "guard", "abandonedChange": True})
+        now = time.strftime("%Y-%m-%dT%H:%M:%S.000000Z", time.gmtime())
+        self.cluster.store("leases", {"metadata": {"name": f"redisctl-guard-{NAME}", "annotations": {"redisctl.io/guard": record}},
+                                      "spec": {"holderIdentity": "guard", "renewTime": now, "leaseDurationSeconds": 600}})
+        self.server(SECOND).command("REPLICAOF", "NO", "ONE")
+        self.assertIn("CHANGE_LEFTOVER", self.codes())
+
+    def test_every_command_has_the_hint_of_an_unfinished_upgrade(self):
+        self.cluster.change("statefulsets", NAME, lambda workload: workload["metadata"].update(annotations={"redisctl.io/upgrade": "{"}))
+        for words in (["status"], ["replication-info"], ["wait", "--for", "healthy", "--timeout", "1s"]):
+            self.assertIn("redisctl upgrade rollback", self.ask(*words).said, words)
+
     def test_the_plan_of_an_uninstalled_release_is_ignored(self):
         self.kill_failover_of_colleague()
         for pod in self.cluster.names:
@@ -92,6 +109,18 @@ class OtherMachines(Switching):
         self.cluster.on("GET", "/leases", refused(403, "Forbidden"), for_ever=True)
         self.assertEqual(self.codes(), ["CONDITION_UNKNOWN"])
         self.assertEqual([self.ask(*words).code for words in (["status", "--fail-on", "warning"], ["wait", "--for", "healthy"], ["history"])], [0, 0, 0])
+
+    def test_two_denials_give_one_error_whichever_comes_first(self):
+        secret = {"name": "REDIS_PASSWORD", "valueFrom": {"secretKeyRef": {"name": "other", "key": "password"}}}
+        for pod in self.cluster.names:
+            self.cluster.change("pods", pod, lambda thing: thing["spec"]["containers"][0].update(env=[secret]))
+        deny = refused(403, "Forbidden")
+        for late in ("/secrets", "/portforward"):
+            self.cluster.rules.clear()
+            self.cluster.on("GET", late, lambda request: time.sleep(0.3) or deny(request), for_ever=True)
+            self.cluster.on("GET", "/secrets|/portforward", deny, for_ever=True)
+            hint, = {finding["hint"] for finding in self.ask("status").document["findings"]}
+            self.assertRegex(hint, r"(?s)resources: \[secrets\].*resources: \[pods/portforward\]")
 
 
 class RevertedService(Switching):

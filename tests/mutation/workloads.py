@@ -28,6 +28,7 @@ class Workload:
     harm: Callable[[LoadedSystem], bool] | None = None  # true once the harm has occurred, measured without redisctl
     options: tuple[str, ...] = ()
     link_rate: int | None = None
+    is_standing: bool = False  # one sample shows it, so every command reports it
 
 
 def errors(word: str) -> Callable[[LoadedSystem], bool]:
@@ -132,7 +133,7 @@ WORKLOADS = [
              "WRITES_REFUSED", "OOM", lambda system: "OOM" in system.experience.errors, ("maxmemory-policy volatile-lru",)),
     Workload("rejected.buffers_fill_memory", both(unread_replies, WRITER), "WRITES_REFUSED", "client buffers", errors("OOM"), ("maxmemory 12mb",)),
     Workload("rejected.value_empties_the_cache", both(WRITER, sends("SET", "report", b"x" * 7 * MIB, pause=3)), "CACHE_EMPTIED", "peak",
-             lambda system: system.experience.errors.count("OOM") >= 2, ("maxmemory 6mb", "maxmemory-policy allkeys-lru")),
+             lambda system: system.experience.errors.count("OOM") >= 2, ("maxmemory 6mb", "maxmemory-policy allkeys-lru"), is_standing=True),
     Workload("growth.accepted_value_empties_the_cache", both(WRITER, sends("SET", "report", b"x" * 9 * MIB, pause=5)), "CACHE_EMPTIED", "peak",
              counter("evicted_keys", 2), ("maxmemory 8mb", "maxmemory-policy allkeys-lru")),
     Workload("rejected.missing_script", sends("EVALSHA", "0" * 40, 0), "COMMANDS_REJECTED", "EVALSHA", errors("NOSCRIPT")),
@@ -151,7 +152,7 @@ WORKLOADS = [
     Workload("growth.subscriber_does_not_read", both(subscriber(reads=False), sends("PUBLISH", "news", b"x" * 256 * KIB)), "BUFFERS_GROW", "buffers",
              counter("mem_clients_normal", 20 * MIB), ("client-output-buffer-limit pubsub 0 0 0",)),
     Workload("growth.buffers_displace_keys", unread_replies, "BUFFERS_GROW", "evicted", counter("mem_clients_normal", 16 * MIB),
-             ("maxmemory 30mb", "maxmemory-policy allkeys-lru")),
+             ("maxmemory 30mb", "maxmemory-policy allkeys-lru"), is_standing=True),
     Workload("growth.aof", fill_aof, "AOF_GROWS", "AOF", counter("aof_current_size", 64 * MIB),
              ("appendonly yes", "appendfsync no", "auto-aof-rewrite-percentage 0")),
     Workload("growth.memory", both(once("SETRANGE", "large", 47 * MIB, "x"), sends("SET", "key:{}", b"x" * 10 * KIB)), "MEMORY_NEARLY_FULL", "maxmemory",
@@ -186,7 +187,10 @@ def disagreement(workload: Workload, is_old: bool = False) -> str | None:
             eventually("the workload does harm", lambda: workload.harm(system), 60, 0.1)
         else:
             time.sleep(2)  # the workload has to run for a while
-        answer = redisctl("status", "--host", system.master.address, "--host", system.replica.address, env={"REDISCLI_AUTH": PASSWORD})
+        target = ("--host", system.master.address, "--host", system.replica.address)
+        answer = redisctl("status", *target, env={"REDISCLI_AUTH": PASSWORD})
+        if workload.is_standing and f'code="{workload.code}"' not in redisctl("metrics", *target, env={"REDISCLI_AUTH": PASSWORD}).out:
+            return f"metrics does not export {workload.code}"
     first_line = answer.out.partition("\n")[0]
     if not workload.code:
         if system.experience.errors:

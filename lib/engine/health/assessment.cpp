@@ -7,7 +7,10 @@
 #include "observe/operations.h"
 #include "rules/operation_findings.h"
 #include "rules/unsaved_writes.h"
+#include "rules/upgrade_findings.h"
 #include "session/unsaved_writes.h"
+
+#include <algorithm>
 
 namespace redisctl::health {
 
@@ -24,14 +27,19 @@ Result<Observation> assess(Context& context, Depth depth, observe::Options optio
     options.purpose = depth == Depth::guard ? observe::Purpose::guard : observe::Purpose::health;
     context.reads_stalls = depth == Depth::trends;
     TRY_ASSIGN(Observation seen, observe::observe(context, options));
+    observe::read_operations(context, seen, leftovers_at(depth));
+    if (depth >= Depth::health) std::ranges::for_each(seen.instances, rules::add_upgrade_findings);
     if (examine) {
         TRY(examine(seen));
     } else if (depth >= Depth::causes) {
         for (InstanceState& state : seen.instances) TRY(diagnose_trouble(context, state));
     }
     add_lost_data_findings(context, seen);
-    if (depth == Depth::trends) TRY(add_trends(context, seen));
-    observe::read_operations(context, seen, leftovers_at(depth));
+    if (depth == Depth::trends) {
+        TRY(add_trends(context, seen));
+    } else if (depth >= Depth::health) {
+        std::ranges::for_each(seen.instances, add_standing_risks);
+    }
     // These come last, because they withdraw the hints of other findings.
     for (InstanceState& state : seen.instances) {
         for (const std::string& replica : replicas_with_unsaved_writes(context, state))

@@ -15,7 +15,7 @@ namespace redisctl::health {
 // Each depth includes the ones before it.
 enum class Depth : uint8_t {
     guard,   // lost data, unsaved writes and unfinished changes, of one instance
-    health,  // instances without pods, what a switch has left on the servers, migrations, and the operator
+    health,  // instances without pods, leftovers, upgrades, migrations, the operator, and standing risks
     causes,  // the settings and logs behind a finding
     trends,  // further samples of suspicious counters
 };

@@ -3,7 +3,6 @@
 #include "model/data_difference.h"
 #include "observe/crash_loop.h"
 #include "observe/observe.h"
-#include "observe/unfinished_upgrades.h"
 #include "rules/condition/findings.h"
 #include "rules/findings.h"
 #include "rules/links/link_findings.h"
@@ -41,8 +40,6 @@ Result<void> diagnose_trouble(Context& context, InstanceState& state) {
     if (std::ranges::count(about_data, "REPLICA_DATA_DIFFERS", &Finding::code) == 0) about_data.clear();
     replace_data_findings(state.findings, std::move(about_data));
     rules::explain_link_findings(detailed, faulty, state.findings);
-    if (std::ranges::count(state.findings, "UPGRADE_UNFINISHED", &Finding::code) > 0)
-        explain_unfinished_upgrades(context, state);
     critical_first(state.findings);
     rules::judge(state);
     return {};
@@ -60,14 +57,6 @@ void add_new(std::vector<Finding>& all, std::vector<Finding> more) {
 void replace_data_findings(std::vector<Finding>& findings, std::vector<Finding> deep) {
     std::erase_if(findings, [](const Finding& finding) { return finding.code == "REPLICA_DATA_DIFFERS"; });
     add_new(findings, std::move(deep));
-}
-
-void explain_unfinished_upgrades(Context& context, InstanceState& state) {
-    std::vector<Finding> explained =
-        rules::find_unfinished_upgrades(state, observe::read_unfinished_upgrades(context, state));
-    const auto is_unfinished = [](const Finding& finding) { return finding.code == "UPGRADE_UNFINISHED"; };
-    if (std::ranges::any_of(explained, is_unfinished)) std::erase_if(state.findings, is_unfinished);
-    add_new(state.findings, std::move(explained));
 }
 
 }  // namespace redisctl::health

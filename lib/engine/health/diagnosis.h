@@ -20,7 +20,4 @@ void add_new(std::vector<Finding>& all, std::vector<Finding> more);
 // The deep comparison has seen the data again, so its findings replace those of the first observation.
 void replace_data_findings(std::vector<Finding>& findings, std::vector<Finding> deep);
 
-// Reads the StatefulSet's pod template, because the hint needs its image.
-void explain_unfinished_upgrades(Context& context, InstanceState& state);
-
 }  // namespace redisctl::health

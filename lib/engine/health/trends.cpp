@@ -100,4 +100,9 @@ Result<void> add_trends(Context& context, Observation& seen) {
     return {};
 }
 
+void add_standing_risks(InstanceState& state) {
+    const std::vector<Finding> risks = rules::find_standing_risks(state, first_samples(state));
+    if (!risks.empty()) merge_trends(state, risks);
+}
+
 }  // namespace redisctl::health

@@ -11,4 +11,7 @@ namespace redisctl::health {
 // Context::reads_stalls before the observation. Errors: interrupted.
 Result<void> add_trends(Context& context, Observation& seen);
 
+// The part of add_trends() that needs no further sample, and so no request.
+void add_standing_risks(InstanceState& state);
+
 }  // namespace redisctl::health

@@ -2,9 +2,14 @@
 
 #include "changes/executor/live_instance_client.h"
 #include "changes/executor/switch_record.h"
+#include "changes/lock/host_lock.h"
 #include "changes/lock/lease_lock.h"
 #include "changes/plan/lock_note.h"
 #include "changes/plan/replaceable.h"
+#include "observe/guard_presence.h"
+#include "observe/unfinished_upgrades.h"
+#include "redis/client_list.h"
+#include "redis/statistics.h"
 #include "session/identity.h"
 #include "session/journal_directory.h"
 #include "session/restore_record.h"
@@ -25,7 +30,7 @@ using changes::Recorded;
 using model::Operation;
 
 std::optional<changes::LockNote> note_on(const kube::Lease& lease) {
-    return changes::read_lock_note(changes::LeaseLock::holder_of(lease).note).value_or(std::nullopt);
+    return changes::find_lock_note(changes::LeaseLock::holder_of(lease).note);
 }
 
 // What any other change leaves is known only to its journal, such as the previous password.
@@ -73,13 +78,27 @@ class OperationReader {
         for (const Recorded& journal : journals) read_journal(journal, existing);
         read_restore();
         if (existing != nullptr) read_lease(*existing);
-        if (std::ranges::none_of(found_.unfinished, &Operation::is_running) && may_have_leftovers(leftovers))
-            read_switch();
+        if (leftovers == Leftovers::never) return std::move(found_);
+
+        found_.upgrades = read_unfinished_upgrades(context_, state_);
+        if (!is_anything_running() && may_have_leftovers(leftovers)) read_switch();
+        if (!is_anything_running() && lease == nullptr && may_be_changing()) read_connections();
+        // A guard that has closed a change has held the instance's Lease.
+        if (!is_anything_running() && existing != nullptr && is_unhealthy()) read_guard_record();
         return std::move(found_);
     }
 
   private:
     bool knows(const std::string& id) const { return std::ranges::count(found_.unfinished, id, &Operation::id) > 0; }
+
+    bool is_anything_running() const { return std::ranges::any_of(found_.unfinished, &Operation::is_running); }
+    bool is_unhealthy() const { return state_.health != model::Health::healthy; }
+
+    // It knows better whether the operation runs, and whether it has ended.
+    bool has_journal(const std::string& id) const {
+        std::error_code unused;
+        return std::filesystem::exists(changes::journal_path(context_.environment(), id), unused);
+    }
 
     void read_journal(const Recorded& journal, const kube::Lease* lease) {
         if (!changes::concerns(journal, system_) || changes::is_stopped_maintenance(journal)) return;
@@ -121,11 +140,8 @@ class OperationReader {
         if (!is_running && (!note || !may_have_left_work(note->plan))) return;
         Operation operation{Operation::Source::lease, "", "", is_running};
         operation.id = is_running ? changes::operation_of_holder(holder) : note->operation;
-        // Its journal knows better whether it runs, and whether it has ended.
-        std::error_code unused;
-        const std::string journal = changes::journal_path(context_.environment(), operation.id);
-        if (knows(operation.id) || std::filesystem::exists(journal, unused)) return;
-        if (is_running) operation.by = changes::author_of_holder(holder);
+        if (knows(operation.id) || has_journal(operation.id)) return;
+        if (is_running) operation.by = changes::LeaseLock::author_of(lease);
         if (note && note->operation == operation.id) {
             operation.command = note->plan.command;
             operation.from = note->plan.from;
@@ -144,18 +160,54 @@ class OperationReader {
                (plan.identity.empty() || std::ranges::any_of(plan.identity, still_exists));
     }
 
+    bool may_be_changing() const {
+        const auto shows_operation = [](const NodeState& node) {
+            return node.connections && !node.connections->operations.empty();
+        };
+        return is_unhealthy() || std::ranges::any_of(state_.nodes, shows_operation);
+    }
+
+    // The lock has a connection to every node, so the shortest list of clients will do.
+    void read_connections() {
+        const auto client_count = [](const NodeState& node) {
+            return node.view ? redis::info_count(*node.view, "connected_clients").value_or(0) : INT64_MAX;
+        };
+        const auto node = std::ranges::min_element(state_.nodes, {}, client_count);
+        if (node == state_.nodes.end() || !node->view) return;
+        const fleet::Call call{&*node, {{"CLIENT", "LIST", "TYPE", "normal"}}};
+        const fleet::Outcome outcome = std::move(context_.ask({&call, 1}).front());
+        const auto clients =
+            outcome.replies ? redis::read_client_list(outcome.replies->front()) : fail(outcome.replies.error());
+        if (!clients) return;
+        for (const redis::ConnectedClient& client : *clients) {
+            const std::optional<std::string> holder = changes::lock_holder_of(client);
+            const std::string id = holder ? changes::operation_of_holder(*holder) : "";
+            if (id.empty() || knows(id) || has_journal(id)) continue;
+            found_.unfinished.push_back(
+                {Operation::Source::connection, id, "", true, changes::author_of_holder(*holder)});
+        }
+    }
+
+    void read_guard_record() {
+        const Result<model::GuardLease> lease = read_guard_lease(*context_.client(), state_);
+        found_.is_abandoned_by_guard = lease && lease->record && lease->record->has_abandoned_change;
+    }
+
     bool has_disagreement() const {
         return std::ranges::count(state_.findings, "MASTER_DISAGREEMENT", &Finding::code) > 0;
     }
 
     bool may_have_leftovers(Leftovers leftovers) const {
-        const auto has_setting = [](const NodeState& node) {
-            return node.view && (node.view->good_replicas || node.view->priority == 0);
+        // Only a switch by the Sentinels changes priorities. One that was not discovered is subscribed to the node.
+        const auto has_setting = [&](const NodeState& node) {
+            if (!node.view) return false;
+            const bool may_be_monitored =
+                !state_.sentinels.empty() || redis::info_count(*node.view, "pubsub_channels") != 0;
+            return node.view->good_replicas || (node.view->priority == 0 && may_be_monitored);
         };
         const auto has_only_minimum = [](const NodeState& node) {
             return node.view && node.view->good_replicas && node.view->priority != 0;
         };
-        if (leftovers == Leftovers::never) return false;
         const bool is_own_setting =
             state_.health == model::Health::healthy && std::ranges::all_of(state_.nodes, has_only_minimum);
         if (leftovers == Leftovers::on_suspicion && is_own_setting) return false;
@@ -180,6 +232,9 @@ class OperationReader {
                 found_.unfinished.push_back({Operation::Source::master, record->operation(), "failover", true});
             return;
         }
+        // Without a record, only a fence can be recognized.
+        const auto has_minimum = [](const NodeState& node) { return node.view && node.view->good_replicas; };
+        if (!record && std::ranges::none_of(state_.nodes, has_minimum)) return;
         const std::vector<changes::Answer> answers = client.ask(asks, Deadline::after(Millis(2'000)));
         for (size_t i = 0; i < names.size(); i++) read_leftovers(*state_.node(names[i]), answers[i], record);
     }

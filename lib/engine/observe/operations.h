@@ -1,5 +1,5 @@
-// The one reader of unfinished changes: this machine's journals, the instance's Lease, and the master's records of a
-// switch and of a restore.
+// The one reader of unfinished changes: this machine's journals, the instance's Lease, the master's records of a switch
+// and of a restore, the annotation of a rollout, the names of the lock's connections, and the guard's record.
 #pragma once
 
 #include "changes/plan/journal.h"
@@ -12,8 +12,8 @@
 
 namespace redisctl::observe {
 
-// Whether the servers are asked for what a switch has left. INFO shows that a node has min-replicas-to-write, but not
-// whether that is a fence or the user's own value.
+// Whether records are read that cost a request. INFO shows that a node has min-replicas-to-write, but not whether that
+// is a fence or the user's own value. The connections and the guard's record are read only for an unhealthy instance.
 enum class Leftovers : uint8_t {
     never,
     on_suspicion,  // not on a healthy instance whose nodes all have the setting

@@ -2,12 +2,13 @@
 #pragma once
 
 #include "model/instance_state.h"
-#include "rules/upgrade_findings.h"
 #include "session/context.h"
+
+#include <vector>
 
 namespace redisctl::observe {
 
-// Reads each StatefulSet that owns pods of the instance and may have such an upgrade, all at once.
-rules::Rollouts read_unfinished_upgrades(Context& context, const InstanceState& state);
+// Reads each StatefulSet of the instance that may have such an upgrade, all at once.
+std::vector<model::UnfinishedUpgrade> read_unfinished_upgrades(Context& context, const InstanceState& state);
 
 }  // namespace redisctl::observe

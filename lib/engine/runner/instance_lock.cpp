@@ -5,6 +5,7 @@
 #include "changes/lock/lease_lock.h"
 #include "changes/plan/journal.h"
 #include "changes/plan/lock_note.h"
+#include "kube/own_user.h"
 
 #include <fmt/core.h>
 
@@ -81,9 +82,12 @@ Result<std::unique_ptr<Lock>> lock_instance(Context& context, const InstanceStat
                    acquire_host_lock(context.loop(), context.environment(), std::move(request), shared_takeover));
         return set;
     }
+    // Answered while the Lease is read and written.
+    kube::OwnUser user(*context.client(), Deadline::after(Millis(5'000)));
     auto lease = LeaseLock::acquire(*context.client(), plan.ns, plan.instance, holder, shared_takeover);
     if (!lease && (!options.is_optional || lease.error().code != ErrorCode::forbidden)) return fail(lease.error());
     if (lease) {
+        (*lease)->record_user(user.name());
         set->locks.push_back(std::move(*lease));
         return set;
     }
@@ -112,7 +116,7 @@ Result<void> remove_lock_note(Context& context, const Plan& plan, const std::str
                               const std::set<std::string>& holders) {
     constexpr Millis timeout{5'000};
     const auto is_of_operation = [&](const std::string& text) {
-        const std::optional<LockNote> note = read_lock_note(text).value_or(std::nullopt);
+        const std::optional<LockNote> note = find_lock_note(text);
         return note && note->operation == operation;
     };
     kube::Client& client = *context.client();

@@ -111,7 +111,6 @@ void examine_instance(Context& context, InstanceState& state, PendingSurrounding
     const std::vector<rules::FaultyLink> faulty = rules::faulty_links(state);
     add_new(findings, rules::find_about_condition(state, around));
     health::replace_data_findings(findings, rules::find_about_candidates(state, faulty));
-    health::explain_unfinished_upgrades(context, state);
     rules::Findings about_scripts(state);
     rules::find_about_scripts(about_scripts, state);
     rules::find_about_hardening(about_scripts, state);

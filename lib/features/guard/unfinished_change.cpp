@@ -44,7 +44,7 @@ Result<std::optional<LeftChange>> find_left_change(Context& context, const Insta
     constexpr Millis timeout{5'000};
     TRY_ASSIGN(const changes::LockHolder lock,
                changes::LeaseLock::peek(*context.client(), state.ns, state.name, Deadline::after(timeout)));
-    const std::optional<changes::LockNote> noted = changes::read_lock_note(lock.note).value_or(std::nullopt);
+    const std::optional<changes::LockNote> noted = changes::find_lock_note(lock.note);
 
     const changes::SystemId system = identify(context, state);
     for (const changes::Recorded& journal : changes::read_open_journals(context.environment())) {
@@ -63,7 +63,7 @@ Result<std::optional<LeftChange>> find_left_change(Context& context, const Insta
 Result<void> abandon(Context& context, const InstanceState& state, const std::string& holder, const LeftChange& left) {
     const changes::Takeover takeover = changes::takeover_for(context, {}, left.operation);
     TRY_ASSIGN(const auto lock, changes::LeaseLock::acquire(*context.client(), state.ns, state.name, holder, takeover));
-    const std::optional<changes::LockNote> noted = changes::read_lock_note(lock->noted()).value_or(std::nullopt);
+    const std::optional<changes::LockNote> noted = changes::find_lock_note(lock->noted());
     if (noted && noted->operation == left.operation) lock->note("");
     if (!left.journal.empty()) {
         TRY_ASSIGN(changes::Journal journal,

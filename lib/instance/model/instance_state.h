@@ -91,6 +91,7 @@ struct InstanceState : fleet::InstanceResources {
     std::vector<std::string> ignored;  // codes of findings that the user accepts
     int64_t missing_pods = 0;          // Redis pods that a StatefulSet specifies, but that are absent or terminating
 
+    std::vector<std::string> sets_in_upgrade;   // its listed StatefulSets that have the annotation of a rollout
     Fact<Operations> operations;                // for a verdict on health (health/assessment.h)
     SentinelGroup sentinel_group;               // Depth::details and Depth::measurements
     std::optional<KubernetesState> kubernetes;  // from Depth::measurements on

@@ -22,13 +22,14 @@ struct PartialRestore {
 
 struct Operation {
     // Only a journal of this machine blocks other changes. The master has a record of a switch and of a restore.
-    enum class Source : uint8_t { journal, lease, master };
+    // On plain hosts, a running change names its connections.
+    enum class Source : uint8_t { journal, lease, master, connection };
 
     Source source = Source::journal;
     std::string id;
     std::string command;  // empty if only its lock is known
     bool is_running = false;
-    std::string by = {};  // "user@host", if it holds the Lease
+    std::string by = {};  // who holds its lock, if it runs on another machine
     std::string last_step = {};
     std::string from = {}, to = {};
     std::vector<std::string> promoted = {};  // the nodes that it may have made the master
@@ -47,8 +48,17 @@ struct UnannouncedMaster {
     std::string node, operation;
 };
 
+// The annotation that a rollout leaves on a StatefulSet until it ends.
+struct UnfinishedUpgrade {
+    std::string stateful_set;
+    std::string from = {}, to = {};        // images; empty if unknown
+    std::optional<Error> unreadable = {};  // why the StatefulSet could not be read
+};
+
 struct Operations {
     std::vector<Operation> unfinished;
+    std::vector<UnfinishedUpgrade> upgrades;
+    bool is_abandoned_by_guard = false;  // the guard has closed a change, and not yet repaired what it left
     std::optional<Error> lease_error;  // if set, those of other machines are unknown
     std::vector<TemporarySetting> temporary_settings;
     std::optional<UnannouncedMaster> unannounced_master;

@@ -86,9 +86,7 @@ void PodCounts::add_to(InstanceState& state) const {
     const bool is_reported = std::ranges::count(state.findings, "OPERATOR_COUNT", &Finding::code) > 0;
     for (const std::string& key : with_empty_sets(owners)) {
         const Count& count = counts_.at(key);
-        if (count.is_upgrading)
-            out.add_undiagnosed(Severity::warning, "UPGRADE_UNFINISHED", "",
-                                fmt::format("the upgrade of StatefulSet {} is running or was interrupted", count.name));
+        if (count.is_upgrading) state.sets_in_upgrade.push_back(count.name);
         if (count.present >= count.desired) continue;
         const bool has_servers = !runs_only_sentinels(state, key);
         if (has_servers) state.missing_pods += count.desired - count.present;

@@ -22,7 +22,7 @@ class PodCounts {
     // `pods`: all that were listed, including those that a label selector excludes.
     PodCounts(const Result<std::vector<kube::StatefulSet>>& sets, const std::vector<kube::Pod>& pods);
 
-    // Sets state.missing_pods, and adds the findings.
+    // Sets state.missing_pods and state.sets_in_upgrade, and adds the findings.
     void add_to(InstanceState& state) const;
 
   private:

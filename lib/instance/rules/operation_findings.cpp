@@ -140,6 +140,10 @@ class OperationRules {
                        fmt::format("failover {} promoted {}, but was interrupted before it redirected the clients",
                                    master->operation, master->node),
                        first_.command("heal"));
+        if (operations.is_abandoned_by_guard)
+            last_.add(Severity::warning, "CHANGE_LEFTOVER", "",
+                      "the guard has closed an interrupted change, and has not yet repaired what it left",
+                      last_.command("heal"));
     }
 
     InstanceState& state_;

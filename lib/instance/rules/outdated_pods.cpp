@@ -12,7 +12,7 @@
 namespace redisctl::rules {
 
 void add_outdated_pods(InstanceState& state) {
-    if (std::ranges::count(state.findings, "UPGRADE_UNFINISHED", &Finding::code) > 0) return;
+    if (!state.sets_in_upgrade.empty()) return;
     std::vector<std::string> pods;
     for (const ProcessState* process : state.processes())
         if (process->outdated && std::ranges::count(pods, process->pod) == 0) pods.push_back(process->pod);

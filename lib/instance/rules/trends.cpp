@@ -14,6 +14,7 @@
 #include <chrono>
 #include <map>
 #include <set>
+#include <span>
 
 namespace redisctl::rules {
 
@@ -499,6 +500,37 @@ constexpr std::array trend_rules{
     TrendRule{unbounded_aof, 2},
 };
 
+// With one sample, a large reply that is being sent can look like a stuck client. `status` samples again.
+constexpr std::array standing_risk_rules{
+    TrendRule{displacing_client_buffers, 1},
+    TrendRule{dominating_client_buffers, 1},
+    TrendRule{emptied_cache, 1},
+    TrendRule{nearly_full_machine, 1},
+};
+
+// Returns whether a rule needs another sample.
+bool apply_trend_rules(std::span<const TrendRule> rules, const InstanceState& state,
+                       const std::vector<Samples>& samples, Findings& out) {
+    std::map<std::string_view, const Samples*> by_name;
+    for (size_t i = 0; i < samples.size(); i++) by_name[state.nodes[i].name] = &samples[i];
+    std::set<std::pair<std::string, size_t>> warned;
+    bool needs_sample = false;
+    for (const TrendRule& rule : rules)
+        for (size_t i = 0; i < samples.size(); i++) {
+            if (samples[i].empty()) continue;
+            const NodeState& node = state.nodes[i];
+            std::optional<Trend> trend = rule.test({state, node, samples[i], by_name[node.master_node], samples, out});
+            if (!trend || warned.contains({trend->code, i})) continue;
+            if (samples[i].size() < rule.samples) {
+                needs_sample = true;
+                continue;
+            }
+            if (trend->severity == Severity::warning) warned.emplace(trend->code, i);
+            out.add(trend->severity, trend->code, node.name, std::move(trend->message), std::move(trend->hint));
+        }
+    return needs_sample;
+}
+
 // One stalled Sentinel is harmless, because the others still have a majority.
 void about_tilted_majority(Findings& out, const InstanceState& state) {
     const auto is_tilted = [](const SentinelState& one) { return one.view && one.view->tilt == true; };
@@ -515,27 +547,16 @@ double SampledNode::seconds_sampled() const {
 }
 
 Trends find_trends(const InstanceState& state, const std::vector<Samples>& samples) {
-    std::map<std::string_view, const Samples*> by_name;
-    for (size_t i = 0; i < samples.size(); i++) by_name[state.nodes[i].name] = &samples[i];
     Findings out(state);
-    std::set<std::pair<std::string, size_t>> warned;
-    Trends trends;
-    for (const TrendRule& rule : trend_rules)
-        for (size_t i = 0; i < samples.size(); i++) {
-            if (samples[i].empty()) continue;
-            const NodeState& node = state.nodes[i];
-            std::optional<Trend> trend = rule.test({state, node, samples[i], by_name[node.master_node], samples, out});
-            if (!trend || warned.contains({trend->code, i})) continue;
-            if (samples[i].size() < rule.samples) {
-                trends.needs_sample = true;
-                continue;
-            }
-            if (trend->severity == Severity::warning) warned.emplace(trend->code, i);
-            out.add(trend->severity, trend->code, node.name, std::move(trend->message), std::move(trend->hint));
-        }
+    const bool needs_sample = apply_trend_rules(trend_rules, state, samples, out);
     about_tilted_majority(out, state);
-    trends.findings = out.take();
-    return trends;
+    return {out.take(), needs_sample};
+}
+
+std::vector<Finding> find_standing_risks(const InstanceState& state, const std::vector<Samples>& samples) {
+    Findings out(state);
+    apply_trend_rules(standing_risk_rules, state, samples, out);
+    return out.take();
 }
 
 }  // namespace redisctl::rules

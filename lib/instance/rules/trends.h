@@ -29,4 +29,7 @@ struct Trends {
 // `samples` is in the order of state.nodes.
 Trends find_trends(const InstanceState& state, const std::vector<Samples>& samples);
 
+// The findings about a level rather than a slope, from one sample of each node.
+std::vector<Finding> find_standing_risks(const InstanceState& state, const std::vector<Samples>& samples);
+
 }  // namespace redisctl::rules

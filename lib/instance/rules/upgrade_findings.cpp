@@ -1,24 +1,22 @@
 #include "rules/upgrade_findings.h"
 
-#include "base/text.h"
-#include "kube/rollout_note.h"
+#include "kube/objects.h"
 #include "rules/findings.h"
 
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <string>
 
 namespace redisctl::rules {
 
 namespace {
 
-void about_rollout(Findings& out, const InstanceState& state, const kube::Rollout& rollout) {
-    const std::string& set = rollout.set.meta.name;
-    const Result<kube::PreviousSet> before = kube::read_note(set, rollout.note);
-    const kube::Container* container = before ? rollout.find(before->container) : nullptr;
-    const std::string from = before ? printable(before->image) : std::string("an unknown image");
-    const std::string to = container != nullptr ? printable(container->image) : std::string("another image");
-    const Hint go_on = container != nullptr ? out.command("upgrade run", "--image", to) : out.command("upgrade check");
+void about_upgrade(Findings& out, const InstanceState& state, const model::UnfinishedUpgrade& upgrade) {
+    const std::string& set = upgrade.stateful_set;
+    const std::string from = upgrade.from.empty() ? "an unknown image" : upgrade.from;
+    const std::string to = upgrade.to.empty() ? "another image" : upgrade.to;
+    const Hint go_on = upgrade.to.empty() ? out.command("upgrade check") : out.command("upgrade run", "--image", to);
     const Hint roll_back = out.command("upgrade rollback");
     const auto lacks_image = [](const kube::Pod* pod) {
         return std::ranges::any_of(pod->statuses, kube::cannot_pull_image);
@@ -38,19 +36,20 @@ void about_rollout(Findings& out, const InstanceState& state, const kube::Rollou
 
 }  // namespace
 
-std::vector<Finding> find_unfinished_upgrades(const InstanceState& state, const Rollouts& rollouts) {
+void add_upgrade_findings(InstanceState& state) {
+    if (!state.operations || state.operations->upgrades.empty()) return;
     Findings out(state);
-    for (const auto& [name, rollout] : rollouts) {
-        if (rollout && !rollout->note.empty())
-            about_rollout(out, state, *rollout);
-        else if (!rollout && rollout.error().code != ErrorCode::not_found)
+    for (const model::UnfinishedUpgrade& upgrade : state.operations->upgrades) {
+        if (!upgrade.unreadable || std::ranges::count(state.sets_in_upgrade, upgrade.stateful_set) > 0)
+            about_upgrade(out, state, upgrade);
+        else
             out.add(Severity::info, "CONDITION_UNKNOWN", "",
                     fmt::format(
                         "StatefulSet {} could not be read ({}), so it is unknown whether an upgrade was interrupted",
-                        name, rollout.error().message),
-                    rollout.error().hint);
+                        upgrade.stateful_set, upgrade.unreadable->message),
+                    upgrade.unreadable->hint);
     }
-    return out.take();
+    add_findings(state, out);
 }
 
 }  // namespace redisctl::rules

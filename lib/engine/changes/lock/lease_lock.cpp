@@ -20,6 +20,14 @@ constexpr Millis lease_release_timeout{3'000};
 constexpr Millis lease_poll_interval{1'000};
 constexpr size_t max_object_name = 253;
 constexpr int max_conflicts = 5;
+// "HOLDER USER". An older version takes the Lease and leaves the annotation, so the value names its holder.
+constexpr const char* lease_user_annotation = "redisctl.io/user";
+
+std::string recorded_user(const kube::Lease& lease) {
+    const auto found = lease.meta.annotations.find(lease_user_annotation);
+    if (found == lease.meta.annotations.end() || !found->second.starts_with(lease.holder + " ")) return {};
+    return found->second.substr(lease.holder.size() + 1);
+}
 
 Deadline lease_request_deadline() {
     return Deadline::after(lease_request_timeout);
@@ -49,8 +57,10 @@ Millis duration_of(const kube::Lease& lease) {
 }
 
 Error lease_held_error(const std::string& instance, const kube::Lease& lease) {
+    const std::string user = recorded_user(lease);
+    const std::string holder = user.empty() ? lease.holder : fmt::format("{} ({})", user, lease.holder);
     return lock_held(instance,
-                     fmt::format("{} has held the lock since {} (last renewed at {})", printable(lease.holder),
+                     fmt::format("{} has held the lock since {} (last renewed at {})", printable(holder),
                                  printable(lease.acquired), printable(lease.renewed)),
                      duration_of(lease));
 }
@@ -74,6 +84,11 @@ bool LeaseLock::may_have_expired(const kube::Lease& lease) {
 
 std::string LeaseLock::live_holder(const kube::Lease& lease) {
     return may_have_expired(lease) ? std::string() : lease.holder;
+}
+
+std::string LeaseLock::author_of(const kube::Lease& lease) {
+    const std::string user = recorded_user(lease);
+    return user.empty() ? author_of_holder(lease.holder) : user;
 }
 
 LockHolder LeaseLock::holder_of(const kube::Lease& lease, const LeaseTerms& terms) {
@@ -151,6 +166,7 @@ LeaseLock::LeaseLock(kube::Client& client, kube::Lease lease, std::string instan
 
 LeaseLock::~LeaseLock() {
     lease_.holder.clear();
+    lease_.meta.annotations.erase(lease_user_annotation);
     write_now();
     // No retry for an unfinished change, because its watchdog waits for this process to end.
     const Deadline end = Deadline::after(lease_release_timeout);
@@ -246,6 +262,10 @@ void LeaseLock::note_later(const std::string& text) {
         lease_.meta.annotations.erase(terms_.note_annotation);
     else
         lease_.meta.annotations[terms_.note_annotation] = text;
+}
+
+void LeaseLock::record_user(const std::string& kubernetes_user) {
+    if (!kubernetes_user.empty()) lease_.meta.annotations[lease_user_annotation] = holder_ + " " + kubernetes_user;
 }
 
 void LeaseLock::renew_early() {

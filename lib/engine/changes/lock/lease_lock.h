@@ -45,6 +45,8 @@ class LeaseLock final : public Lock, private net::Task {
     // Empty if the Lease is free, or may have expired. Only acquire() needs certainty.
     static std::string live_holder(const kube::Lease& lease);
 
+    // The holder's Kubernetes user if it has recorded one, or else "user@host".
+    static std::string author_of(const kube::Lease& lease);
     static LockHolder holder_of(const kube::Lease& lease, const LeaseTerms& terms = {});
     // A Lease that does not exist is free.
     static Result<LockHolder> peek(kube::Client& client, const std::string& ns, const std::string& instance,
@@ -67,6 +69,8 @@ class LeaseLock final : public Lock, private net::Task {
     // Leaves the writing to the next renewal.
     void note_later(const std::string& text);
     std::string noted() const;
+    // Also written with the next renewal.
+    void record_user(const std::string& kubernetes_user);
     // From whom the Lease was taken; empty if it was free.
     const std::string& previous_holder() const { return previous_holder_; }
 

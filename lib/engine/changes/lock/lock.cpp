@@ -6,17 +6,32 @@
 #include <fmt/core.h>
 
 #include <array>
+#include <optional>
 #include <utility>
 
+#include <pwd.h>
 #include <unistd.h>
 
 namespace redisctl::changes {
 
+namespace {
+
+// cron and containers set neither variable, and a container's user may have no name.
+std::string login_name(const Environment& environment) {
+    for (const char* variable : {"USER", "LOGNAME"})
+        if (const std::optional<std::string> name = environment(variable)) return *name;
+    std::array<char, 1024> buffer{};
+    passwd entry{}, *found = nullptr;
+    ::getpwuid_r(::getuid(), &entry, buffer.data(), buffer.size(), &found);
+    return found == nullptr ? std::to_string(::getuid()) : found->pw_name;
+}
+
+}  // namespace
+
 std::string holder_identity(const Environment& environment, const std::string& operation) {
     std::array<char, 256> host{};
     ::gethostname(host.data(), host.size() - 1);
-    const std::string user = environment("USER").value_or(environment("LOGNAME").value_or(std::to_string(::getuid())));
-    return fmt::format("{}@{}/{}/{}", user, host.data(), ::getpid(), operation);
+    return fmt::format("{}@{}/{}/{}", login_name(environment), host.data(), ::getpid(), operation);
 }
 
 std::string operation_of_holder(const std::string& holder) {

@@ -20,4 +20,8 @@ Result<std::optional<LockNote>> read_lock_note(const std::string& text) {
     return LockNote{note["operation"], std::move(plan)};
 }
 
+std::optional<LockNote> find_lock_note(const std::string& text) {
+    return read_lock_note(text).value_or(std::nullopt);
+}
+
 }  // namespace redisctl::changes

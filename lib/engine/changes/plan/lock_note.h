@@ -18,5 +18,7 @@ struct LockNote {
 };
 // Parses the text of lock_note_for(); nullopt if there is none. Errors: protocol, if this version cannot read the plan.
 Result<std::optional<LockNote>> read_lock_note(const std::string& note);
+// The same, but also nullopt if this version cannot read it.
+std::optional<LockNote> find_lock_note(const std::string& text);
 
 }  // namespace redisctl::changes
