@@ -48,27 +48,28 @@ Result<std::vector<Toleration>> read_tolerations(Client& client, const std::stri
     return await(client, read_one(client, resource::pods, ns, pod, deadline, parse_tolerations), deadline);
 }
 
-std::string drain_sign(const K8sNode& node, const std::vector<Toleration>& tolerations) {
+std::string drain_sign(const K8sNode& node, const std::vector<Toleration>& tolerations, Taints counted) {
     if (node.unschedulable) return "cordoned";
     for (const Taint& taint : node.taints) {
         if (taint.effect == "PreferNoSchedule" || taint.key.starts_with("node.kubernetes.io/")) continue;
+        if (counted == Taints::evicting && taint.effect != "NoExecute" && !is_autoscaler_taint(taint)) continue;
         if (repels(taint, tolerations)) return "tainted with " + taint.key;
     }
     return {};
 }
 
 Result<std::string> read_drain_sign(Client& client, const K8sNode& node, const std::string& ns, const std::string& pod,
-                                    Deadline deadline) {
-    std::string untolerated = drain_sign(node, {});
+                                    Taints counted, Deadline deadline) {
+    std::string untolerated = drain_sign(node, {}, counted);
     if (untolerated.empty() || node.unschedulable) return untolerated;
     TRY_ASSIGN(const auto tolerations, read_tolerations(client, ns, pod, deadline));
-    return drain_sign(node, tolerations);
+    return drain_sign(node, tolerations, counted);
 }
 
 Result<bool> has_schedulable_node(Client& client, const std::string& ns, const std::string& pod, Deadline deadline) {
     TRY_ASSIGN(const auto tolerations, read_tolerations(client, ns, pod, deadline));
     const auto accepts_pod = [&](const K8sNode& node) {
-        return node.ready == "True" && drain_sign(node, tolerations).empty();
+        return node.ready == "True" && drain_sign(node, tolerations, Taints::repelling).empty();
     };
     // Node objects are large, and the first page usually decides.
     const std::string first_page = "?limit=20&fieldSelector=spec.unschedulable%3Dfalse";

@@ -7,6 +7,7 @@
 #include "kube/client.h"
 #include "kube/objects.h"
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -25,13 +26,17 @@ bool repels(const Taint& taint, const std::vector<Toleration>& tolerations);
 Result<std::vector<Toleration>> read_tolerations(Client& client, const std::string& ns, const std::string& pod,
                                                  Deadline deadline);
 
+// A NoSchedule taint evicts nothing, and a network agent sets one while it restarts. It is a reason not to choose the
+// node, but not to leave it.
+enum class Taints : uint8_t { evicting, repelling };
+
 // "cordoned" or "tainted with KEY"; empty if a pod with these tolerations may stay. A tolerated taint marks a dedicated
 // node, and the taints for a node's conditions come and go, so neither counts.
-std::string drain_sign(const K8sNode& node, const std::vector<Toleration>& tolerations);
+std::string drain_sign(const K8sNode& node, const std::vector<Toleration>& tolerations, Taints counted);
 
 // The same for a pod, which is read only if the node has taints. Errors: those of the API.
 Result<std::string> read_drain_sign(Client& client, const K8sNode& node, const std::string& ns, const std::string& pod,
-                                    Deadline deadline);
+                                    Taints counted, Deadline deadline);
 
 // Whether a Ready node that is not being drained could take the pod, judged by taints alone. Errors: those of the API.
 Result<bool> has_schedulable_node(Client& client, const std::string& ns, const std::string& pod, Deadline deadline);

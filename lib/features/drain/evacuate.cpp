@@ -128,7 +128,8 @@ class Evacuation {
         if (found == k8s_nodes.end() || !found->second) return false;
         if (std::ranges::count(switch_overrides_, "k8s-node") > 0) return false;
         const Deadline deadline = Deadline::after(Millis(5'000));
-        const auto sign = kube::read_drain_sign(*context_.client(), *found->second, node.ns, node.pod, deadline);
+        const auto sign = kube::read_drain_sign(*context_.client(), *found->second, node.ns, node.pod,
+                                                kube::Taints::repelling, deadline);
         // The node has a taint, and it is unknown whether the pod tolerates it.
         return !sign || !sign->empty();
     }

@@ -66,13 +66,13 @@ Result<void> DrainWatch::check() {
     return held;
 }
 
-Result<std::string> DrainWatch::read_sign(const std::string& k8s_node, const std::string& pod) {
+Result<std::string> DrainWatch::read_sign(const std::string& k8s_node, const std::string& pod, kube::Taints counted) {
     if (k8s_node.empty() || !read_nodes_at_.passed()) return {};
     kube::Client& client = *context_.client();
     const Deadline deadline = Deadline::after(drain_api_timeout);
     Result<std::string> sign =
         kube::read_now(client, deadline, kube::read_k8s_node, k8s_node).and_then([&](const kube::K8sNode& node) {
-            return kube::read_drain_sign(client, node, state_.ns, pod, deadline);
+            return kube::read_drain_sign(client, node, state_.ns, pod, counted, deadline);
         });
     if (sign) return sign;
     if (sign.error().code == ErrorCode::not_found) return {};
@@ -85,7 +85,8 @@ Result<std::string> DrainWatch::read_sign(const std::string& k8s_node, const std
 Result<drain::DrainSigns> DrainWatch::read_signs(const NodeState& master) {
     drain::DrainSigns signs;
     const auto add = [&](const NodeState& node) -> Result<void> {
-        TRY_ASSIGN(std::string sign, read_sign(node.k8s_node, node.pod));
+        const kube::Taints counted = node.name == master.name ? kube::Taints::evicting : kube::Taints::repelling;
+        TRY_ASSIGN(std::string sign, read_sign(node.k8s_node, node.pod, counted));
         if (!sign.empty()) signs[node.pod] = std::move(sign);
         return {};
     };
@@ -281,7 +282,8 @@ void DrainWatch::finish_before_eviction() {
 void DrainWatch::stop() {
     const interrupt::Patience until_second_signal(2);
     wait_for_evacuation();
-    const bool is_evicted = own_pod_ && !read_sign(own_pod_->k8s_node, own_pod_->name).value_or("").empty();
+    const bool is_evicted =
+        own_pod_ && !read_sign(own_pod_->k8s_node, own_pod_->name, kube::Taints::evicting).value_or("").empty();
     if (is_evicted) return finish_before_eviction();
     if (hold_.apply({}, own_pod_) || !has_own_budget_) return;
     context_.messages().note(fmt::format("{} still blocks the eviction of {}; start the guard again, or run: {}",

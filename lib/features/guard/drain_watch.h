@@ -10,6 +10,7 @@
 #include "guard/drain_response.h"
 #include "guard/eviction_hold.h"
 #include "guard/own_pod.h"
+#include "kube/drain_signs.h"
 #include "model/guard_record.h"
 #include "model/instance_state.h"
 #include "session/context.h"
@@ -47,7 +48,7 @@ class DrainWatch {
 
   private:
     Result<void> check();
-    Result<std::string> read_sign(const std::string& k8s_node, const std::string& pod);
+    Result<std::string> read_sign(const std::string& k8s_node, const std::string& pod, kube::Taints counted);
     Result<drain::DrainSigns> read_signs(const NodeState& master);
     Result<bool> is_change_running();
     Result<void> refresh_budgets();
