@@ -112,6 +112,7 @@ Result<ExitCode> run(Context& context, const HaproxyCheckOptions& options) {
     Observation seen;
     std::optional<clients::Upstream> upstream;
     if (!options.offline) {
+        context.needs_own_addresses = true;
         TRY_ASSIGN(seen, observe::observe(context, {.scope = observe::Scope::one}));
         upstream = upstream_of(context, seen, 0);
         clients::resolve_server_names(backends, *upstream);

@@ -4,7 +4,9 @@
 #include "client_config/upstream_from_instance.h"
 #include "commands/command.h"
 #include "commands/flags.h"
+#include "model/addresses.h"
 #include "observe/observe.h"
+#include "output/messages.h"
 #include "report/answer.h"
 #include "report/fields.h"
 
@@ -99,6 +101,19 @@ void haproxy_config_fields(Fields& out, const clients::Upstream& upstream, const
     out.add("text", text, "contents of haproxy.cfg");
 }
 
+// Nothing shows which of a server's addresses is a virtual IP.
+void note_other_master_address(Context& context, const InstanceState& state) {
+    const NodeState* master = state.only_master();
+    if (master == nullptr || !master->named || net::is_loopback(master->address.host)) return;
+    for (const net::HostPort& alias : master->aliases) {
+        if (model::is_host_name(alias.host) || std::ranges::count(context.globals().hosts, alias) > 0) continue;
+        context.messages().note(fmt::format("the master {} also responds at {}", master->name, net::to_string(alias)),
+                                fmt::format("if {} is a virtual IP, run this with --host {} instead",
+                                            master->address.host, net::to_string(alias)));
+        return;
+    }
+}
+
 Result<ExitCode> run(Context& context, const HaproxyGenerateOptions& options) {
     TRY_ASSIGN(const clients::HaproxyWish request, request_of(options));
     TRY_ASSIGN(clients::HaproxyDeployment deployment, deployment_of(context, options));
@@ -109,6 +124,8 @@ Result<ExitCode> run(Context& context, const HaproxyGenerateOptions& options) {
     if (upstream.nodes.empty())
         return fail(ErrorCode::not_found, fmt::format("{} has no Redis node", state.full_name()),
                     "only Sentinels were found", Hint("pods"));
+
+    note_other_master_address(context, state);
 
     output::Document document("HaproxyConfig", context.kube_context());
     add_node_errors(document, state);

@@ -34,6 +34,19 @@ class ThroughProxy(Changing):
         text = redisctl("haproxy", "generate", "--host", self.proxy_of(nodes[0])).out
         self.assertEqual({line.split()[2] for line in text.splitlines() if line.strip().startswith("server ")}, {node.address for node in nodes})
 
+    def test_the_proxy_beside_the_nodes(self):
+        nodes = self.system()
+        result = self.change("failover", "--host", self.proxy_of(nodes[0]), *self.hosts(nodes), "--promote", nodes[1].address, "--yes").result
+        self.assertEqual(result["from"], nodes[0].address)
+        self.assert_one_master(nodes, nodes[1])
+
+    def test_a_configuration_is_checked_through_its_proxy(self):
+        nodes = self.system()
+        file = self.state / "haproxy.cfg"
+        file.write_text(redisctl("haproxy", "generate", "--host", nodes[0].address).out.replace(" 127.0.0.1:", " localhost:"))
+        answer = redisctl("haproxy", "check", file, "--host", self.proxy_of(nodes[0]))
+        self.assertEqual(answer.code, 0, answer)
+
     def test_a_resume(self):
         nodes = self.system()
         proxy = self.proxy_of(nodes[0])

@@ -135,6 +135,31 @@ void drop_known(fleet::Instance& instance, Views& views, size_t first) {
     }
 }
 
+bool is_reported(const fleet::Instance& instance, const Views& views, const net::HostPort& address) {
+    for (size_t i = 0; i < instance.nodes.size(); i++)
+        if (views.nodes[i] && std::ranges::count(reported_by(*views.nodes[i], instance.nodes[i]), address) > 0)
+            return true;
+    return false;
+}
+
+// The user has named a node, and also a proxy or virtual IP that leads to it. A switch would take them for two masters.
+// The name that stays is one that a flag uses, or else one that the other nodes use.
+void merge_named_duplicates(const Context& context, fleet::Instance& instance, Views& views) {
+    const auto rank = [&](size_t i) {
+        const fleet::Node& node = instance.nodes[i];
+        return std::pair(std::ranges::count(context.globals().named_nodes, node.name) > 0,
+                         is_reported(instance, views, node.address));
+    };
+    for (size_t later = instance.nodes.size(); later-- > 1;)
+        for (size_t earlier = 0; earlier < later; earlier++) {
+            const Result<redis::NodeView>&one = views.nodes[earlier], &other = views.nodes[later];
+            if (!one || !other || one->run_id.empty() || one->run_id != other->run_id) continue;
+            if (rank(later) > rank(earlier)) std::swap(instance.nodes[earlier], instance.nodes[later]);
+            drop(instance, views, later, earlier);
+            break;
+        }
+}
+
 // A master lists a replica under its replica-announce-ip, or else under the source address of the link.
 net::HostPort own_address_in(const std::vector<redis::Value>& replies, const fleet::Node& node,
                              const redis::NodeView& view) {
@@ -218,6 +243,8 @@ bool any_known_as(const std::vector<fleet::Node>& nodes, const net::HostPort& ad
 Result<void> ask_reported_nodes(Context& context, std::vector<fleet::Instance>& instances, std::vector<Views>& views) {
     constexpr int max_rounds = 4;  // a replica chain is rarely deeper
     fleet::Instance& instance = instances.front();
+    if (context.needs_own_addresses && !context.has_two_systems())
+        merge_named_duplicates(context, instance, views.front());
     const size_t named = instance.nodes.size();
     RememberedNodes remembered(context, context.globals().master_name);
     for (int round = 0; round < max_rounds; round++) {
