@@ -149,6 +149,12 @@ class MisleadingHints(Asking):
         with net.entered(TOOL):
             self.assertIn("announce-ip", self.finding("NODE_UNREACHABLE", "status", "--host", server.address)["hint"])
 
+    def test_a_larger_backlog_would_fill_the_memory(self):
+        instance = self.enterContext(Instance(sentinels=0, replicas=1, server_options=("maxmemory 12mb",)))
+        instance.master.command("SETRANGE", "large", 9 << 20, "x")
+        answer = redisctl("config", "set", "repl-backlog-size", "4mb", "--yes", *instance.target())
+        self.assertEqual((answer.code, instance.master.info()["repl_backlog_size"]), (6, str(1 << 20)), answer)
+
     def test_a_misspelled_command(self):
         server = self.enterContext(Server())
         self.assertIn("spelling", self.ask("exec", "--host", server.address, "--", "GTE", "key", code=1).err)

@@ -44,11 +44,22 @@ std::string risk_of_maxmemory(const RiskInput& in) {
                        evicts ? "keys are evicted immediately" : "all writes are rejected");
 }
 
+std::string risk_of_backlog(const RiskInput& in) {
+    const int64_t growth = memory_value(in.value) - in.count("repl_backlog_histlen");
+    const bool evicts = redis::text_of(in.info, "maxmemory_policy") != "noeviction";
+    const bool is_larger = memory_value(in.value) > in.count("repl_backlog_size");
+    if (!in.is_master() || evicts || !is_larger || in.count("maxmemory") == 0) return {};
+    return growth > in.count("maxmemory") - in.used()
+               ? "it counts towards maxmemory, so writes are rejected once it has filled"
+               : "";
+}
+
 // nullopt if no value of this parameter has a risk; empty if this value has none.
 std::optional<std::string> assess_risk(std::string_view name, const RiskInput& in) {
     constexpr const char* unsaved = "persistence is turned off, so a restart loses the data";
     const std::optional<int64_t> number = parse_int(in.value);
     if (name == "maxmemory") return risk_of_maxmemory(in);
+    if (name == "repl-backlog-size") return risk_of_backlog(in);
     if (name == "maxmemory-policy")
         return in.value != "noeviction" && in.is_full() ? "maxmemory is reached, so keys are evicted immediately" : "";
     if (name == "replica-ignore-maxmemory" || name == "slave-ignore-maxmemory")

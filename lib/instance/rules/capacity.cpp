@@ -1,6 +1,7 @@
 #include "rules/capacity.h"
 
 #include "base/text.h"
+#include "redis/keyspace.h"
 #include "redis/statistics.h"
 
 #include <fmt/core.h>
@@ -109,14 +110,22 @@ std::string more_memory_hint(const Findings& hints, const InstanceState& state, 
     return "add memory and raise maxmemory, or delete large keys: " + hints.command("bigkeys");
 }
 
-std::string larger_backlog(const redis::NodeView& master, int64_t bytes_per_second) {
+std::string larger_backlog_hint(const Findings& hints, const redis::NodeView& master, int64_t bytes_per_second) {
     constexpr int64_t seconds = 120;
     const int64_t size = master.backlog_size.value_or(capacity_mib);
     int64_t bytes = std::max(4 * size, seconds * bytes_per_second);
     // The backlog counts towards maxmemory, so it displaces keys.
     const int64_t limit = redis::info_count(master, "maxmemory").value_or(0);
     if (limit > 0) bytes = std::min(bytes, std::max(limit / 4, 2 * size));
-    return fmt::format("{}mb", (bytes + capacity_mib - 1) / capacity_mib);
+    const int64_t mebibytes = (bytes + capacity_mib - 1) / capacity_mib;
+    const bool can_evict = master.statistics && redis::can_evict(redis::parse_info(master.statistics->info));
+    const int64_t room = limit - redis::info_count(master, "used_memory").value_or(0);
+    if (limit > 0 && !can_evict && mebibytes * capacity_mib - size > room / 2)
+        return fmt::format(
+            "raise maxmemory by {0} MiB, and only then repl-backlog-size to {0}mb: it counts towards "
+            "maxmemory",
+            mebibytes);
+    return hints.command("config set", "repl-backlog-size", fmt::format("{}mb", mebibytes));
 }
 
 }  // namespace redisctl::rules

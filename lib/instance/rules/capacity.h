@@ -27,7 +27,7 @@ std::string replica_buffer_hint(const Findings& hints, const NodeState& master);
 // For a node at or near its maxmemory.
 std::string more_memory_hint(const Findings& hints, const InstanceState& state, const NodeState& node);
 
-// A repl-backlog-size that holds two minutes of writes at this rate, and is larger than the present one: "64mb".
-std::string larger_backlog(const redis::NodeView& master, int64_t bytes_per_second);
+// Sets a larger repl-backlog-size, for two minutes of writes at this rate; only advice if that could refuse writes.
+std::string larger_backlog_hint(const Findings& hints, const redis::NodeView& master, int64_t bytes_per_second);
 
 }  // namespace redisctl::rules

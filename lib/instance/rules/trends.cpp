@@ -244,8 +244,7 @@ std::string reconnects_hint(const SampledNode& at, bool has_full_resyncs) {
     if (hint.empty()) hint = "the log of " + at.node.name + " says why the link breaks";
     if (!has_full_resyncs) return hint;
     if (const std::string buffer = replica_buffer_hint(at.hints, at.node); !buffer.empty()) return buffer + "\n" + hint;
-    return "to avoid the full resyncs: " +
-           at.hints.command("config set", "repl-backlog-size", larger_backlog(*at.node.view, 0)) + "\n" + hint;
+    return "to avoid the full resyncs: " + larger_backlog_hint(at.hints, *at.node.view, 0) + "\n" + hint;
 }
 
 // A failover or a backup adds one resync. Only a link that breaks again and again adds many, and is always new.

@@ -283,14 +283,12 @@ class Examination {
         const int64_t full = count(*master, "sync_full").value_or(0);
         const Count failed{count(*master, "sync_partial_err").value_or(0),
                            redis::count_of(state_.nodes[*master].info_before, "sync_partial_err").value_or(0)};
-        const Hint enlarge = out_.command("config set", "repl-backlog-size",
-                                          larger_backlog(*state_.nodes[*master].view, rate.value_or(0)));
         // A node that becomes a replica fails its first partial resync with any backlog.
         const bool has_done_harm = failed.now >= std::ssize(state_.nodes);
         std::string remedy = has_done_harm ? replica_buffer_hint(out_, state_.nodes[*master]) : "";
         const char* cause = remedy.empty() ? "backlog" : "output buffer or the backlog";
         if (!remedy.empty()) remedy += "\n";
-        remedy += enlarge.text();
+        remedy += larger_backlog_hint(out_, *state_.nodes[*master].view, rate.value_or(0));
         if (rate && size && *rate > 0 && *size / *rate < least_backlog_seconds)
             out_.add(has_done_harm ? Severity::warning : Severity::info, "BACKLOG_SHORT", name(*master),
                      fmt::format("the backlog of {} ({}) holds {} s of writes at the current rate: a replica that is "
