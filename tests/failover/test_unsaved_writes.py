@@ -100,6 +100,18 @@ class DemotedMaster(Healing):
         self.assert_orders_saved(change, old)
         self.assertNotIn("replicas-linked", change.steps())
 
+    def test_the_local_writes_of_a_writable_replica(self):
+        master, replica = nodes = self.written(replicas=1, password=PASSWORD)
+        replica.command("CONFIG", "SET", "masterauth", "wrong", "replica-read-only", "no")
+        replica.command("CLIENT", "KILL", "TYPE", "master")
+        replica.command("SET", "local-order", 1)
+        master.command("SET", "two", 2)
+        self.assertEqual(self.suggested_commands("status", nodes), {"heal"})
+        self.assertEqual(self.ask("password", "sync", "--yes", nodes=nodes).code, 6)
+        change = self.heal(nodes=nodes, confirmed=True)
+        self.assertIn(b"local-order", Path(self.saved(change, replica)["file"]).read_bytes())
+        await_link(replica, "up")
+
     def test_a_resumed_password_change_is_refused(self):
         master, replica = nodes = self.written(replicas=1, password=PASSWORD)
         killed = self.change("password rotate", "--new-password-file", self.state / "new", "--yes", nodes=nodes, code=None,

@@ -180,7 +180,8 @@ class MasterChooser {
     // A writable replica's own writes are in no offset, and a full resync erases them.
     bool may_lose_local_writes(const NodeState& node, const NodeState& kept) const {
         if (!node.is_replica() || node.view->read_only != false) return false;
-        const bool stays_as_it_is = kept.is_master() && node.master_node == kept.name;
+        const bool needs_link_repair = node.view->link_up != true && !is_loading(node);
+        const bool stays_as_it_is = kept.is_master() && node.master_node == kept.name && !needs_link_repair;
         return !stays_as_it_is && source_of(node) != &kept;
     }
 

@@ -161,6 +161,8 @@ bool may_have_own_writes(const InstanceState& state, const NodeState& node) {
     const NodeState* master = state.node(node.master_node);
     if (master == nullptr || !master->is_master() || master->view->loading == true) return false;
     if (!master->view->data || redis::key_count(*node.view) == 0) return false;
+    // Its own writes are in no offset.
+    if (node.view->read_only == false) return true;
     const DataRanking ranking = rank_data(state, {master, &node});
     if (!ranking.is_best(master->name)) return true;
     if (ranking.confidence == Confidence::proven) return false;
