@@ -16,7 +16,7 @@ class SeenElsewhere(Changing):
         eventually("it is chained", lambda: nodes[1].info()["connected_slaves"] == "1" and nodes[2].info()["master_link_status"] == "up")
         self.assertIn("redisctl heal", self.findings(nodes)["REPLICA_OF_REPLICA"]["hint"])
         running = self.start("heal", "--apply", "--yes", nodes=nodes, env=dying.at_intent("repoint")).until_stopped()
-        found = self.findings(nodes)
-        self.assertEqual({code: (finding["hint"] or "").split()[1:2] for code, finding in found.items()}, {"CHANGE_UNDER_WAY": ["wait"], "REPLICA_OF_REPLICA": []})
+        commands = {code: (finding["hint"] or "").split()[1:2] for code, finding in self.findings(nodes).items()}
+        self.assertEqual(commands, {"CHANGE_UNDER_WAY": ["wait"], "REPLICA_OF_REPLICA": []})
         self.finished(running.go_on())
         self.assertEqual(self.findings(nodes), {})

@@ -132,7 +132,11 @@ class Diagnoser {
         check_selection(state_, result_.checks);
         if (!state_.masters.unselected.empty()) add_problem("the master was not checked");
         for (const Recorded& recorded : input_.journals)
-            if (!recorded.ended && recorded.continue_command.empty()) {
+            if (recorded.running && !recorded.ended && recorded.continue_command.empty()) {
+                add_problem("operation {} is running", recorded.operation);
+                block("operation", "", recorded.operation + " is running", "no unfinished operation",
+                      Hint("wait", "--for", "healthy"));
+            } else if (!recorded.ended && recorded.continue_command.empty()) {
                 std::string where = fmt::format("{} stopped at {}", recorded.operation,
                                                 recorded.last_step.empty() ? "the first step" : recorded.last_step);
                 add_problem("an operation is not finished: {}", where);
@@ -390,6 +394,16 @@ class Diagnoser {
               "the master is up, but not reachable from this machine: try another route with --via");
     }
 
+    // For a fence whose earlier value is in another machine's journal. Too high a guess would refuse writes.
+    int64_t usual_minimum() const {
+        std::vector<int64_t> values;
+        for (const NodeState& node : state_.nodes)
+            if (const int64_t value = node.number(minimum_setting).value_or(0);
+                node.view && value < redis::fencing_minimum)
+                values.push_back(value);
+        return values.empty() ? 0 : std::min<int64_t>(std::ranges::min(values), std::ssize(values));
+    }
+
     void check_leftovers() {
         for (size_t i = 0; i < state_.nodes.size(); i++) {
             const NodeState& node = state_.nodes[i];
@@ -399,6 +413,7 @@ class Diagnoser {
             for (Leftover& one : find_leftovers(state_.nodes[i], node.view->run_id, *node.settings, input_.record)) {
                 if (const auto before = one.assumed ? value_before(input_, one.node, one.name) : std::nullopt)
                     one.back = *before, one.assumed = false;
+                if (one.assumed) one.back = std::to_string(usual_minimum());
                 if (one.name == minimum_setting)
                     add_problem("{} has {} {}, left by an interrupted run, so its writes are blocked", one.node,
                                 one.name, one.found);

@@ -502,6 +502,9 @@ class PlanExecution {
         const std::vector<std::string> replicas = awaited_replicas(plan_, step);
         const TimePoint began = SteadyClock::now();
         SyncWatch watch(Millis(step.timeout_ms), sync_deadline());
+        // A switch goes on after a signal, but does not wait out a replica that cannot link.
+        constexpr Millis wait_after_signal{5'000};
+        Deadline give_up_at = Deadline::never();
         for (std::optional<TimePoint> silent_since;;) {
             const Holds linked = await(client_, plan_, step.after, Deadline::after(recheck_interval));
             if (linked.truth == Truth::yes) return {};
@@ -509,7 +512,8 @@ class PlanExecution {
             if (!client_.pause(Millis(1)) || has_lost_master(silent_since)) return fail(unmet);
             TRY(watch_syncs(step, replicas, began, watch));
 
-            const bool has_expired = watch.has_expired();
+            if (interrupt::count() > 0) give_up_at = give_up_at.earlier(Deadline::after(wait_after_signal));
+            const bool has_expired = watch.has_expired() || give_up_at.passed();
             if (!has_expired && interrupt::count() == 0) {
                 if (watch.is_syncing() && SteadyClock::now() - began > postpone_sync_after)
                     (void)client_.pause(recheck_interval);
