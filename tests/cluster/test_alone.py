@@ -1,6 +1,7 @@
 """Redis without replication, as two charts install it, and one of them scaled up by mistake: recognised, not accused of what they are not, and never changed."""
 from world import looking, systems
 from world.charts import Switching
+from world.program import redisctl
 from world.switching import Switched
 
 SHOP, CACHE, SCALED = "shop-redis-master-0", "cache-redis-0", ["scaled-redis-0", "scaled-redis-1"]
@@ -43,8 +44,8 @@ class One(Alone):
             self.assertEqual(writer.stop(f"{redis.ip(pod)}:6379").lost, 0)
         self.refused(redis, "return-home", code="REFUSED", message=f"{instance} has no pod that always starts as master",
                      cause=f"its deployment type is {system}, which has no fixed master pod")
-        self.refused(redis, "guard", code="NO_HOME", message=f"{self.namespace}/{instance} does not need a guard",
-                     cause=f"its deployment type is {system}, which has no fixed master pod", hint="redisctl status")
+        guard = redisctl("guard", "-n", self.namespace, "--instance", instance, "--dry-run", "--json")
+        self.assertEqual([step["id"] for step in guard.document["steps"]], ["watch", "alarm"], guard)
         self.refused(redis, "resync-replica", pod, code="IS_MASTER", message=f"{pod} is a master", cause="making it a replica would discard its data")
 
     def test_bitnami(self):

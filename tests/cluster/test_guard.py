@@ -6,7 +6,7 @@ import subprocess
 import time
 from pathlib import Path
 
-from world import charts, systems
+from world import charts
 from world.charts import PODS, SERVICES, Chart
 from world.kubectl import eventually, kubectl, pods, ready
 from world.program import redisctl
@@ -136,10 +136,6 @@ class Guard(Chart):
         answer = redisctl("guard", "-n", self.redis.namespace)
         self.assertEqual(answer.code, 6, answer)
         self.assertIn("--yes", answer.err)
-        plain = systems.need(systems.System("single", 1, [systems.plain("single", "redis:7.0", 1)]))
-        answer = redisctl("guard", "-n", plain.namespace, "--instance", "single", "--yes", "--json")
-        refused = change_of(answer)
-        self.assertEqual((refused.code, [error["code"] for error in refused.result["errors"]]), (6, ["NO_HOME"]), answer)
 
 
 class GuardThatFailsOver(Chart):

@@ -90,6 +90,10 @@ bool SimulatedGuard::run(const guard::Situation& situation, const guard::Action&
                                   guard_interval);
         return true;
     }
+    if (const auto* restore = std::get_if<action::RestoreMinimum>(&next)) {
+        const changes::Words set = changes::config_set("min-replicas-to-write", std::to_string(restore->value));
+        return client_.ask_one({restore->node, {set}}, guard_interval).has_value();
+    }
     if (const auto* fail_over = std::get_if<action::FailOver>(&next)) {
         const Deadline fenced_at = Deadline::after(fail_over->fenced_in);
         return run_change(session_.plan_failover(failover_options(situation, *fail_over, SteadyClock::now())),

@@ -1,5 +1,5 @@
 // A guard with --failover-after on the model. Its record, decisions, alarms, failovers and heals are the real code; the
-// loop around them and the two direct commands (attach and detach) need a Context, and are repeated here.
+// loop around them and the direct commands, such as attach and detach, need a Context, and are repeated here.
 #pragma once
 
 #include "guard/decision.h"

@@ -7,9 +7,11 @@
 
 #include <algorithm>
 #include <functional>
+#include <iterator>
 #include <map>
 #include <random>
 #include <span>
+#include <utility>
 #include <vector>
 
 namespace redisctl::simulation {
@@ -118,6 +120,27 @@ class GuardTrial {
         run_until_quiet(request);
     }
 
+    // As in the upgrade of a node pool: the pods stop cleanly, one after another, and can take long to start.
+    void run_staggered_restarts() {
+        const TimePoint began = SteadyClock::now();
+        for (size_t node = 0; node < node_count; node++) {
+            const Millis delay(2'000 + random_() % 20'000), downtime(1'000 + random_() % 35'000);
+            if (client_.is_traced)
+                fmt::print("node {} stops at {} ms for {} ms\n", node, delay.count(), downtime.count());
+            model_.later.emplace(began + delay,
+                                 [=](Model& then) { then.restart(node, RestartWith::all_data, downtime); });
+        }
+        const auto has_settled = [&] { return model_.later.empty() && is_healthy(); };
+        while (SteadyClock::now() < began + time_to_repair && !has_settled()) {
+            const size_t master = selected_node(model_);
+            if (model_.accepts_writes(master)) past_writes_.emplace(SteadyClock::now(), model_.nodes.at(master).writes);
+            guard_.step();
+            if (selected_node(model_) != master) check_promotion_without_gap(master);
+        }
+        for (int i = 0; i < 3; i++) guard_.step();
+        check_minimum_is_restored();
+    }
+
     bool is_healthy() const { return writes_work() && model_.linked_replicas(selected_node(model_)) == node_count - 1; }
     const Model& model() const { return model_; }
 
@@ -126,6 +149,24 @@ class GuardTrial {
         return std::ranges::all_of(model_.services, [&](const auto& entry) {
             return model_.accepts_writes(node_at(entry.second.pod).value());
         });
+    }
+
+    // The writes of the last polls are the tail that any failover can lose.
+    void check_promotion_without_gap(size_t old_master) {
+        constexpr Millis tail{4'000};
+        const std::map<TimePoint, Writes> past = std::exchange(past_writes_, {});
+        const auto before_tail = past.empty() ? past.begin() : past.upper_bound(past.rbegin()->first - tail);
+        if (before_tail == past.begin()) return;
+        const Writes& known = std::prev(before_tail)->second;
+        if (std::ranges::includes(model_.nodes.at(old_master).writes, known) &&
+            !std::ranges::includes(model_.nodes.at(selected_node(model_)).writes, known))
+            model_.violations.insert("a node with a known gap was promoted");
+    }
+
+    void check_minimum_is_restored() {
+        for (const auto& [name, value] : model_.configured)
+            if (is_healthy() && model_.nodes.at(selected_node(model_)).settings.at(name) != value)
+                model_.violations.insert("a repair left " + name + " changed");
     }
 
     void schedule_fault(size_t request) {
@@ -146,6 +187,7 @@ class GuardTrial {
         const bool has_alarm = !guard_.alarms().open().empty();
         if (!is_healthy() && !has_alarm) model_.violations.insert("a fault remains without an alarm");
         if (is_healthy() && has_alarm) model_.violations.insert("a healthy instance has an alarm");
+        check_minimum_is_restored();
         if (client_.is_traced) fmt::print("afterwards:\n{}", model_.describe());
     }
 
@@ -154,6 +196,7 @@ class GuardTrial {
     Model model_;
     SimulatedClient client_{model_, {}};
     SimulatedGuard guard_;
+    std::map<TimePoint, Writes> past_writes_;  // of the current master, before each poll
 };
 
 }  // namespace
@@ -170,6 +213,10 @@ bool guard_trials_pass(unsigned long first_seed, unsigned long count, const Envi
             trial.run_overlapping_faults();
         for (const std::string& violation : trial.model().violations) violations[violation].push_back(seed);
         if (!trial.is_healthy()) unrepaired.push_back(seed);
+
+        GuardTrial staggered(seed, count == 1, environment);
+        staggered.run_staggered_restarts();
+        for (const std::string& violation : staggered.model().violations) violations[violation].push_back(seed);
     }
     const auto examples = [&](const std::vector<unsigned long>& seeds) {
         return fmt::to_string(fmt::join(std::span(seeds).first(std::min(seeds.size(), most_examples)), " "));

@@ -29,3 +29,14 @@ TEST_CASE("A Lease is watched if its time is old, in the future or unreadable") 
     lease.renewed = rfc3339_micros_now();
     CHECK_FALSE(LeaseLock::may_have_expired(lease));
 }
+
+TEST_CASE("A holder that was seen to renew its Lease is alive, whatever the clocks say") {
+    kube::Lease lease;
+    lease.meta.name = "renewed-with-a-wrong-clock";
+    lease.holder = "guard";
+    lease.duration_seconds = 30;
+    lease.renewed = "2001-01-01T00:00:00.000000Z";
+    CHECK(LeaseLock::live_holder(lease).empty());
+    lease.renewed = "2001-01-01T00:00:02.000000Z";
+    CHECK(LeaseLock::live_holder(lease) == "guard");
+}

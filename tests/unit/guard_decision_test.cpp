@@ -1,5 +1,6 @@
 #include "guard/colocation.h"
 #include "guard/decision.h"
+#include "guard/mode.h"
 #include "observe/guard_record_format.h"
 #include "tests/support/world.h"
 
@@ -28,6 +29,9 @@ std::string describe_action(const guard::Action& next) {
     if (const auto* fail_over = std::get_if<action::FailOver>(&next))
         return fail_over->deletes_pod ? "delete and promote"
                                       : fmt::format("promote in {} ms", fail_over->fenced_in.count());
+    if (const auto* restore = std::get_if<action::RestoreMinimum>(&next))
+        return fmt::format("require {} on {}", restore->value, restore->node);
+    if (std::holds_alternative<action::MoveMaster>(next)) return "move";
     return std::holds_alternative<action::RepairRoutes>(next) ? "route" : "follow the Service";
 }
 
@@ -316,6 +320,49 @@ TEST_CASE("A master on a failed Kubernetes node is replaced only behind its self
     if (loses_replica) it.lose_worker("redis-2");
     it.poll();
     CHECK(it.poll(seconds(10)).front() == expected);
+}
+
+TEST_CASE("A replica that was away while the master accepted writes is promoted only once it has caught up") {
+    FailingOver it;
+    it.lose_links(1);
+    redis::NodeView& master = it.world.view("redis-1");
+    master.replicas.clear();
+    const int64_t offset = master.master_offset.value() + 100;
+    master.master_offset = offset;
+    it.poll();
+    it.world.silence("redis-1");
+    it.detach_replicas(1);
+    it.poll();
+    CHECK(it.poll(seconds(10)) == Lines{"REPLICAS_STALE redis-1"});
+    it.world.view("redis-2").applied_offset = offset;
+    CHECK(it.poll().front() == "delete and promote");
+}
+
+TEST_CASE("A replica misses nothing while the self-fence refuses writes") {
+    FailingOver it(true);
+    it.lose_links(1);
+    redis::NodeView& master = it.world.view("redis-1");
+    master.replicas.clear();
+    master.master_offset = master.master_offset.value() + 14;  // a PING
+    master.wanted_replicas = 1;
+    it.poll();
+    CHECK_FALSE(it.record.nodes.at("redis-2").has_gap);
+}
+
+TEST_CASE("The guard leaves failures to Sentinels from the poll in which it sees one, until they have long gone") {
+    World world{sb_replica()};
+    const InstanceState plain = world.look();
+    InstanceState monitored = plain;
+    monitored.sentinels.emplace_back();
+    ModeTracker tracker(mode_for(plain).value());
+    const TimePoint start;
+    const auto mode_after = [&](const InstanceState& state, seconds elapsed) {
+        tracker.update(state, start + elapsed);
+        return tracker.mode();
+    };
+    CHECK(mode_after(monitored, seconds(0)) == GuardMode::beside_sentinels);
+    CHECK(mode_after(plain, seconds(1)) == GuardMode::beside_sentinels);
+    CHECK(mode_after(plain, seconds(400)) == GuardMode::repairs_roles);
 }
 
 TEST_CASE("A guard beside the master offers its Lease once an hour, and only while nothing happens") {

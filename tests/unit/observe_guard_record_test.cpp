@@ -29,6 +29,16 @@ TEST_CASE("The first version of a guard's record is read whole") {
     CHECK(observe::guard_record_text(*record) == first_version());
 }
 
+TEST_CASE("A guard's record keeps gaps, lowered minimums and large offsets") {
+    model::GuardRecord record = observe::parse_guard_record(first_version()).value();
+    record.written_replid = "a";
+    record.written_offset = int64_t{1} << 50;
+    model::RecordedNode& node = record.nodes.at("redis-0");
+    node.has_gap = node.is_lowered = true;
+    node.required_replicas = 2;
+    CHECK(observe::parse_guard_record(observe::guard_record_text(record)) == record);
+}
+
 TEST_CASE("A guard's record of an unknown version is not used") {
     for (const char* text : {"", "[]", "{}", R"({"version":2,"master":"a"})", R"({"version":"1"})"})
         CHECK_FALSE(observe::parse_guard_record(text));

@@ -1,5 +1,6 @@
 #include "attachment/master_tracking.h"
 
+#include "attachment/known_gaps.h"
 #include "model/data_comparison.h"
 #include "model/hardening.h"
 #include "model/self_fence.h"
@@ -126,15 +127,27 @@ void record_silent_master(GuardRecord& record, const InstanceState& state) {
     record.master_run_id = record.nodes[record.master].run_id;
 }
 
+// Call it before the rest of the entry is updated. A failover lowers the setting on the replica that it promotes; any
+// other change of it is the user's.
+void record_minimum(model::RecordedNode& entry, const NodeState& node, bool has_master) {
+    const int64_t current = node.number("min-replicas-to-write").value_or(0);
+    if (current == redis::fencing_minimum) return;
+    const bool is_lower = entry.run_id == node.view->run_id && current < entry.required_replicas;
+    const bool is_being_promoted = !entry.was_master && (node.is_master() || !has_master);
+    entry.is_lowered = is_lower && (entry.is_lowered || is_being_promoted);
+    if (!entry.is_lowered) entry.required_replicas = current;
+}
+
 void record_nodes(GuardRecord& record, const InstanceState& state, WallTime now) {
     const NodeState* master = live_master(state, record);
     for (const NodeState& node : state.nodes) {
         // A master that is not accepted keeps the entry from before its restart.
         if (!node.view || (node.is_master() && &node != master)) continue;
         model::RecordedNode& entry = record.nodes[node.name];
+        const bool died_during_poll = node.view->good_replicas && !node.settings;
+        if (!died_during_poll) record_minimum(entry, node, master != nullptr);
         entry.run_id = node.view->run_id;
         entry.pod_uid = node.uid;
-        const bool died_during_poll = node.view->good_replicas && !node.settings;
         if (!died_during_poll) entry.fence = model::self_fence_of(state, node);
         if (node.is_master()) entry.was_master = true;
         if (!node.is_connected_replica()) continue;
@@ -186,6 +199,7 @@ void update_record(GuardRecord& record, const InstanceState& state, WallTime now
     else
         record_silent_master(record, state);
     record_nodes(record, state, now);
+    if (const NodeState* master = live_master(state, record)) record_gaps(record, state, *master);
     record_outage(record, state, now);
     record.observed_at = now;
 }
@@ -247,8 +261,8 @@ const NodeState* replica_with_lost_data(const InstanceState& state, const GuardR
         if (!node.is_replica() || node.view->link_up == true) continue;
         const auto entry = record.nodes.find(node.name);
         const WallTime outage_start = record.outage_since.value_or(record.observed_at.value_or(WallTime()));
-        const bool was_in_sync =
-            entry != record.nodes.end() && entry->second.linked_at >= outage_start - restart_link_margin;
+        const bool was_in_sync = entry != record.nodes.end() && !entry->second.has_gap &&
+                                 entry->second.linked_at >= outage_start - restart_link_margin;
         const bool has_more = model::has_data_that_master_lost(*node.view, *master.view) ||
                               model::has_writes_after_rdb_of(*node.view, *master.view) ||
                               (was_in_sync && has_keys_beyond_aof_of(*node.view, *master.view));

@@ -1,16 +1,23 @@
 #include "observe/guard_presence.h"
 
+#include "base/text.h"
 #include "observe/guard_record_format.h"
+
+#include <chrono>
+#include <optional>
 
 namespace redisctl::observe {
 
 Result<model::GuardLease> read_guard_lease(kube::Client& client, const fleet::InstanceResources& instance) {
-    constexpr Millis timeout{5'000};
-    TRY_ASSIGN(const changes::LockHolder lock,
-               changes::LeaseLock::peek(client, instance.ns, guard_lock_name(instance.name), Deadline::after(timeout),
-                                        guard_lease_terms));
+    constexpr Millis timeout{8'000};
+    TRY_ASSIGN(const std::optional<kube::Lease> found,
+               changes::LeaseLock::read_confirmed(client, instance.ns, guard_lock_name(instance.name),
+                                                  Deadline::after(timeout), guard_lease_terms));
+    const changes::LockHolder lock =
+        found ? changes::LeaseLock::holder_of(*found, guard_lease_terms) : changes::LockHolder();
     if (lock.holder.empty()) return model::GuardLease{};
-    model::GuardLease lease{true, parse_guard_record(lock.note)};
+    const model::WallTime renewed_at(std::chrono::seconds(parse_rfc3339(found->renewed).value_or(0)));
+    model::GuardLease lease{true, parse_guard_record(lock.note), renewed_at};
     if (lease.record && lease.record->holder != lock.holder) lease.record.reset();
     return lease;
 }

@@ -18,7 +18,7 @@ std::string guard_budget_name(const std::string& instance);
 // A standby guard reads the Lease once a second, and its first poll waits for a dead node. It must act within 15 s.
 inline constexpr changes::LeaseTerms guard_lease_terms{Millis(10'000), Millis(2'000), "redisctl.io/guard"};
 
-// Errors: those of the API.
+// Takes 3 s if a guard has died with the Lease, because that looks like a wrong clock. Errors: those of the API.
 Result<model::GuardLease> read_guard_lease(kube::Client& client, const fleet::InstanceResources& instance);
 
 }  // namespace redisctl::observe

@@ -15,8 +15,7 @@ Json stored_time(const std::optional<model::WallTime>& time) {
 }
 
 // The limit keeps every sum and conversion of these numbers from overflowing.
-std::optional<int64_t> stored_number_at(const Json& object, const char* name) {
-    constexpr int64_t largest = int64_t{1} << 42;
+std::optional<int64_t> stored_number_at(const Json& object, const char* name, int64_t largest = int64_t{1} << 42) {
     const auto found = object.find(name);
     if (found == object.end() || !found->is_number_integer()) return std::nullopt;
     return std::clamp<int64_t>(found->get<int64_t>(), 0, largest);
@@ -34,13 +33,17 @@ bool stored_flag_at(const Json& object, const char* name) {
 }
 
 Json stored_node(const model::RecordedNode& node) {
-    return {{"runId", node.run_id},
-            {"podUid", node.pod_uid},
-            {"wasMaster", node.was_master},
-            {"linkedAtMs", stored_time(node.linked_at)},
-            {"minReplicas", node.fence.min_replicas},
-            {"maxLagSeconds", node.fence.max_lag_seconds},
-            {"outsideReplicas", node.fence.outside_replicas}};
+    Json object{{"runId", node.run_id},
+                {"podUid", node.pod_uid},
+                {"wasMaster", node.was_master},
+                {"linkedAtMs", stored_time(node.linked_at)},
+                {"minReplicas", node.fence.min_replicas},
+                {"maxLagSeconds", node.fence.max_lag_seconds},
+                {"outsideReplicas", node.fence.outside_replicas}};
+    if (node.has_gap) object["hasGap"] = true;
+    if (node.required_replicas > 0) object["requiredReplicas"] = node.required_replicas;
+    if (node.is_lowered) object["isLowered"] = true;
+    return object;
 }
 
 model::RecordedNode parse_recorded_node(const Json& object) {
@@ -52,6 +55,9 @@ model::RecordedNode parse_recorded_node(const Json& object) {
     node.fence.min_replicas = stored_number_at(object, "minReplicas").value_or(0);
     node.fence.max_lag_seconds = stored_number_at(object, "maxLagSeconds").value_or(0);
     node.fence.outside_replicas = stored_number_at(object, "outsideReplicas").value_or(0);
+    node.has_gap = stored_flag_at(object, "hasGap");
+    node.required_replicas = stored_number_at(object, "requiredReplicas").value_or(0);
+    node.is_lowered = stored_flag_at(object, "isLowered");
     return node;
 }
 
@@ -70,6 +76,8 @@ std::string guard_record_text(const model::GuardRecord& record) {
                 {"intervalMs", record.interval.count()},
                 {"blindBecause", record.blind_because}};
     if (record.failover_after) object["failoverAfterMs"] = record.failover_after->count();
+    if (!record.written_replid.empty()) object["writtenReplid"] = record.written_replid;
+    if (record.written_offset > 0) object["writtenOffset"] = record.written_offset;
     if (record.api_down_at) object["apiDownAtMs"] = stored_time(record.api_down_at);
     for (const auto& [name, node] : record.nodes) object["nodes"][name] = stored_node(node);
     return object.dump(-1, ' ', false, Json::error_handler_t::replace);
@@ -88,6 +96,8 @@ std::optional<model::GuardRecord> parse_guard_record(std::string_view text) {
     record.route_repaired_at = stored_time_at(object, "routeRepairedAtMs");
     record.has_abandoned_change = stored_flag_at(object, "abandonedChange");
     record.api_down_at = stored_time_at(object, "apiDownAtMs");
+    record.written_replid = text_at(object, "writtenReplid");
+    record.written_offset = stored_number_at(object, "writtenOffset", INT64_MAX).value_or(0);
     record.holder = text_at(object, "holder");
     record.interval = Millis(stored_number_at(object, "intervalMs").value_or(0));
     record.blind_because = text_at(object, "blindBecause");

@@ -7,6 +7,7 @@
 #include "changes/plan/lock_note.h"
 #include "changes/plan/replaceable.h"
 #include "observe/guard_presence.h"
+#include "observe/guard_record_format.h"
 #include "observe/unfinished_upgrades.h"
 #include "redis/client_list.h"
 #include "redis/statistics.h"
@@ -189,8 +190,11 @@ class OperationReader {
     }
 
     void read_guard_record() {
-        const Result<model::GuardLease> lease = read_guard_lease(*context_.client(), state_);
-        found_.is_abandoned_by_guard = lease && lease->record && lease->record->has_abandoned_change;
+        const Result<changes::LockHolder> lock =
+            changes::LeaseLock::peek(*context_.client(), state_.ns, guard_lock_name(state_.name),
+                                     Deadline::after(Millis(2'000)), guard_lease_terms);
+        const auto record = lock && !lock->holder.empty() ? parse_guard_record(lock->note) : std::nullopt;
+        found_.is_abandoned_by_guard = record && record->has_abandoned_change;
     }
 
     bool has_disagreement() const {

@@ -5,6 +5,7 @@
 #include "model/data_difference.h"
 #include "model/liveness.h"
 #include "model/replication.h"
+#include "model/self_fence.h"
 #include "promotion/checks/pre_checks.h"
 #include "promotion/checks/pre_checks_parts.h"
 #include "redis/keyspace.h"
@@ -84,6 +85,7 @@ class Scores {
             if (read_of(a) != read_of(b)) return read_of(a) > read_of(b);
             if (reachable(a) != reachable(b)) return reachable(a);
             if (!state_.sentinels.empty()) return before_for_sentinels(view(a), view(b));
+            if (view(a).priority == view(b).priority && is_alone(a) != is_alone(b)) return is_alone(a);
         }
         if (x.eligible && view(a).priority != view(b).priority) return priority_rank(view(a)) < priority_rank(view(b));
         return natural_less(x.node, y.node);
@@ -105,6 +107,7 @@ class Scores {
         const std::string& followed = state_.nodes[i].master_node;
         return !followed.empty() && followed != state_.masters.current;
     }
+    bool is_alone(size_t i) const { return model::is_alone_on_worker(state_, state_.nodes[i]); }
     int64_t read_of(size_t i) const { return view(i).read_offset.value_or(-1); }
 
     // Services do not route to a pod that is not Ready, and soon drop those on a Kubernetes node that is not.
@@ -234,6 +237,8 @@ class Scores {
             const bool apart = state_.nodes[*master].k8s_node != name;
             give(score, apart ? 40 : 0,
                  apart ? "not on the master's Kubernetes node" : "on the master's Kubernetes node");
+            // A replica beside the new master would defeat its self-fence.
+            if (apart && !is_alone(i)) give(score, -30, "it shares its Kubernetes node with another replica");
         }
         if (!state_.kubernetes) return;
         const auto machine = state_.kubernetes->k8s_nodes.find(name);

@@ -328,9 +328,9 @@ void SwitchSteps::lower_minimum() {
                     input_.target.name, input_.target.min_replicas, left),
         input_.target.name, send_to(input_.target.name, {config_set("min-replicas-to-write", std::to_string(left))}));
     step.after = {SettingIs{input_.target.name, "min-replicas-to-write", std::to_string(left)}};
-    step.achieved =
-        "when the replicas are back, run: " +
-        Hint("config set", "min-replicas-to-write", input_.target.min_replicas, "--node", input_.target.name);
+    const Hint restore("config set", "min-replicas-to-write", input_.target.min_replicas, "--node", input_.target.name);
+    step.achieved = options_.emergency_only ? "the guard restores min-replicas-to-write when the replicas are back"
+                                            : "when the replicas are back, run: " + restore;
     plan_.notes.push_back(
         fmt::format("min-replicas-to-write on {} is lowered from {} to {}: revert it when the replicas are back",
                     input_.target.name, input_.target.min_replicas, left));

@@ -73,8 +73,9 @@ AlarmLog::Changes AlarmLog::add(const std::vector<Alarm>& alarms) {
 
 AlarmLog::Changes AlarmLog::replace(const std::vector<Alarm>& alarms, TimePoint now) {
     const auto names_cause = [](const Alarm& alarm) {
-        static const std::set<std::string_view> causes{"NO_MASTER", "NOT_GONE",     "TWO_MASTERS",     "DIVERGED",
-                                                       "UNRELATED", "DATA_AT_RISK", "SERVICE_REVERTED"};
+        static const std::set<std::string_view> causes{"NO_MASTER",        "NOT_GONE",      "TWO_MASTERS",
+                                                       "DIVERGED",         "UNRELATED",     "DATA_AT_RISK",
+                                                       "SERVICE_REVERTED", "REPLICAS_STALE"};
         return !alarm.is_finding && causes.contains(alarm.error.reason);
     };
     const bool is_explained = std::ranges::any_of(alarms, names_cause);

@@ -5,7 +5,9 @@
 #include "base/reasons.h"
 #include "fleet/grouping.h"
 #include "guard/outage.h"
+#include "model/hardening.h"
 #include "model/role_labels.h"
+#include "model/self_fence.h"
 #include "model/services.h"
 #include "model/surviving_data.h"
 #include "promotion/checks/reversal_checks.h"
@@ -119,6 +121,45 @@ void reconcile_routes(const Situation& situation, const NodeState& master, Recon
     if (is_misrouted) out.actions.emplace_back(action::RepairRoutes{});
 }
 
+void restore_minimums(const Situation& situation, const NodeState& master, Reconciliation& out) {
+    const int64_t linked = std::ranges::count_if(master.view->replicas, [](const redis::AttachedReplica& line) {
+        return line.state == "online" && line.lag_seconds <= 1;
+    });
+    for (const auto& [name, entry] : situation.record.nodes) {
+        if (!entry.is_lowered || situation.state.view_of(name) == nullptr) continue;
+        if (name != master.name || linked >= entry.required_replicas)
+            out.actions.emplace_back(action::RestoreMinimum{name, entry.required_replicas});
+    }
+}
+
+// The targets are alone on their Kubernetes nodes, so the new master has no reason to move again.
+void move_sharing_master(const Situation& situation, const NodeState& master, Reconciliation& out) {
+    constexpr int64_t settled_seconds = 10;
+    const InstanceState& state = situation.state;
+    if (!situation.failover_after || !out.actions.empty() || !out.alarms.empty() || state.missing_pods > 0) return;
+    // Without either, the move would only take the master from the pod that the chart expects it on.
+    if (!model::is_hardened(state) && model::self_fence_of(state, master).min_replicas == 0) return;
+    const auto is_settled = [&](const NodeState& node) {
+        const bool has_role = &node == &master || node.is_connected_replica();
+        return has_role && !node.terminating && node.view->uptime_seconds >= settled_seconds;
+    };
+    if (model::is_alone_on_worker(state, master) || !std::ranges::all_of(state.nodes, is_settled)) return;
+    std::vector<std::string> targets = model::lone_replicas(state);
+    if (!targets.empty()) out.actions.emplace_back(action::MoveMaster{std::move(targets)});
+}
+
+void follow_master_service(const InstanceState& state, const NodeState& master, Reconciliation& out) {
+    // A late kube-proxy could lead a replica to a silent node that is still a master.
+    if (std::ranges::any_of(state.nodes, &NodeState::error)) return;
+    // The move interrupts a link, which a master with a self-fence must be able to spare.
+    const std::optional<int64_t>& good_replicas = master.view->good_replicas;
+    if (good_replicas && *good_replicas <= master.number("min-replicas-to-write").value_or(1)) return;
+    // The kube-proxy of a NotReady worker may still have the old routes.
+    for (const NodeState& node : state.nodes)
+        if (!node.worker.is_not_ready && failover::needs_service(state, node.name, master.name))
+            out.actions.emplace_back(action::FollowService{node.name});
+}
+
 Reconciliation reconcile_with_master(const Situation& situation, const NodeState& master) {
     const InstanceState& state = situation.state;
     Reconciliation out;
@@ -129,17 +170,11 @@ Reconciliation reconcile_with_master(const Situation& situation, const NodeState
     const bool is_left_fenced = master.view->wanted_replicas == redis::fencing_minimum;
     if (is_left_fenced || situation.record.has_abandoned_change)
         out.actions.emplace_back(action::Heal{master.name, state.name});
-    if (!out.actions.empty() || routed_node(state) != master.name) return out;
-
-    // A late kube-proxy could lead a replica to a silent node that is still a master.
-    if (std::ranges::any_of(state.nodes, &NodeState::error)) return out;
-    // The move interrupts a link, which a master with a self-fence must be able to spare.
-    const std::optional<int64_t>& good_replicas = master.view->good_replicas;
-    if (good_replicas && *good_replicas <= master.number("min-replicas-to-write").value_or(1)) return out;
-    // The kube-proxy of a NotReady worker may still have the old routes.
-    for (const NodeState& node : state.nodes)
-        if (!node.worker.is_not_ready && failover::needs_service(state, node.name, master.name))
-            out.actions.emplace_back(action::FollowService{node.name});
+    const bool needs_repair = !out.actions.empty() || routed_node(state) != master.name;
+    restore_minimums(situation, master, out);
+    if (needs_repair) return out;
+    move_sharing_master(situation, master, out);
+    follow_master_service(state, master, out);
     return out;
 }
 

@@ -42,10 +42,21 @@ struct FollowService {
     std::string replica;
 };
 
+// Of min-replicas-to-write, after a failover has lowered it.
+struct RestoreMinimum {
+    std::string node;
+    int64_t value = 0;
+};
+
+// By a planned failover, away from a Kubernetes node that also runs a replica.
+struct MoveMaster {
+    std::vector<std::string> targets;
+};
+
 }  // namespace action
 
 using Action = std::variant<action::Attach, action::Detach, action::FailOver, action::Heal, action::RepairRoutes,
-                            action::FollowService>;
+                            action::FollowService, action::RestoreMinimum, action::MoveMaster>;
 
 struct Reconciliation {
     // The most urgent first. The guard runs one and observes again; it skips those that have just failed.

@@ -39,7 +39,8 @@ class GuardProcess {
     Result<changes::Ended> run() {
         // The connections are not named by the operation ID, because a switch refuses while another operation is
         // connected. A switch is safe beside a guard, which does nothing while the instance is locked.
-        context_.begin_operation("guard");
+        // The stop hook waits for the name "guard", because such a guard moves a terminating master.
+        context_.begin_operation(options_.ignores_drains ? "guard-no-evacuate" : "guard");
         context_.answer_within(node_timeout);
         TRY_ASSIGN(const Observation seen, first_poll());
         first_ = seen.state();

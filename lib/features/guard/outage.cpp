@@ -1,5 +1,6 @@
 #include "guard/outage.h"
 
+#include "attachment/known_gaps.h"
 #include "base/hint.h"
 #include "base/reasons.h"
 #include "model/hardening.h"
@@ -22,10 +23,18 @@ namespace redisctl::guard {
 
 namespace {
 
-// A replica that lost its link this long before the outage began has stale data.
+// For the time in which no guard has watched: a replica that lost its link this long before the outage has stale data.
 constexpr Millis link_margin{300'000};
 // A master that has run for longer has too many new writes to be replaced without a person.
 constexpr int64_t replaceable_uptime_seconds = 900;
+
+// The nodes that respond, and are known to lack writes.
+std::vector<std::string> nodes_with_gap(const Situation& situation) {
+    std::vector<std::string> names;
+    for (const NodeState& node : situation.state.nodes)
+        if (node.view && has_known_gap(situation.record, node)) names.push_back(node.name);
+    return names;
+}
 
 class OutageDecision {
   public:
@@ -135,8 +144,10 @@ class OutageDecision {
         if (!is_confirmed_down()) return;
         const std::string why_unfenced = model::why_not_self_fencing(state_, record_.master, recorded_.fence);
         const bool uses_fence = why_unfenced.empty() && !prefers_deletion();
-        const bool can_replace = uses_fence || can_delete_pod();
-        if (!can_replace && is_due()) out_.alarms.push_back({subject(), not_gone_error(why_unfenced)});
+        const bool can_stop = uses_fence || can_delete_pod();
+        const bool can_replace = can_stop && !have_all_replicas_gaps();
+        if (!can_replace && is_due())
+            out_.alarms.push_back({subject(), have_all_replicas_gaps() ? gap_error() : not_gone_error(why_unfenced)});
 
         // The start hook of a hardened release protects the replicas' data itself, and waits while one is detached.
         const Millis lead = uses_fence ? model::fence_delay(recorded_.fence) : Millis(0);
@@ -154,6 +165,22 @@ class OutageDecision {
             keep_best_node(*fenced_in);  // the chart has started another master meanwhile
     }
 
+    bool have_all_replicas_gaps() const {
+        const auto responds = [](const NodeState& node) { return node.view.has_value(); };
+        const std::vector<std::string> stale = nodes_with_gap(situation_);
+        return !stale.empty() && std::ssize(stale) == std::ranges::count_if(state_.nodes, responds);
+    }
+
+    Error gap_error() const {
+        return {ErrorCode::conflict,
+                fmt::format("{} is not replaced, because {} was not linked when it last accepted writes",
+                            record_.master, fmt::join(nodes_with_gap(situation_), " and ")),
+                "the guard waits for a node that has those writes",
+                fmt::format("if no such node can return, make sure that {} has stopped, then give them up: {}",
+                            record_.master, Hint("failover", "--accept-data-loss", "--failed", record_.master)),
+                "REPLICAS_STALE"};
+    }
+
     Error not_gone_error(const std::string& why_unfenced) const {
         std::string cause = fmt::format("{} is being deleted, and its process may still run", master_->pod);
         if (master_->worker.has_failed()) cause = model::describe_worker(*master_);
@@ -165,6 +192,20 @@ class OutageDecision {
                 "NOT_GONE"};
     }
 
+    // Writes would wait for the load, and behind a self-fence also for a full resync. On a hardened release the master
+    // restarts as a replica, and its start hook does not promote it beside a detached one.
+    bool may_replace_loading_master() const {
+        const bool is_loading = master_ != nullptr && master_->is_replica() && master_->view->loading == true;
+        if (!is_loading || master_->view->run_id == record_.master_run_id) return false;
+        const auto is_ready = [&](const NodeState& node) {
+            if (!node.is_replica() || node.view->loading == true || node.terminating || node.view->priority == 0)
+                return false;
+            // One that has restarted too has only its own files.
+            return node.view->link_down_seconds >= 0 && !has_known_gap(record_, node);
+        };
+        return model::is_hardened(state_) && !state_.has_master() && std::ranges::any_of(state_.nodes, is_ready);
+    }
+
     // The old master's process is gone, or is a replica, so there is nothing to fence.
     void restore_best_data() {
         const auto hears_unknown_master = [&](const NodeState& node) {
@@ -174,7 +215,12 @@ class OutageDecision {
             const bool is_serving = node.is_master() && node.view->wanted_replicas != redis::fencing_minimum;
             return is_serving && node.view->uptime_seconds > replaceable_uptime_seconds;
         };
-        if (std::ranges::any_of(state_.nodes, hears_unknown_master) || is_start_hook_at_work(state_, record_)) return;
+        if (std::ranges::any_of(state_.nodes, hears_unknown_master)) return;
+        if (may_replace_loading_master()) {
+            if (!detach_replicas()) out_.actions.emplace_back(action::FailOver{});
+            return;
+        }
+        if (is_start_hook_at_work(state_, record_)) return;
         if (std::ranges::any_of(state_.nodes, is_established_master)) return;
 
         // A demotion is somebody's decision, so only a choice that loses nothing may undo it.
@@ -187,7 +233,11 @@ class OutageDecision {
         const bool all_respond = state_.missing_pods == 0 && std::ranges::none_of(state_.nodes, &NodeState::error);
         if (record_.master.empty() && !all_respond) return;
         // Only a promotion ends the start hook's wait for detached replicas.
-        if (model::is_hardened(state_) && (!is_due() || best_node().empty())) return;
+        const auto is_detached = [](const NodeState& node) {
+            return node.is_replica() && redis::is_parked(*node.view);
+        };
+        const bool waits_for_hook = !is_due() && std::ranges::none_of(state_.nodes, is_detached);
+        if (model::is_hardened(state_) && (waits_for_hook || best_node().empty())) return;
         if (detach_replicas()) return;
         if (all_respond || state_.has_master() || is_due()) keep_best_node(Millis(0));
     }
@@ -217,6 +267,7 @@ class OutageDecision {
     bool may_become_master(const NodeState& node) const {
         if (node.terminating || (node.is_replica() && node.view->priority == 0)) return false;
         if (state_.missing_pods == 0 && std::ranges::none_of(state_.nodes, &NodeState::error)) return true;
+        if (has_known_gap(record_, node)) return false;
         // Without all nodes, only a replica that followed the master to the end shows how new the data must be.
         return std::ranges::any_of(state_.nodes, [&](const NodeState& witness) {
             if (!witness.is_replica() || !witness.view->link_down_seconds) return false;
@@ -254,6 +305,7 @@ failover::SwitchOptions failover_options(const Situation& situation, const actio
     options.failed = record.master;
     options.delete_old_pod = action.deletes_pod;
     options.promote = failover::best_restarted_replica(situation.state);  // no user is there to choose
+    options.avoid = nodes_with_gap(situation);
     options.linked_since = to_steady(record.outage_since.value_or(situation.now)) - link_margin;
     for (const auto& [name, node] : record.nodes)
         if (node.linked_at) options.linked_at[name] = to_steady(*node.linked_at);

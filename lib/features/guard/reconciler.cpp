@@ -40,7 +40,7 @@ Reconciler::Reconciler(Context& context, const GuardOptions& options, const Inst
       lease_(lease),
       log_(log),
       colocation_(colocation),
-      is_beside_sentinels_(is_beside_sentinels(first)),
+      mode_(mode_for(first).value_or(GuardMode::standalone)),
       record_(observe::parse_guard_record(lease.noted()).value_or(GuardRecord())) {
     if (!options.ignores_drains)
         drains_.emplace(context, first, options.overrides, std::bind_front(&GuardLog::notify, &log));
@@ -81,7 +81,7 @@ bool Reconciler::pause() {
     Millis interval = fast_until_.passed() ? options_.interval : std::min(options_.interval, fast_interval);
     if (is_outdated_) interval = Millis(0);
     const std::string master = log_.status.master;
-    const bool follows = is_beside_sentinels_ && service_ && latest_;
+    const bool follows = is_beside_sentinels() && service_ && latest_;
     const NodeState* node = follows ? latest_->state().node(master) : nullptr;
     if (node != nullptr && !node->view && node->error()->code == ErrorCode::timeout)
         interval = std::max(interval, interval_during_election);
@@ -107,10 +107,11 @@ void Reconciler::poll() {
     yield_at_ = Deadline::never();
     if (const Result<void> held = lease_.validity(); !held) return poll_failed(held.error());
 
-    if (is_beside_sentinels_)
-        record_.observed_at = model::wall_clock_now();
-    else
+    update_mode(state);
+    if (mode_.mode() == GuardMode::repairs_roles)
         update_record(record_, state, model::wall_clock_now());
+    else
+        record_.observed_at = model::wall_clock_now();
     record_.blind_because.clear();
     store_record();
     log_.status.observed_at = record_.observed_at;
@@ -118,20 +119,20 @@ void Reconciler::poll() {
 
     // Someone else may have changed the Service. point_service() reports an error that matters.
     if (service_) (void)service_->read(state);
-    const std::string master = is_beside_sentinels_ ? elected_master(state.sentinels) : record_.master;
+    const std::string master = current_master(state);
     report_master(state, master);
 
     std::vector<Alarm> alarms;
-    if (is_beside_sentinels_) {
-        point_service(state, master);
-        disconnect_deposed_masters(state, master);
-    } else {
+    if (mode_.mode() == GuardMode::repairs_roles)
         reconcile_roles(state, alarms);
-    }
+    else
+        point_service(state, master);
+    if (is_beside_sentinels()) disconnect_deposed_masters(state, master);
     if (is_outdated_) return;
 
     if (service_error_) alarms.push_back({service_->name(), *service_error_});
-    if (drains_) {
+    // Holding back the eviction of a standalone server would block the drain for good.
+    if (drains_ && mode_.mode() != GuardMode::standalone) {
         drains_->on_poll(state, log_.status.master);
         if (!drains_->alarms().empty()) repairs_.expect_unfinished_change();
         std::ranges::move(drains_->alarms(), std::back_inserter(alarms));
@@ -140,6 +141,24 @@ void Reconciler::poll() {
     std::ranges::move(alarms_from_findings(state), std::back_inserter(alarms));
     if (interrupt::count() == 0) log_.replace_alarms(alarms);
     if (options_.stands_by && options_.failover_after) yield_if_colocated(state, !alarms.empty());
+}
+
+void Reconciler::update_mode(const InstanceState& state) {
+    const GuardMode before = mode_.mode();
+    mode_.update(state, SteadyClock::now());
+    if (mode_.mode() == before) return;
+    // What the record says about the master is from the time before.
+    record_.master.clear();
+    record_.outage_since.reset();
+    record_.written_replid.clear();
+    context_.messages().note(is_beside_sentinels()
+                                 ? "the instance has Sentinels now, so the guard leaves failures to them"
+                                 : "the instance has replicas and no Sentinels now, so the guard repairs its roles");
+}
+
+std::string Reconciler::current_master(const InstanceState& state) const {
+    if (mode_.mode() == GuardMode::standalone) return state.masters.agreed;
+    return is_beside_sentinels() ? elected_master(state.sentinels) : record_.master;
 }
 
 void Reconciler::yield_if_colocated(const InstanceState& state, bool has_alarm) {
@@ -249,7 +268,8 @@ void Reconciler::report_master(const InstanceState& state, const std::string& ma
     const std::string before = log_.status.master;
     if (!master.empty()) log_.status.master = master;
     if (!std::exchange(has_announced_watch_, true)) {
-        if (drains_) drains_->on_poll(state, master);  // a script may start its drain as soon as it reads this event
+        // A script may start its drain as soon as it reads this event.
+        if (drains_ && mode_.mode() != GuardMode::standalone) drains_->on_poll(state, master);
         log_.notify({"watch", master, changes::StepStatus::started, {}, {}},
                     fmt::format("watching {} every {} ms", state.full_name(), options_.interval.count()));
     } else if (log_.status.master != before) {
@@ -274,7 +294,7 @@ void Reconciler::report_fencing(const InstanceState& state, const NodeState& mas
 void Reconciler::store_record() {
     record_.holder = changes::holder_identity(context_.environment(), log_.operation());
     record_.interval = options_.interval;
-    record_.failover_after = options_.failover_after;
+    record_.failover_after = mode_.mode() == GuardMode::repairs_roles ? options_.failover_after : std::nullopt;
     if (lease_.take_outage()) log_.status.api_down_at = model::wall_clock_now();
     record_.api_down_at = std::max(record_.api_down_at, log_.status.api_down_at);
     if (drains_ && record_.api_down_at) drains_->on_api_outage(*record_.api_down_at);

@@ -6,6 +6,7 @@
 #include "guard/colocation.h"
 #include "guard/drain_watch.h"
 #include "guard/guard_log.h"
+#include "guard/mode.h"
 #include "guard/options.h"
 #include "guard/poller.h"
 #include "guard/repairs.h"
@@ -35,6 +36,9 @@ class Reconciler {
     Result<void> run();
 
   private:
+    bool is_beside_sentinels() const { return mode_.mode() == GuardMode::beside_sentinels; }
+    void update_mode(const InstanceState& state);
+    std::string current_master(const InstanceState& state) const;
     bool pause();
     void poll();
     void poll_failed(const Error& error);
@@ -56,7 +60,7 @@ class Reconciler {
     GuardLog& log_;
     Colocation& colocation_;
     std::optional<std::string> own_worker_;  // nullopt: not read yet; empty outside a pod
-    const bool is_beside_sentinels_;
+    ModeTracker mode_;
     GuardRecord record_, stored_;
     Repairs repairs_{context_, log_, record_};
     SavedWritesKeeper saved_writes_{context_, options_.save_directory};

@@ -13,13 +13,18 @@
 #include "guard/unfinished_change.h"
 #include "heal/heal.h"
 #include "heal/sync_labels.h"
+#include "kube/drain_signs.h"
+#include "kube/reads.h"
 #include "model/surviving_data.h"
+#include "output/messages.h"
 #include "runner/change_event.h"
 #include "runner/instance_lock.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
+#include <string>
 #include <utility>
 
 namespace redisctl::guard {
@@ -36,6 +41,8 @@ constexpr Millis quick_retry{1'000};
 constexpr Millis slow_retry{10'000};
 // Each attempt interrupts a link that works.
 constexpr Millis service_following_retry{600'000};
+// Each attempt runs all checks of a planned failover.
+constexpr Millis master_move_retry{120'000};
 
 // Stands in for the user: it prints only the steps, and consents only to what the guard's flags allow.
 class Unattended final : public changes::PartObserver {
@@ -86,6 +93,10 @@ RetryRule retry_rule(const Situation& situation, const Action& next) {
     if (const auto* request = std::get_if<action::Heal>(&next)) return {"heal " + request->keep, request->subject};
     if (const auto* repair = std::get_if<action::RepairRoutes>(&next))
         return {repair->by_labels ? "labels" : "selectors", situation.state.name};
+    if (const auto* restore = std::get_if<action::RestoreMinimum>(&next))
+        return {"minimum " + restore->node, restore->node};
+    if (std::holds_alternative<action::MoveMaster>(next))
+        return {"move " + situation.record.written_replid, master, master_move_retry, master_move_retry};
     const std::string& replica = std::get<action::FollowService>(next).replica;
     const redis::NodeView& view = *situation.state.view_of(replica);
     return {"follow " + view.run_id + view.replid, replica, slow_retry, service_following_retry};
@@ -95,6 +106,16 @@ RetryRule retry_rule(const Situation& situation, const Action& next) {
 bool is_outdated_decision(const Error& error) {
     return error.reason == reasons::locked || error.reason == heal::outdated_choice_reason ||
            error.code == ErrorCode::interrupted;
+}
+
+// A guard that may not read Kubernetes nodes does not react to drains either.
+bool is_on_avoided_worker(kube::Client& client, const NodeState& node) {
+    const Deadline deadline = Deadline::after(repair_request_timeout);
+    const Result<std::string> sign =
+        kube::read_now(client, deadline, kube::read_k8s_node, node.k8s_node).and_then([&](const kube::K8sNode& worker) {
+            return kube::read_drain_sign(client, worker, node.ns, node.pod, kube::Taints::repelling, deadline);
+        });
+    return sign ? !sign->empty() : sign.error().code != ErrorCode::forbidden;
 }
 
 }  // namespace
@@ -282,6 +303,48 @@ Result<void> Repairs::run(const Situation& situation, const action::RepairRoutes
 Result<void> Repairs::run(const Situation& situation, const action::FollowService& follow) {
     TRY_ASSIGN(const auto held, lock(situation.state));
     failover::follow_service(context_, situation.state, follow.replica, record_.master);
+    return {};
+}
+
+Result<void> Repairs::run(const Situation& situation, const action::RestoreMinimum& restore) {
+    const InstanceState& state = situation.state;
+    TRY_ASSIGN(const auto held, lock(state));
+    changes::Ask ask{restore.node, {changes::config_set("min-replicas-to-write", std::to_string(restore.value))}};
+    if (state.config_stays() && !state.view_of(restore.node)->config_file.empty())
+        ask.requests.push_back({"CONFIG", "REWRITE"});
+    changes::LiveInstanceClient client(context_.loop(), context_.fleet(), state, context_.client());
+    TRY_ASSIGN(const auto replies, client.ask_one(ask, repair_request_timeout));
+    if (replies.front().is_error())
+        return fail(ErrorCode::server, fmt::format("min-replicas-to-write could not be restored on {}", restore.node),
+                    replies.front().text,
+                    Hint("config set", "min-replicas-to-write", restore.value, "--node", restore.node));
+    log_.status.changes++;
+    log_.notify({"restore-min-replicas", restore.node, StepStatus::done, {}, {}},
+                fmt::format("restored min-replicas-to-write {} on {}", restore.value, restore.node));
+    return {};
+}
+
+// The instance works, so a refusal is no alarm. GUARD_CANNOT_FENCE reports the risk.
+Result<void> Repairs::run(const Situation& situation, const action::MoveMaster& move) {
+    const InstanceState& state = situation.state;
+    failover::SwitchOptions options;
+    options.planned_only = true;
+    options.from = record_.master;
+    options.overrides = {"drift"};
+    for (const NodeState& node : state.nodes) {
+        if (node.name == record_.master) continue;
+        if (std::ranges::count(move.targets, node.name) == 0 || is_on_avoided_worker(*context_.client(), node))
+            options.avoid.push_back(node.name);
+    }
+    if (options.avoid.size() + 1 == state.nodes.size()) return {};
+
+    log_.notify({"move-master", record_.master, StepStatus::started, {}, {}},
+                fmt::format("{} shares its Kubernetes node with a replica; moving the master", record_.master));
+    Unattended observer(context_, log_, situation);
+    const Result<void> moved = take_result(state, switch_master(context_, "switchover", std::move(options), observer));
+    if (moved || is_outdated_decision(moved.error())) return moved;
+    context_.messages().note(
+        fmt::format("the master was not moved: {} ({})", moved.error().message, moved.error().cause));
     return {};
 }
 

@@ -56,6 +56,8 @@ class Repairs {
     Result<void> run(const Situation& situation, const action::Heal& request);
     Result<void> run(const Situation& situation, const action::RepairRoutes& repair);
     Result<void> run(const Situation& situation, const action::FollowService& follow);
+    Result<void> run(const Situation& situation, const action::RestoreMinimum& restore);
+    Result<void> run(const Situation& situation, const action::MoveMaster& move);
 
     Context& context_;
     GuardLog& log_;

@@ -2,6 +2,7 @@
 
 #include "checks/instance_checks.h"
 #include "checks/verdicts.h"
+#include "guard/mode.h"
 #include "guard/sentinel_master.h"
 #include "model/system_traits.h"
 #include "observe/observe.h"
@@ -49,17 +50,12 @@ Result<std::optional<Error>> why_no_failover_by_guard(Context& context, Instance
 
 }  // namespace
 
-bool is_beside_sentinels(const InstanceState& state) {
-    return state.traits().home == model::Home::none || !state.sentinels.empty();
-}
-
 Result<std::optional<Error>> why_no_guard(Context& context, const GuardOptions& options, const InstanceState& state) {
     if (options.failover_after) {
         TRY_ASSIGN(std::optional<Error> why, why_no_failover_by_guard(context, state));
         if (why) return why;
     }
-    const bool has_sentinels = !state.sentinels.empty() && !state.traits().master_outside;
-    if (!context.in_kubernetes() || (is_beside_sentinels(state) && !has_sentinels))
+    if (!context.in_kubernetes() || !mode_for(state))
         return Error{ErrorCode::refused, fmt::format("{} does not need a guard", state.full_name()),
                      fmt::format("its deployment type is {}, which has no fixed master pod", state.system),
                      Hint("status"), "NO_HOME"};
@@ -70,7 +66,12 @@ Result<std::optional<Error>> why_no_guard(Context& context, const GuardOptions& 
 
 std::vector<changes::Task> describe_duties(const GuardOptions& options, const InstanceState& state) {
     std::vector<changes::Task> steps{{"watch", fmt::format("Check the nodes every {} ms.", options.interval.count())}};
-    if (!is_beside_sentinels(state)) {
+    const std::optional<GuardMode> mode = mode_for(state);
+    if (mode == GuardMode::standalone) {
+        steps.push_back({"alarm", "Raise an alarm if the server fails: it has no replica that could take over."});
+        return steps;
+    }
+    if (mode == GuardMode::repairs_roles) {
         steps.push_back({"attach", "If a pod restarts with the wrong role, make it a replica of the current master."});
         steps.push_back({"route", "If a Service or a role label no longer leads to the master, repair it."});
     }

@@ -12,9 +12,6 @@
 
 namespace redisctl::guard {
 
-// There, the guard changes no role.
-bool is_beside_sentinels(const InstanceState& state);
-
 // nullopt if the guard may run with these options. Errors: those of the API.
 Result<std::optional<Error>> why_no_guard(Context& context, const GuardOptions& options, const InstanceState& state);
 

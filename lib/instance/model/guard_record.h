@@ -35,6 +35,10 @@ struct RecordedNode {
     bool was_master = false;  // and has not been a linked replica since
     std::optional<WallTime> linked_at;
     SelfFence fence;
+    bool has_gap = false;  // it was not linked when the master last accepted writes
+    // Its min-replicas-to-write, and whether a failover has set a lower value since.
+    int64_t required_replicas = 0;
+    bool is_lowered = false;
 
     bool operator==(const RecordedNode&) const = default;
 };
@@ -43,6 +47,9 @@ struct GuardRecord {
     // The process that the other nodes must follow; empty while it is unknown.
     std::string master, master_run_id;
     std::map<std::string, RecordedNode> nodes;
+    // How far the master's history went when it was last seen to accept writes; empty if it never was.
+    std::string written_replid;
+    int64_t written_offset = 0;
     std::optional<WallTime> observed_at;  // the last complete observation
     std::optional<WallTime> outage_since;
     // Repairs of Services and labels that followed each other closely.
@@ -63,6 +70,7 @@ struct GuardRecord {
 struct GuardLease {
     bool is_held = false;
     std::optional<GuardRecord> record;  // only if the holder has written it
+    WallTime renewed_at = {};           // by the guard's clock, like the times in its record
 };
 
 }  // namespace redisctl::model

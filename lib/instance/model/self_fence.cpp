@@ -67,4 +67,17 @@ std::string why_not_self_fencing(const InstanceState& state, const std::string& 
                        master);
 }
 
+bool is_alone_on_worker(const InstanceState& state, const NodeState& node) {
+    return node.k8s_node.empty() || std::ranges::count(state.nodes, node.k8s_node, &NodeState::k8s_node) == 1;
+}
+
+std::vector<std::string> lone_replicas(const InstanceState& state) {
+    std::vector<std::string> names;
+    for (const NodeState& node : state.nodes) {
+        if (!node.is_connected_replica() || node.view->priority == 0 || node.worker.has_failed()) continue;
+        if (is_alone_on_worker(state, node)) names.push_back(node.name);
+    }
+    return names;
+}
+
 }  // namespace redisctl::model

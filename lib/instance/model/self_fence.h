@@ -6,6 +6,7 @@
 #include "model/instance_state.h"
 
 #include <string>
+#include <vector>
 
 namespace redisctl::model {
 
@@ -17,5 +18,11 @@ Millis fence_delay(const SelfFence& fence);
 
 // Why the fence would not stop the master if its Kubernetes node were cut off now; empty if it would.
 std::string why_not_self_fencing(const InstanceState& state, const std::string& master, const SelfFence& fence);
+
+// Whether no other server of the instance runs on its Kubernetes node. True without Kubernetes.
+bool is_alone_on_worker(const InstanceState& state, const NodeState& node);
+
+// The linked replicas that could become the master, and are alone on a working Kubernetes node.
+std::vector<std::string> lone_replicas(const InstanceState& state);
 
 }  // namespace redisctl::model

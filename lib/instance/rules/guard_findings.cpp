@@ -35,7 +35,7 @@ std::string why_guard_is_blind(const model::GuardRecord& record, model::WallTime
 
 bool has_working_guard(const model::GuardLease& lease) {
     if (!lease.record) return lease.is_held;
-    return why_guard_is_blind(*lease.record, model::wall_clock_now()).empty();
+    return why_guard_is_blind(*lease.record, lease.renewed_at).empty();
 }
 
 Finding fencing_forecast(const InstanceState& state, const NodeState& master) {
@@ -49,9 +49,14 @@ Finding fencing_forecast(const InstanceState& state, const NodeState& master) {
         return out.take().front();
     }
     std::string hint = "keep every replica on another Kubernetes node than the master, and record from a replica";
+    const std::vector<std::string> lone = model::lone_replicas(state);
+    if (!lone.empty() && !model::is_alone_on_worker(state, master))
+        hint = out.command("failover", "--promote", lone.front());
     const bool has_silent_replica = std::ranges::any_of(state.nodes, &NodeState::error);
     if (has_silent_replica) hint = "bring back the replica that does not respond: " + out.command("status");
     if (fence.min_replicas == 0) hint = out.command("harden", "--self-fence");
+    if (fence.min_replicas == 0 && std::ssize(state.nodes) + state.missing_pods < 3)
+        hint = fmt::format("a self-fence needs two replicas: {}\nthen: {}", out.command("scale replicas", 3), hint);
     out.add(Severity::warning, "GUARD_CANNOT_FENCE", "",
             "if the master's Kubernetes node fails, the guard only raises an alarm: " + why_not, hint);
     return out.take().front();
@@ -63,7 +68,7 @@ std::vector<Finding> find_about_guard(const model::GuardLease& lease, const Inst
     if (!lease.record) return {};
 
     const model::GuardRecord& record = *lease.record;
-    if (const std::string why = why_guard_is_blind(record, model::wall_clock_now()); !why.empty()) {
+    if (const std::string why = why_guard_is_blind(record, lease.renewed_at); !why.empty()) {
         Findings out(state);
         out.add(Severity::warning, "GUARD_BLIND", "",
                 printable(fmt::format("the guard ({}) does not see the instance: {}", record.holder, why)),

@@ -3,6 +3,7 @@
 #include "base/interrupt.h"
 #include "base/reasons.h"
 #include "base/text.h"
+#include "changes/lock/lease_sightings.h"
 #include "kube/request.h"
 
 #include <fmt/format.h>
@@ -83,7 +84,9 @@ bool LeaseLock::may_have_expired(const kube::Lease& lease) {
 }
 
 std::string LeaseLock::live_holder(const kube::Lease& lease) {
-    return may_have_expired(lease) ? std::string() : lease.holder;
+    const LeaseSighting seen = record_sighting(lease);
+    const bool has_expired = SteadyClock::now() - seen.unchanged_since >= duration_of(lease);
+    return has_expired || (!seen.is_renewal && may_have_expired(lease)) ? std::string() : lease.holder;
 }
 
 std::string LeaseLock::author_of(const kube::Lease& lease) {
@@ -99,6 +102,17 @@ Result<LockHolder> LeaseLock::peek(kube::Client& client, const std::string& ns, 
                                    Deadline deadline, const LeaseTerms& terms) {
     TRY_ASSIGN(const std::optional<kube::Lease> lease, find_lease(client, ns, lease_name(instance), deadline));
     return lease ? holder_of(*lease, terms) : LockHolder{};
+}
+
+Result<std::optional<kube::Lease>> LeaseLock::read_confirmed(kube::Client& client, const std::string& ns,
+                                                             const std::string& instance, Deadline deadline,
+                                                             const LeaseTerms& terms) {
+    constexpr Millis interval{250};
+    for (const Deadline end = Deadline::after(terms.renewal_period + lease_poll_interval);;) {
+        TRY_ASSIGN(std::optional<kube::Lease> lease, find_lease(client, ns, lease_name(instance), deadline));
+        if (!lease || live_holder(*lease) == lease->holder || end.passed()) return lease;
+        TRY(client.loop().pause(Deadline::after(interval)));
+    }
 }
 
 Result<std::unique_ptr<LeaseLock>> LeaseLock::acquire(kube::Client& client, const std::string& ns,
@@ -118,7 +132,7 @@ Result<std::unique_ptr<LeaseLock>> LeaseLock::acquire(kube::Client& client, cons
             return std::unique_ptr<LeaseLock>(new LeaseLock(client, *found, instance, began, terms));
         if (found && found->holder + found->renewed != seen_version) {
             seen_version = found->holder + found->renewed;
-            seen_at = asked;
+            seen_at = record_sighting(*found).unchanged_since;
             versions++;
         }
         const bool held_by_other = found && !found->holder.empty() && !takeover.has_ended(found->holder);

@@ -42,7 +42,8 @@ class LeaseLock final : public Lock, private net::Task {
     // Its renewal time is too old or in the future. Either its holder has vanished or its clock differs from ours; only
     // watching it tells which.
     static bool may_have_expired(const kube::Lease& lease);
-    // Empty if the Lease is free, or may have expired. Only acquire() needs certainty.
+    // Empty if the Lease is free, or may have expired. What this process has seen of its renewals counts before its
+    // times. Only acquire() needs certainty.
     static std::string live_holder(const kube::Lease& lease);
 
     // The holder's Kubernetes user if it has recorded one, or else "user@host".
@@ -51,6 +52,10 @@ class LeaseLock final : public Lock, private net::Task {
     // A Lease that does not exist is free.
     static Result<LockHolder> peek(kube::Client& client, const std::string& ns, const std::string& instance,
                                    Deadline deadline, const LeaseTerms& terms = {});
+    // If the Lease looks expired, waits for one renewal, after which live_holder() trusts it whatever the clocks say.
+    static Result<std::optional<kube::Lease>> read_confirmed(kube::Client& client, const std::string& ns,
+                                                             const std::string& instance, Deadline deadline,
+                                                             const LeaseTerms& terms);
     // "redisctl-<instance>", as a valid object name.
     static std::string lease_name(const std::string& instance);
 

@@ -1,0 +1,50 @@
+#include "attachment/known_gaps.h"
+
+#include "model/replication.h"
+#include "redis/history.h"
+
+#include <cstdint>
+
+namespace redisctl::guard {
+
+namespace {
+
+// The master's list comes first. It is from the same reply as its role, whereas a replica may be read after the master
+// has died, and reports a link that a partition has cut as up.
+bool is_linked_to(const InstanceState& state, const NodeState& master, const NodeState& node) {
+    constexpr int64_t longest_lag_seconds = 2;
+    const redis::AttachedReplica* line = state.masters.current == master.name ? line_of(state, node.name) : nullptr;
+    if (line != nullptr) return line->state == "online" && line->lag_seconds.value_or(0) <= longest_lag_seconds;
+    return node.is_connected_replica() && node.view->replid == master.view->replid;
+}
+
+bool has_all_writes_of(const NodeState& master, const NodeState& node) {
+    return node.view && redis::compare(*master.view, *node.view).only_first == 0;
+}
+
+}  // namespace
+
+void record_gaps(model::GuardRecord& record, const InstanceState& state, const NodeState& master) {
+    const bool accepts_writes = master.view->wanted_replicas == 0;
+    for (auto& [name, entry] : record.nodes) {
+        const NodeState* node = state.node(name);
+        const bool is_current =
+            node == &master ||
+            (node != nullptr && (is_linked_to(state, master, *node) || has_all_writes_of(master, *node)));
+        if (is_current || accepts_writes) entry.has_gap = !is_current;
+    }
+    if (!accepts_writes) return;
+    record.written_replid = master.view->replid;
+    record.written_offset = master.view->master_offset.value_or(0);
+}
+
+bool has_known_gap(const model::GuardRecord& record, const NodeState& node) {
+    if (record.written_replid.empty() || node.name == record.master) return false;
+    // It may have caught up since the guard last saw the master.
+    if (node.view && node.view->replid == record.written_replid && node.view->applied_offset >= record.written_offset)
+        return false;
+    const auto entry = record.nodes.find(node.name);
+    return entry == record.nodes.end() || entry->second.has_gap;
+}
+
+}  // namespace redisctl::guard

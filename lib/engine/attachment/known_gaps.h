@@ -1,0 +1,16 @@
+// Any automatic failover loses the master's last writes. A replica that had left before them is known to lack more, and
+// a volume still has those writes. Pure.
+#pragma once
+
+#include "model/guard_record.h"
+#include "model/instance_state.h"
+
+namespace redisctl::guard {
+
+// Takes in an observation in which this node is the accepted master. Its nodes must have entries in the record.
+void record_gaps(model::GuardRecord& record, const InstanceState& state, const NodeState& master);
+
+// Whether the node was away while the master was seen to accept writes.
+bool has_known_gap(const model::GuardRecord& record, const NodeState& node);
+
+}  // namespace redisctl::guard

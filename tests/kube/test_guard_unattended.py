@@ -1,0 +1,161 @@
+"""A guard loses no write that it knows of, leaves no task to a person, and keeps the master where it can be replaced."""
+import os
+
+import dying
+from changing import PASSWORD, is_master
+from cluster import NAME, POD_NAME, SERVICES
+from instance import NAME as MASTER_NAME
+from servers import Sentinel, eventually
+from switching import FIRST, SECOND, THIRD
+from test_follow_service import PODS, SERVICE, ServiceFollowers
+from test_guard_reconciler import LEASE, SECONDS, Guarded
+
+FENCE = ("CONFIG", "SET", "min-replicas-to-write", 1, "min-replicas-max-lag", 2)
+
+
+def steps_of(guard) -> list:
+    return [event.get("step") for event in guard.events()]
+
+
+class Outages(Guarded):
+    def stop(self, pod):
+        """Its pod stays away, as while its volume moves to another machine."""
+        self.cluster.objects.pop(("pods", pod))
+        self.cluster.reconcile()
+        self.servers[pod].stop()
+        self.cluster.cut(pod)
+
+    def test_a_replica_that_missed_writes_is_not_promoted(self):
+        guard = self.guard("--failover-after", "2s")
+        self.servers[SECOND].command("CONFIG", "SET", "masterauth", "wrong")
+        self.servers[SECOND].command("CLIENT", "KILL", "TYPE", "master")
+        self.servers[FIRST].command("SET", "replicated", 1)
+        self.await_polls()
+        for pod in (FIRST, THIRD):
+            self.stop(pod)
+        hint = self.await_alarm(guard, "REPLICAS_STALE")["hint"]
+        self.await_polls()
+        self.assertFalse(is_master(self.servers[SECOND]))
+        self.change(*hint.split(": redisctl ")[1].split(), "--confirm", NAME)
+        self.assertTrue(is_master(self.servers[SECOND]))
+
+    def test_a_lowered_minimum_is_restored(self):
+        for server in self.servers.values():
+            server.command(*FENCE)
+        guard = self.guard("--failover-after", "2s")
+        self.await_polls()
+        self.stop(THIRD)
+        self.stop(FIRST)
+        master = self.servers[SECOND]
+        eventually("it accepts writes alone", lambda: is_master(master) and self.settings(master)["min-replicas-to-write"] == "0", SECONDS)
+        returning = self.servers[THIRD]
+        returning.master = master
+        self.assertTrue(returning.start())
+        self.cluster.store("pods", self.cluster.pod_of(2, returning))
+        guard.until_event("restore-min-replicas", "done", seconds=SECONDS)
+        self.assertEqual((self.settings(master)["min-replicas-to-write"], master.command("SET", "later", 1)), ("1", b"OK"))
+
+    def test_sentinels_that_are_added_take_over(self):
+        guard = self.guard("--failover-after", "1s")
+        sentinel = self.enterContext(Sentinel(password=PASSWORD, monitors={MASTER_NAME: self.servers[FIRST]}, quorum=2))
+        self.cluster.add_sentinels([sentinel.wait_found(MASTER_NAME, 2)])
+        self.await_polls()
+        self.stop(FIRST)
+        self.await_alarm(guard, "NO_MASTER")
+        self.assertNotIn("detach", steps_of(guard))
+
+
+class Placement(Guarded):
+    def setUp(self):
+        super().setUp()
+        for server in self.servers.values():
+            server.command(*FENCE)
+        self.cluster.change("pods", SECOND, lambda pod: pod["spec"].update(nodeName="machine-0"))
+
+    def test_the_master_moves_once_to_the_pod_that_is_alone(self):
+        guard = self.guard("--failover-after", "10s")
+        self.await_master(THIRD)
+        self.await_polls(3)
+        self.assertEqual((steps_of(guard).count("move-master"), self.selected()), (1, THIRD))
+        self.assertIn("GUARD_CAN_FENCE", self.findings("doctor"))
+
+    def test_it_does_not_move_to_a_worker_that_is_being_removed(self):
+        self.cluster.change("nodes", "machine-2", lambda node: node["spec"].update(taints=[{"key": "ToBeDeletedByClusterAutoscaler", "effect": "NoSchedule"}]))
+        guard = self.guard("--failover-after", "10s")
+        eventually("it has looked at that worker", lambda: any(path.endswith("/nodes/machine-2") for _, path, _ in self.cluster.asked), SECONDS)
+        self.await_polls()
+        self.assertNotIn("move-master", steps_of(guard))
+        self.assertIn(f"redisctl failover --promote {THIRD}", self.findings("doctor")["GUARD_CANNOT_FENCE"]["hint"])
+
+
+class Locks(Guarded):
+    def test_a_dead_lock_is_waited_for_once(self):
+        guard = self.guard()
+        killed = self.start("failover", *self.target, "--promote", SECOND, "--settle", "0ms", "--yes", env=dying.at_intent("hand-over", "die", die_whole=1))
+        self.assertEqual((killed.finish().code, self.selected()), (dying.KILLED, SECOND))
+        self.await_master(FIRST)
+        self.assertNotIn("waiting up to", guard.stderr())
+
+    def test_a_clock_that_differs_does_not_make_the_guard_look_gone(self):
+        self.guard("--failover-after", "10s")
+
+        def from_the_future(request):
+            lease = self.cluster.get("leases", LEASE)
+            lease["spec"]["renewTime"] = "2101" + lease["spec"]["renewTime"][4:]
+            self.cluster.say(request, self.cluster.one("leases", LEASE)._replace(body=lease))
+            return True
+
+        self.cluster.on("GET", f"/leases/{LEASE}", from_the_future, for_ever=True)
+        self.assertTrue({"GUARD_CANNOT_FENCE", "GUARD_BLIND"} & self.findings("doctor").keys())
+
+    def test_the_stop_hook_does_not_see_a_guard_that_ignores_drains(self):
+        self.guard()
+        clients = self.servers[FIRST].command("CLIENT", "LIST")
+        self.assertEqual((b" name=redisctl:guard" in clients, b" name=redisctl:guard " in clients), (True, False))
+
+
+class SmallInstances(Guarded):
+    def keep_pods(self, count):
+        for pod in PODS[count:]:
+            self.cluster.objects.pop(("pods", pod))
+            self.servers[pod].stop()
+        self.cluster.change("statefulsets", NAME, lambda workload: workload["spec"].update(replicas=count))
+
+    def test_with_one_replica_the_hint_adds_another(self):
+        self.keep_pods(2)
+        self.guard("--failover-after", "10s")
+        self.assertRegex(self.findings("doctor")["GUARD_CANNOT_FENCE"]["hint"], r"(?s)redisctl scale replicas 3.*redisctl harden --self-fence")
+
+    def test_a_standalone_server_has_alarms_and_no_budget(self):
+        self.keep_pods(1)
+        self.cluster.change("pods", FIRST, lambda pod: pod["spec"].pop("initContainers"))
+        for name in SERVICES:
+            self.cluster.change("services", name, lambda service: service["spec"]["selector"].pop(POD_NAME))
+        guard = self.start("guard", *self.target, "--yes", "--interval", "500ms", "--failover-after", "10s")
+        guard.until_event("watch", "started", seconds=SECONDS)
+        self.servers[FIRST].command("CONFIG", "SET", "maxmemory", 1)
+        self.await_alarm(guard, "WRITES_REFUSED")
+        self.assertEqual(self.cluster.all("poddisruptionbudgets"), [])
+
+
+class LoadingMaster(ServiceFollowers):
+    def test_a_replica_takes_over_from_a_master_that_loads_its_data(self):
+        hook = ["sh", "-c", "", "redisctl-start-hook", "version=1", f"service={SERVICE}", f"service_port={self.proxy.port}"]
+        for pod in PODS:
+            self.cluster.change("pods", pod, lambda one: one["spec"]["containers"][0].update(lifecycle={"postStart": {"exec": {"command": hook}}}))
+        self.start_as_replicas_of_service()
+        self.follow_service(SECOND, THIRD)
+        master = self.server(FIRST)
+        master.command("MSET", *(word for number in range(150) for word in (number, os.urandom(2000))))
+        master.command("SAVE")
+        master.command("SET", "replicated", 1)
+        guard = self.begin("guard", "--interval", "300ms", "--failover-after", "5m", "--no-evacuate")
+        guard.until_event("watch", "started")
+        master.dump = (master.folder / "dump.rdb").read_bytes()
+        master.stop()
+        master.options = [*master.options, f"replicaof {SERVICE} {self.proxy.port}", "key-load-delay 100000", "loading-process-events-interval-bytes 1024"]
+        self.assertTrue(master.start())
+        promoted = eventually("a replica is promoted", lambda: next(filter(is_master, map(self.server, (SECOND, THIRD))), None), SECONDS)
+        self.assertEqual((master.info("persistence")["loading"], promoted.command("EXISTS", "replicated")), ("1", 1))
+        eventually("the old master follows", lambda: master.info().get("master_link_status") == "up", 90, 0.5)
+        self.assertEqual((master.command("EXISTS", "replicated"), promoted.command("SET", "later", 1)), (1, b"OK"))
