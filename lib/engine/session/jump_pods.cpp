@@ -56,6 +56,14 @@ void add_jump_failure(Error& error, const fleet::JumpPod& jump, const Error& fai
     if (failure.code != ErrorCode::forbidden && !failure.cause.empty()) error.cause += ": " + failure.cause;
 }
 
+// On a direct route, a kubelet counts as unreachable only together with its pod.
+void forget_ended_partition(fleet::Dialer& dialer, fleet::Node& node, const fleet::Outcome& outcome) {
+    if (!node.worker.is_kubelet_unreachable || dialer.forwards(node) || node.not_running) return;
+    if (!outcome.replies && !fleet::is_refused(outcome.replies.error())) return;
+    node.worker.is_kubelet_unreachable = false;
+    dialer.forget_unreachable_kubelet(node);
+}
+
 }  // namespace
 
 // The API server reports "error dialing backend" for a stream, and Go's "dial tcp" for a log.
@@ -68,6 +76,7 @@ std::vector<fleet::Outcome> ask_around_kubelets(Context& context, const std::vec
     fleet::Dialer& dialer = context.dialer();
     for (const CalledNode& called : nodes) dialer.recall_unreachable_kubelet(*called.node);
     std::vector<fleet::Outcome> outcomes = ask_with_retry(context, calls);
+    for (size_t i = 0; i < nodes.size(); i++) forget_ended_partition(dialer, *nodes[i].node, outcomes[i]);
     if (std::ranges::none_of(outcomes, has_no_tunnel)) return outcomes;
 
     const ForwardedNodes forwarded(nodes, outcomes);

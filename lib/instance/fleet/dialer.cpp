@@ -47,6 +47,8 @@ bool Dialer::forwards(const Node& node) const {
 }
 
 Millis Dialer::connect_timeout(const Node& node) const {
+    // Neither the pod nor its kubelet has answered lately, and a failover waits for each further attempt.
+    if (node.worker.is_kubelet_unreachable && !forwards(node)) return Millis(1'000);
     const bool expects_no_kubelet = node.worker.is_not_ready && !node.jump && may_jump();
     return Millis(forwards(node) && !expects_no_kubelet ? 5'000 : 2'000);
 }

@@ -4,6 +4,7 @@
 #include "fleet/link.h"
 #include "fleet/moved_address.h"
 #include "fleet/subscription.h"
+#include "fleet/unacknowledged.h"
 #include "redis/reply_error.h"
 
 #include <fmt/core.h>
@@ -18,7 +19,7 @@ namespace redisctl::fleet {
 
 namespace {
 
-Error unfinished(const Result<void>& run, const Link* link, const Node& node) {
+Error unfinished(const Result<void>& run, const Link* link, const Node& node, const Dialer& dialer) {
     if (run.error().code == ErrorCode::interrupted) return run.error();
     const std::string address = net::to_string(node.address);
     const auto timed_out = [](std::string message, std::string cause) {
@@ -35,7 +36,11 @@ Error unfinished(const Result<void>& run, const Link* link, const Node& node) {
     if (link->awaits_password())
         return timed_out(fmt::format("the password of {} was not read before the timeout", address),
                          "the API server has not returned the Secret: it is slow, or is throttling requests (429)");
-    return {ErrorCode::timeout, fmt::format("no response from {} before the timeout", address),
+    const std::string message = fmt::format("no response from {} before the timeout", address);
+    if (!dialer.forwards(node) && link->is_retransmitting())
+        return {ErrorCode::timeout, message, unacknowledged_cause, "check that machine and the network",
+                reasons::no_answer};
+    return {ErrorCode::timeout, message,
             "connected, but the node does not respond: it is frozen, or busy with a long command",
             "raise --timeout, or check the node's load", reasons::no_answer};
 }
@@ -134,6 +139,8 @@ Outcome Fleet::conclude(const Node& node, const Link* link, std::span<const redi
         Micros& fastest = round_trips_.try_emplace(key, outcome.took).first->second;
         fastest = std::min(fastest, outcome.took);
     }
+    // Each of its other connections would cost the same timeout.
+    if (!outcome.replies && is_unacknowledged(outcome.replies.error())) idle_.erase(route_key(node));
     if (!track_) return outcome;
     if (outcome.replies) {
         abandoned_.confirm(key, kills, *outcome.replies);
@@ -253,9 +260,9 @@ std::vector<Outcome> Fleet::exec_once(std::span<const Call> calls, Deadline dead
         if (!outcomes[i]) {
             const Link* link = links[i].get();
             const bool late = link != nullptr && link->done();
-            outcomes[i] =
-                late ? Outcome{links[i]->take(), link->took(), link->sent()}
-                     : Outcome{fail(unfinished(run, link, *calls[i].node)), {}, link != nullptr && link->sent()};
+            const bool sent = link != nullptr && link->sent();
+            outcomes[i] = late ? Outcome{links[i]->take(), link->took(), sent}
+                               : Outcome{fail(unfinished(run, link, *calls[i].node, dialer_)), {}, sent};
             outcomes[i] = conclude(*calls[i].node, link, kills[i], std::move(*outcomes[i]));
         }
         if (auto& replies = outcomes[i]->replies; !replies && calls[i].node->kind == NodeKind::sentinel)

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "fleet/line.h"
+#include "net/tcp_state.h"
 
 #include <optional>
 #include <span>
@@ -34,6 +35,8 @@ class Link final : public net::Task {
     bool connected() const { return line_.connected(); }
     bool awaits_tunnel() const { return line_.awaits_tunnel(); }
     bool awaits_password() const { return connected() && !line_.connection(); }
+    // Of the first hop, which is the API server for a port-forward.
+    bool is_retransmitting() const { return net::is_retransmitting(line_.interest().fd); }
     // Idle and, as far as one can know, still open: it may be asked again.
     bool usable();
     // Before an idle one is closed: the server ends a connection at once then. Through a port-forward it would
