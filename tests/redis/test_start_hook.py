@@ -1,10 +1,12 @@
 """The start hook of `redisctl harden`, on real servers."""
+import os
 import shutil
 import subprocess
 import time
 import unittest
 
 from hooked_pods import AOF, HOOK, PORT, RDB, SERVICE, Release
+from resp import ReplyError
 from servers import Authority, Server, eventually
 
 VERSIONS = ("6.2", "7.4", "8.0", "8.8", "valkey-8.1", "valkey-9")
@@ -207,6 +209,60 @@ class Recovery(Hooked):
         self.first.run()
         self.second.run()
         self.check_master(self.master, keys)
+
+
+class SlowData(Hooked):
+    def test_an_empty_master_waits_for_replicas_that_load_for_longer_than_the_timeout(self):
+        self.started(*RDB)
+        self.master.command("MSET", *(word for number in range(300) for word in (number, os.urandom(200))))
+        self.release.write(self.master, "new")
+        keys = self.master.keys()
+        for pod in self.release.pods:
+            pod.shut_down()
+        shutil.rmtree(self.master.folder)
+        self.master.folder.mkdir()
+        for replica in (self.first, self.second):
+            replica.options += ["key-load-delay 25000", "loading-process-events-interval-bytes 1024"]
+            replica.wait = False
+            replica.run()
+        self.check_master(self.master.run(timeout=3), keys)
+
+    def is_ready(self, pod):
+        try:
+            return pod.command("PING") == b"PONG"
+        except ReplyError:
+            return False
+
+    def restart_replica_without_its_resync(self):
+        self.started(*AOF)
+        self.master.command("CONFIG", "SET", "repl-diskless-sync-delay", 600)
+        self.first.shut_down()
+        self.first.run(ready="synced", timeout=3)
+        eventually("the probe fails", lambda: not self.is_ready(self.first))
+
+    def test_a_replica_is_not_ready_before_its_first_sync(self):
+        self.restart_replica_without_its_resync()
+        time.sleep(5)  # more than the timeout
+        self.assertFalse(self.is_ready(self.first))
+        self.master.command("CONFIG", "SET", "repl-diskless-sync-delay", 0)
+        self.release.wait_until_settled(self.master)
+        self.assertEqual(self.first.command("CONFIG", "GET", "replica-serve-stale-data")[1], b"yes")
+
+    def test_a_replica_without_a_master_lets_its_statefulset_go_on(self):
+        self.restart_replica_without_its_resync()
+        self.master.stop()
+        eventually("the probe passes", lambda: self.is_ready(self.first))
+
+    def test_rollouts_keep_the_files_of_a_crash(self):
+        self.started(*AOF, "repl-diskless-sync-delay 2")
+        self.first.stop()
+        self.check_master(self.master, self.master.keys(), self.first.run())
+        marker = self.first.folder / "redisctl" / "saved" / "of-the-crash"
+        marker.touch()
+        self.first.start_script(HOOK.with_name("stop_hook.sh")).communicate(timeout=60)
+        self.first.shut_down()
+        self.first.run().wait_for_log("stay in")
+        self.assertTrue(marker.exists())
 
 
 class StaleService(Hooked):

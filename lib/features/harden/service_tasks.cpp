@@ -29,7 +29,6 @@ struct ServiceChange {
     std::string ns, name;
     std::string resource_version;
     Json annotations;  // all of them, as they will be
-    bool publishes = false;
     kube::Labels selector = {};  // empty: redisctl need not own it
     std::vector<std::string> lines = {};
 
@@ -107,14 +106,13 @@ Result<ServiceChange> plan_service(kube::Client& client, const InstanceState& st
                          .name = name,
                          .resource_version = service.meta.resource_version,
                          .annotations = metadata.value("annotations", Json::object())};
-    if (release.deployed_by == DeployedBy::helm)
+    if (release.deployed_by == DeployedBy::helm && std::ranges::count(release.hook_services, name) > 0)
         change.annotate("helm.sh/resource-policy", "keep", "annotate helm.sh/resource-policy=keep");
+    if (!service.publish_not_ready) change.lines.emplace_back("set publishNotReadyAddresses");
     if (std::ranges::count(release.master_services, name) == 0) return change;
 
     const std::string form(name_of(release.deployed_by));
     change.annotate(model::prepared_annotation, form, fmt::format("annotate {}={}", model::prepared_annotation, form));
-    change.publishes = true;
-    if (!service.publish_not_ready) change.lines.emplace_back("set publishNotReadyAddresses");
     if (release.deployed_by == DeployedBy::manifests) forget_applied_selector(change);
     if (service.selector.empty()) {
         TRY_ASSIGN(change.selector, first_selector(state, release));
@@ -140,10 +138,10 @@ Result<void> own_selector(kube::Client& client, const ServiceChange& change, con
 }
 
 Result<void> change_service(kube::Client& client, const ServiceChange& change, changes::TaskRun& run) {
-    std::vector<kube::PatchOp> operations{
+    const std::vector<kube::PatchOp> operations{
         {"test", "/metadata/resourceVersion", kube::json_text(change.resource_version)},
-        {"add", "/metadata/annotations", change.annotations.dump()}};
-    if (change.publishes) operations.push_back({"add", "/spec/publishNotReadyAddresses", "true"});
+        {"add", "/metadata/annotations", change.annotations.dump()},
+        {"add", "/spec/publishNotReadyAddresses", "true"}};
     const Result<kube::Meta> patched = kube::guarded_patch(client, kube::resource::services, change.ns, change.name,
                                                            operations, Deadline::after(service_request_timeout));
     if (patched || patched.error().reason == reasons::uncertain) run.mark_changed();
@@ -157,7 +155,11 @@ Result<void> change_service(kube::Client& client, const ServiceChange& change, c
 Result<std::vector<changes::Task>> service_tasks(kube::Client& client, const InstanceState& state,
                                                  const Release& release) {
     std::vector<changes::Task> tasks;
-    for (const std::string& name : release.hook_services) {
+    // Replicas and start hooks need the name of a pod that has restarted, before it is Ready.
+    std::vector<std::string> names = release.hook_services;
+    const std::string headless = release.hook.setting("headless");
+    if (std::ranges::count(names, headless) == 0) names.push_back(headless);
+    for (const std::string& name : names) {
         TRY_ASSIGN(const ServiceChange change, plan_service(client, state, release, name));
         if (change.lines.empty()) continue;
         tasks.push_back(

@@ -12,6 +12,7 @@ password_variable='' cli_options=''
 dir=/data files='dump.rdb appendonly.aof appendonlydir'
 on_crash=recover # or "wait": never choose between datasets
 timeout=30       # seconds to wait for peers that may have newer data
+ready=running    # or "synced": fail the readiness probe until the first sync
 
 log() {
   [ "$*" != "$last_message" ] || return 0
@@ -42,7 +43,7 @@ call() {
 # read_info HOST PORT sets these variables. It fails if there is no INFO reply.
 read_info() {
   role='' run_id='' process_id='' loading='' aof='' keys=0 replid='' offset=0
-  master_host='' master_port='' link='' syncing='' idle=-1 down=-1
+  master_host='' master_port='' link='' syncing='' idle=-1 down=-1 serves_resync=''
   reply=$(call "$1" "$2" info | tr -d '\r')
   for line in $reply; do
     value=${line#*:}
@@ -60,6 +61,7 @@ read_info() {
       master_sync_in_progress:*) syncing=$value ;;
       master_last_io_seconds_ago:*) idle=$value ;;
       master_link_down_since_seconds:*) down=$value ;;
+      slave*state=wait_bgsave* | slave*state=send_bulk*) serves_resync=1 ;;
       db*:keys=*) value=${value#keys=} && keys=$((keys + ${value%%,*})) ;;
     esac
   done
@@ -93,6 +95,7 @@ find_how_server_stopped() {
     [ -z "$is_truncated" ] || last_write=-1
     echo "$stop $last_write" >"$state/stop"
   fi
+  first_stop=$stop
   rm -f "$state/was-replica"
   echo "$boot" >"$state/boot"
   ln -f "$pid_file" "$state/pid" || log "cannot link $pid_file, so the next start will not recognize a crash"
@@ -127,12 +130,42 @@ save_replaced_files() {
     log "the volume is too full to keep the data files that the resync replaced"
     return
   fi
-  [ ! -d "$state/saved" ] || mv "$state/saved" "$state/saved.1"
-  mv "$state/previous" "$state/saved"
-  log "the data files that the resync replaced stay in $state/saved for three days"
+  saved=$state/saved
+  if [ -d "$saved" ] && [ "$first_stop" = as-replica ]; then
+    saved=$saved.1 # rollouts must not displace the files of a failed master
+  elif [ -d "$saved" ]; then
+    mv "$saved" "$saved.1"
+  fi
+  mv "$state/previous" "$saved"
+  log "the data files that the resync replaced stay in $saved for three days"
+}
+
+# A rollout goes on when the pod is Ready. The charts' probes send PING, which
+# fails on a replica that has no link and serves no stale data (Redis 7.0 on).
+delay_readiness() {
+  [ "$ready" = synced ] && [ -z "$is_delaying" ] || return 0
+  case $(call "$host" "$port" 'config get replica-serve-stale-data') in
+    *yes) is_delaying=1 ;;
+    *) return ;;
+  esac
+  case $(call "$host" "$port" 'config set replica-serve-stale-data no') in
+    ERR* | NOPERM*) is_delaying='' ready=running ;;
+  esac
+}
+
+allow_readiness() {
+  [ -z "$is_delaying" ] || send "$host" 'config set replica-serve-stale-data yes' || return
+  is_delaying=''
+}
+
+# limit_readiness_delay SECONDS ends the delay after that time without progress.
+limit_readiness_delay() {
+  progress_at=${progress_at:-$now}
+  if [ $((now - progress_at)) -lt "$1" ]; then delay_readiness; else allow_readiness; fi
 }
 
 finish() {
+  until allow_readiness; do sleep 1; done
   log "$*"
   rm -rf "$state/stop" "$state/source" "$state/previous"
   is_finished=1
@@ -169,7 +202,7 @@ has_newer_data() {
 add_peer() {
   has_reply=1
   if [ "$loading" != 0 ]; then
-    absent="$absent $1"
+    loader=$1
   elif [ "$role" = master ]; then
     master=$1 master_run_id=$run_id
   elif [ "$link" = up ] && [ "$idle" -le 15 ]; then # a master pings every 10 s
@@ -185,7 +218,7 @@ add_peer() {
 }
 
 read_peers() {
-  master='' connected='' detached='' newer='' followers='' absent='' silent='' has_reply='' has_witness=''
+  master='' connected='' detached='' newer='' followers='' loader='' absent='' silent='' has_reply='' has_witness=''
   for statefulset in $statefulsets; do
     ordinal=-1
     while ordinal=$((ordinal + 1)); do
@@ -258,13 +291,18 @@ continue_recovery() {
   fi
 }
 
+# Whether neither a running replica nor a clean shutdown shows how new the data must be.
+may_lack_writes() {
+  [ -z "$has_witness" ] && { [ "$stop" != clean ] || [ "$own_keys" = 0 ]; }
+}
+
 # Why a peer that cannot be compared may have newer data; empty if none may.
 reason_to_wait() {
   if [ -n "$detached" ]; then
     echo "redisctl has detached $detached"
   elif [ -n "$silent" ] && [ -z "$has_reply" ]; then
     echo "this pod may be isolated; no reply from$silent"
-  elif [ -n "$absent$silent" ] && [ -z "$has_witness" ] && { [ "$stop" != clean ] || [ "$own_keys" = 0 ]; }; then
+  elif [ -n "$absent$silent" ] && may_lack_writes; then
     echo "cannot compare the data with$absent$silent"
   fi
 }
@@ -280,6 +318,9 @@ become_master() {
     since=''
   elif [ -n "$connected" ]; then
     log "waiting: $connected is connected to a master"
+    since=''
+  elif [ -n "$loader" ] && may_lack_writes; then
+    log "waiting: $loader is loading data that may be newer"
     since=''
   elif [ -n "$reason" ] && ! is_overdue; then
     log "waiting: $reason"
@@ -306,6 +347,8 @@ poll() {
   [ -n "$stop" ] || find_how_server_stopped
   if [ "$loading" != 0 ] || [ "$syncing" = 1 ]; then
     [ -z "$since" ] || since=$((since + now - previous_poll)) # progress does not count against the timeout
+    progress_at=$now
+    delay_readiness
     return
   fi
   own_run_id=$run_id own_link=$link own_keys=$keys own_replid=$replid own_offset=$offset own_master_port=$master_port
@@ -320,13 +363,18 @@ poll() {
     finish "this pod is a replica"
   elif ! read_info "$service" "$service_port"; then
     log "waiting for Service $service: $reply"
+    # A StatefulSet may create the master's pod only once this one is Ready.
+    limit_readiness_delay 3
   elif [ "$run_id" != "$own_run_id" ]; then
     log "waiting for the link: Service $service leads to another pod"
+    [ -z "$serves_resync" ] || progress_at=$now
+    if [ "$role" = master ]; then limit_readiness_delay "$timeout"; else allow_readiness; fi
     # A TLS server starts with a closed port as its master's, because it hangs when it connects to itself.
     [ "$role" != master ] || follow "$service" "$service_port"
     since=''
   else
     since=${since:-$now}
+    allow_readiness
     become_master
   fi
 }

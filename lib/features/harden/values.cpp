@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <utility>
 #include <vector>
@@ -88,6 +89,24 @@ std::string with_script_block(const std::string& yaml, const std::string& anchor
     return text;
 }
 
+// The hook delays readiness by making PING fail, which must not get the container restarted. Bitnami's liveness script
+// accepts that reply.
+bool tolerates_failing_ping(const Json& container) {
+    return std::ranges::all_of(std::array{"livenessProbe", "startupProbe"}, [&](const char* name) {
+        const Json probe = container.value(name, Json::object());
+        return probe.empty() || probe.contains("tcpSocket") ||
+               probe.dump().find("/health/ping_liveness_local") != std::string::npos;
+    });
+}
+
+// The chart's probe for a server without a password passes on an error reply.
+void add_strict_readiness(Json& values, const Json& container) {
+    const Json::json_pointer command("/readinessProbe/exec/command");
+    const Flags lenient{"redis-cli", "ping"}, strict{"redis-cli", "-e", "ping"};
+    const Flags present = container.value(command, Flags());
+    if (present == lenient || present == strict) values[command] = strict;
+}
+
 Result<Json> lifecycle_of(const Release& release, const Workload& workload) {
     Json lifecycle = workload.container.value("lifecycle", Json::object());
     const Flags present = lifecycle.value(Json::json_pointer("/postStart/exec/command"), Flags());
@@ -100,6 +119,7 @@ Result<Json> lifecycle_of(const Release& release, const Workload& workload) {
     const std::optional<model::PodHook> installed = model::parse_hook(present, model::start_hook_name);
     model::PodHook hook = release.hook;
     hook.settings["deployed_by"] = name_of(release.deployed_by);
+    hook.settings["ready"] = tolerates_failing_ping(workload.container) ? "synced" : "running";
     hook.user_command = installed ? installed->user_command : present;
     lifecycle["postStart"] = {{"exec", {{"command", hook.command(start_hook_script(), model::start_hook_name)}}}};
     add_stop_hook(lifecycle, release, workload);
@@ -152,6 +172,7 @@ Result<Json> helm_values(const Release& release, bool self_fence) {
         const Flags flags = server_flags(release, workload, self_fence);
         if (release.chart == Chart::sb) {
             leave_services_alone(values, release);
+            add_strict_readiness(values, workload.container);
             values["redis"]["args"] = flags;
             values["lifecycle"] = std::move(lifecycle);
             continue;

@@ -78,6 +78,16 @@ void find_about_master_service(Findings& out, const InstanceState& state, const 
         "follow the steps of: " + out.command("harden", "--kustomize"));
 }
 
+void find_about_headless_service(Findings& out, const InstanceState& state, const model::PodHook& hook) {
+    const kube::Service* service = model::service_named(state, hook.setting("headless"));
+    if (service == nullptr || service->publish_not_ready) return;
+    add_incomplete_hardening(
+        out, Severity::info,
+        fmt::format("Service {} hides pods that are not ready, so a restarted pod has no name for the others",
+                    service->meta.name),
+        out.command("harden", "--apply"));
+}
+
 // Empty if there is a master, or if the best data is unknown.
 std::string node_to_keep(const InstanceState& state) {
     const auto is_comparable = [](const NodeState& node) { return node.view && node.view->loading != true; };
@@ -126,7 +136,8 @@ void advise_about_start_hook(InstanceState& state) {
 void find_about_hardening(Findings& out, const InstanceState& state) {
     if (const std::optional<model::PodHook> hook = model::first_start_hook(state)) {
         find_about_hooked_pods(out, state, hook->setting("service"));
-        return find_about_master_service(out, state, *hook);
+        find_about_master_service(out, state, *hook);
+        return find_about_headless_service(out, state, *hook);
     }
     for (const kube::Service& service : state.services)
         if (service.meta.annotations.contains(model::prepared_annotation))
