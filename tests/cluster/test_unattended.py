@@ -1,15 +1,21 @@
-"""A sample of test_unattended_run.py. REDISCTL_UNATTENDED_SEED chooses another one."""
-import os
-
-from unattended import schedule
-from unattended.run import FAILOVER_GOAL_SECONDS, UnattendedRun
+"""A sample of test_unattended_run.py, with the events in which a guard has done worse than the stock chart."""
+from unattended.run import UnattendedRun
+from unattended.schedule import Conditions, Event
+from world import placed
 
 THREE_WORKERS = True
 
 
-class Sample(UnattendedRun):
-    def test_two_events_and_a_lost_machine(self):
-        seed = int(os.environ.get("REDISCTL_UNATTENDED_SEED", "1"))
-        first, second, *later = schedule.generate(seed)
-        lost_machine = next(event for event in later if event.loses_master and event.cuts_off_worker and event.seconds > FAILOVER_GOAL_SECONDS)
-        self.check(f"sample-{seed}", [first, second, lost_machine])
+class LargeData(UnattendedRun):
+    guarded_kinds = (placed.BITNAMI,)
+
+    def test_a_crash_and_a_lost_machine(self):
+        conditions = Conditions(has_large_data=True)
+        self.check("large-data", [Event(1, "crash", "master", 0, "", conditions), Event(2, "power-off", "master", 20, "", conditions)])
+
+
+class SlowStarts(UnattendedRun):
+    guarded_kinds, other_kinds = (placed.SB,), ()
+
+    def test_the_master_stops_while_its_replica_is_away(self):
+        self.check("slow-starts", [Event(1, "delete-pod", "replica", 0, "delete-others", Conditions(replicas=1, starts_slowly=True))])

@@ -18,6 +18,18 @@ class Unattended(unittest.TestCase):
         for ranges in "", "0", "5-3", "1-101", "drain":
             self.assertRaises(ValueError, schedule.select, events, ranges)
 
+    def test_every_condition_and_second_fault_is_drawn(self):
+        events = [event for seed in range(1, 4) for event in schedule.generate(seed)]
+        drawn = [set(values) for values in zip(*(event.conditions for event in events), strict=True)]
+        self.assertEqual(drawn, [{1, 2, 3}, *[{False, True}] * 4])
+        self.assertEqual({event.second_fault for event in events}, {"", *schedule.SECOND_FAULTS})
+
+    def test_a_failed_masters_last_writes_do_not_count_against_the_twin(self):
+        tail, gap = report.Outcome(downtime=11, lost=9), report.Outcome(downtime=13, lost=9, lost_beyond_tail=2)
+        for outcome in tail, gap:
+            outcome.compare_with_twin(report.Outcome(downtime=10, lost=1))
+        self.assertEqual([(len(one.problems), one.was_down_longer) for one in (tail, gap)], [(0, False), (1, True)])
+
     def test_downtime_includes_an_outage_that_has_not_ended(self):
         self.assertEqual(report.downtime_of([1, 10.25, 13.25, 13.5], start=10, end=20), 9.5)
 

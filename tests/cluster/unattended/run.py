@@ -1,10 +1,12 @@
 """Applies each event to all systems at once, and repairs no guarded one."""
+import contextlib
 import hashlib
+import itertools
 import subprocess
 import time
 import traceback
 import unittest
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 
 import speed
@@ -20,10 +22,12 @@ from world.writers import Writers
 
 from . import deployments, report
 from .deployments import FAILOVER_AFTER_SECONDS
-from .schedule import Event
+from .schedule import Conditions, Event
 from .system import System
 
-FAILOVER_GOAL_SECONDS = FAILOVER_AFTER_SECONDS + 15
+# The promotion may take 3 s more, and a client needs its timeout to notice.
+FAILOVER_GOAL_SECONDS = FAILOVER_AFTER_SECONDS + 5
+SECOND_FAULT_SECONDS = 12
 
 
 def in_parallel(action: Callable, items: list) -> list:
@@ -32,27 +36,43 @@ def in_parallel(action: Callable, items: list) -> list:
 
 
 def harden(redis: Release) -> None:
-    redis.harden("--self-fence")
+    deployments.harden(redis)
     redis.wait_until_master(redis.names[0])
 
 
 class UnattendedRun(unittest.TestCase):
-    def setUp(self) -> None:
-        releases = self.enterContext(placed.install(*deployments.KINDS, make=deployments.make))
-        guarded = [redis for redis in releases if not redis.kind.has_sentinels]
-        in_parallel(harden, guarded)
-        guards = {redis: self.enterContext(Guards(redis, 2, FAILOVER_AFTER_SECONDS)) for redis in guarded}
-        self.systems = [System(self.enterContext(Writers(redis)), guards.get(redis)) for redis in releases]
-        with setting_up():
-            in_parallel(System.settle, self.systems)
+    guarded_kinds = (placed.SB, placed.BITNAMI)
+    other_kinds = (deployments.SENTINEL,)
+
+    @contextlib.contextmanager
+    def installed(self, conditions: Conditions) -> Iterator[None]:
+        with contextlib.ExitStack() as stack:
+            kinds = [*deployments.kinds_for(conditions, self.guarded_kinds), *self.other_kinds]
+            releases = stack.enter_context(placed.install(*kinds, make=lambda kind: deployments.make(kind, conditions)))
+            guarded = [redis for redis in releases if deployments.is_guarded(redis.kind)]
+            in_parallel(harden, guarded)
+            guards = {redis: stack.enter_context(Guards(redis, 2, FAILOVER_AFTER_SECONDS)) for redis in guarded}
+            self.systems = [System(stack.enter_context(Writers(redis)), guards.get(redis)) for redis in releases]
+            self.twins = {system: following for system, following in itertools.pairwise(self.systems) if system.guards}
+            with setting_up():
+                in_parallel(System.settle, self.systems)
+                in_parallel(System.apply_conditions, self.systems)
+            yield
 
     def check(self, name: str, events: list[Event]) -> None:
-        """Sentinel's lost writes are reported, but fail nothing."""
+        """The lost writes of Sentinel and of the stock charts are reported, but fail nothing."""
         program = hashlib.sha256(REDISCTL.read_bytes()).hexdigest()[:8]
         source = "charts" if real_charts.FOLDER else "fixtures"
         self.directory = ROOT / "build" / "unattended" / f"{name}-{source}-{program}"
         self.directory.mkdir(parents=True, exist_ok=True)
         self.addCleanup(lambda: print(report.table(self.directory), f"logs: {self.directory}", sep="\n", flush=True))
+        problems = []
+        for conditions, alike in itertools.groupby(events, lambda event: event.conditions):
+            with self.installed(conditions):
+                problems += self.problems_of(list(alike))
+        self.assertFalse(problems, "\n".join(problems))
+
+    def problems_of(self, events: list[Event]) -> list[str]:
         problems = []
         for event in events:
             have_recovered = self.run_event(event)
@@ -61,7 +81,7 @@ class UnattendedRun(unittest.TestCase):
                     problems += [f"event {event.number}, {event.name}, {system.name}: {problem}" for problem in system.outcome.problems]
             if not have_recovered:
                 break
-        self.assertFalse(problems, "\n".join(problems))
+        return problems
 
     def note(self, text: object) -> None:
         with self.log.open("a") as log:
@@ -87,12 +107,10 @@ class UnattendedRun(unittest.TestCase):
 
     def choose_worker(self, event: Event) -> str:
         """The masters share a worker, so that its fault means the same for each system."""
-        homes = [system.redis.worker_of(system.master) for system in self.systems]
-        home = max(homes, key=homes.count)
-        if event.target:
-            in_parallel(lambda system: system.move_master_to(home), self.systems)
-        others = [name for name in workers.NAMES if name != home]
-        return others[event.number % 2] if event.target == "replica" else home
+        if event.hits_worker:
+            in_parallel(lambda system: system.move_master_to("n1"), self.systems)
+            in_parallel(System.wait_until_guard_is_apart, list(self.twins))
+        return "n2" if event.target == "replica" else "n1"
 
     def run_event(self, event: Event) -> bool:
         """Returns whether all systems have recovered."""
@@ -101,7 +119,7 @@ class UnattendedRun(unittest.TestCase):
         try:
             worker = self.choose_worker(event)
             self.note_logs()
-            in_parallel(lambda system: system.begin(worker), self.systems)
+            in_parallel(lambda system: system.begin(event, worker), self.systems)
             self.note(f"{event} on {worker}")
             self.apply(event, worker)
             self.note("the event is over")
@@ -111,18 +129,23 @@ class UnattendedRun(unittest.TestCase):
                 self.note(f"the clients of {system.name}:\n{system.timeline}")
         finally:
             self.note_logs()
+        for system, twin in self.twins.items():
+            system.outcome.compare_with_twin(twin.outcome)
+            what = f"{event.name}, {system.name}"
+            speed.at_most(system.outcome.downtime, twin.outcome.downtime + report.DOWNTIME_TOLERANCE_SECONDS, f"{what}, beside its twin")
+            if event.loses_master and event.conditions.has_fence and not event.second_fault:
+                speed.at_most(system.outcome.downtime, FAILOVER_GOAL_SECONDS, what)
         report.save(self.directory, event, {system.name: system.outcome for system in self.systems})
-        for system in self.systems:
-            if system.guards and event.loses_master:
-                speed.at_most(system.outcome.downtime, FAILOVER_GOAL_SECONDS, f"{event.name}, {system.name}")
         return have_recovered
 
     def apply(self, event: Event, worker: str) -> None:
         match event.kind:
             case "delete-pod":
                 self.on_each(lambda system: system.redis.delete(system.target))
+                self.add_second_fault(event)
             case "crash":
                 self.on_each(System.crash)
+                self.add_second_fault(event)
             case "drain":
                 try:
                     workers.drain(worker)
@@ -134,6 +157,10 @@ class UnattendedRun(unittest.TestCase):
                 self.on_each(lambda system: system.redis.deploy())
             case "rotate-password":
                 self.on_each(System.rotate_password)
+            case "helm-password":
+                self.on_each(lambda system: system.change_password_in_values(f"event-{event.number}"))
+            case "forget-values":
+                self.on_each(lambda system: system.forget_values(f"event-{event.number}"))
             case "restart-api":
                 subprocess.run([*workers.CLUSTER, "restart-api"], check=True)
             case "kill-guard":
@@ -141,15 +168,24 @@ class UnattendedRun(unittest.TestCase):
             case _:
                 self.break_worker(event, worker)
 
+    def add_second_fault(self, event: Event) -> None:
+        if event.second_fault:
+            time.sleep(SECOND_FAULT_SECONDS)
+            self.on_each(System.delete_others if event.second_fault == "delete-others" else System.crash_another)
+
     def break_worker(self, event: Event, worker: str) -> None:
         others = [name for name in workers.NAMES if name != worker]
 
         def wait_until_writable(system: System) -> None:
+            can_fail_over = event.conditions.has_fence if system.guards else not system.is_stock
+            if event.second_fault or (event.target == "master" and not can_fail_over):
+                return
             system.writers.wait_until_writing(*others)
             eventually("a new client writes while the worker is away", system.writers.new_client_can_write)
 
         with workers.fault(event.kind, worker):
             self.on_each(System.record_replicated)
+            self.add_second_fault(event)
             time.sleep(event.seconds)
             if event.seconds > FAILOVER_GOAL_SECONDS:
                 self.on_each(wait_until_writable)

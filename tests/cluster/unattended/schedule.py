@@ -1,13 +1,30 @@
-"""The seeded sequence of events."""
+"""The seeded sequence of events, and the conditions under which they happen."""
 import random
 import re
 from typing import NamedTuple
 
-KINDS = ("delete-pod", "crash", "drain", "power-off", "partition", "stop-kubelet", "upgrade", "sync", "rotate-password", "restart-api", "kill-guard")
+KINDS = ("delete-pod", "crash", "drain", "power-off", "partition", "stop-kubelet", "upgrade", "sync", "rotate-password", "helm-password",
+         "forget-values", "restart-api", "kill-guard")
 WITH_TARGET = KINDS[:6]
+WITH_SECOND_FAULT = ("delete-pod", "crash", "power-off", "partition")
+# They hit the pods that the first fault has spared: all of them, or the master if it is among them.
+SECOND_FAULTS = ("delete-others", "crash-another")
 # The worker returns at about the time of a failover, when it is NotReady, or when its pods are Terminating.
 FAULT_SECONDS = (12, 35, 65)
 COUNT = 100
+EVENTS_PER_INSTALLATION = 10
+
+
+class Conditions(NamedTuple):
+    replicas: int = 2
+    shares_worker: bool = False  # the initial master, with the last replica
+    has_aof: bool = True
+    starts_slowly: bool = False
+    has_large_data: bool = False
+
+    @property
+    def has_fence(self) -> bool:
+        return self.replicas > 1
 
 
 class Event(NamedTuple):
@@ -15,10 +32,17 @@ class Event(NamedTuple):
     kind: str
     target: str  # "master", "replica", or empty
     seconds: int  # that a worker's fault lasts
+    second_fault: str = ""
+    conditions: Conditions = Conditions()
 
     @property
     def name(self) -> str:
-        return f"{self.kind} ({self.target})" if self.target else self.kind
+        first = f"{self.kind} ({self.target})" if self.target else self.kind
+        return f"{first}, {self.second_fault}" if self.second_fault else first
+
+    @property
+    def hits_worker(self) -> bool:
+        return bool(self.target) and self.kind not in ("delete-pod", "crash")
 
     @property
     def cuts_off_worker(self) -> bool:
@@ -26,8 +50,14 @@ class Event(NamedTuple):
 
     @property
     def loses_master(self) -> bool:
-        """Only then may writes be lost, and only unreplicated ones."""
+        """By its first fault."""
         return self.target == "master" and (self.cuts_off_worker or self.kind == "crash")
+
+
+def draw_conditions(generator: random.Random) -> Conditions:
+    replicas = generator.choice((1, 2, 2, 3))
+    shares_worker = replicas == 3 or (replicas == 2 and generator.random() < 0.3)
+    return Conditions(replicas, shares_worker, generator.random() < 0.5, generator.random() < 0.3, generator.random() < 0.4)
 
 
 def generate(seed: int) -> list[Event]:
@@ -36,8 +66,12 @@ def generate(seed: int) -> list[Event]:
     events = []
     while len(events) < COUNT:
         for kind in generator.sample(KINDS, len(KINDS)):
+            if len(events) % EVENTS_PER_INSTALLATION == 0:
+                conditions = draw_conditions(generator)
             target = generator.choices(("master", "replica"), (3, 1))[0] if kind in WITH_TARGET else ""
-            events.append(Event(len(events) + 1, kind, target, generator.choice(FAULT_SECONDS)))
+            has_second = kind in WITH_SECOND_FAULT and generator.random() < (0.3 if target == "master" else 0.7)
+            second = generator.choice(SECOND_FAULTS) if has_second else ""
+            events.append(Event(len(events) + 1, kind, target, generator.choice(FAULT_SECONDS), second, conditions))
     return events[:COUNT]
 
 

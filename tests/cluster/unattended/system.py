@@ -1,16 +1,19 @@
 """One release during the run: what an event does to it, and the account of its writes."""
 import contextlib
+import json
 import os
 import secrets
 import signal
 import time
 
+from servers import wait_until
 from world import workers
 from world.guards import Guards, processes_of
-from world.kubectl import eventually
+from world.kubectl import eventually, kubectl
 from world.program import redisctl
 from world.writers import Write, Writers, keys_in
 
+from . import deployments
 from .report import Outcome, downtime_of
 from .schedule import Event
 
@@ -18,23 +21,40 @@ SETTLE_SECONDS = 420  # the kubelet's longest back-off is 300 s
 SENTINEL_SETTLE_SECONDS = 100
 # A client logs the time after it has read the reply.
 OVERLAP_TOLERANCE_SECONDS = 0.5
+# Of a master that a second fault kills, whose replicas cannot be read at that moment.
+TAIL_SECONDS = 1
 
 
 class System:
     def __init__(self, writers: Writers, guards: Guards | None):
         self.redis, self.writers, self.guards = writers.redis, writers, guards
-        self.name = f"{self.redis.kind.name} with guards" if guards else "bitnami with Sentinel"
+        kind = self.redis.kind
+        self.name = f"{kind.name} with guards" if guards else "bitnami with Sentinel" if kind.has_sentinels else kind.name
+        self.is_stock = kind.name.endswith(deployments.STOCK)
         self.kept: set[str] = set()  # the keys of earlier events, which must stay
         self.outcome = Outcome()
         self.master = self.redis.names[0]
         self.timeline = ""
+        self.has_lost_master = False  # a guard may report such a master's files during a later event
 
     def keys_on(self, pod: str) -> set[str]:
         return keys_in(b"".join(self.redis.ask(pod, "KEYS", "*")))
 
-    def pod_on(self, worker: str) -> str:
-        [pod] = (name for name in self.redis.pods_on(worker) if name in self.redis.names)
-        return pod
+    def pods_on(self, worker: str) -> list[str]:
+        return [pod for pod, place in self.redis.pinned.items() if place == worker]
+
+    def is_where_it_stays(self, master: str) -> bool:
+        return not self.guards or self.pods_on(self.redis.pinned[master]) == [master]
+
+    def apply_conditions(self) -> None:
+        """Those that would only have delayed the installation."""
+        for pod in self.redis.names:
+            (self.redis.volume_of(pod) / deployments.SLOW_START_FILE).touch()
+        if self.redis.conditions.has_large_data:
+            fill = "redis.call('SELECT', 1) for i = 1, ARGV[1] do redis.call('SET', i, i) end"
+            self.redis.ask(self.master, "EVAL", fill, 0, deployments.BALLAST_KEYS)
+            if not self.redis.conditions.has_aof:
+                self.redis.ask(self.master, "BGSAVE")
 
     def run_until_accepted(self, *words: str) -> None:
         """Repeats a command that is refused, as for a lock or for Sentinels in TILT mode.
@@ -54,7 +74,9 @@ class System:
         def settled_master() -> str | None:
             since = time.monotonic()
             master = self.redis.settled_master()
-            if not master or not (self.guards.leader() if self.guards else self.redis.sentinels_have_met()):
+            if not master or not self.is_where_it_stays(master):
+                return None
+            if not (self.guards.leader() if self.guards else self.redis.sentinels_have_met()):
                 return None
             time.sleep(0.5)
             return master if self.writers.have_written(since) and self.redis.settled_master() == master else None
@@ -63,10 +85,11 @@ class System:
 
     def recover(self) -> None:
         """What the Sentinels leave broken counts against them, and is repaired so that the run can go on."""
-        if self.guards:
+        if not self.redis.kind.has_sentinels:
             self.settle()
             return
         try:
+            eventually("the pods are ready", self.redis.is_rolled_out, SETTLE_SECONDS, 1)
             self.settle(SENTINEL_SETTLE_SECONDS)
         except AssertionError:
             status = redisctl("status", "-n", self.redis.namespace).out.partition("\n")[0]
@@ -75,27 +98,63 @@ class System:
             self.settle()
 
     def move_master_to(self, worker: str) -> None:
-        if (pod := self.pod_on(worker)) != self.master:
+        if (pod := self.pods_on(worker)[0]) != self.master:
             self.run_until_accepted("switchover", "--promote", pod, "--override", "latency")
             self.settle()
 
-    def begin(self, worker: str) -> None:
+    def wait_until_guard_is_apart(self) -> None:
+        """The active guard yields a few seconds after the test has moved the master to its worker."""
+        wait_until(lambda: self.guards.wait_until_leading()["spec"]["nodeName"] != self.redis.pinned[self.master], 15)
+
+    def begin(self, event: Event, worker: str) -> None:
         self.outcome = Outcome()
-        self.target = self.pod_on(worker)
+        self.target = next(pod for pod in self.redis.names if (pod == self.master) == (event.target == "master"))
+        hit = self.pods_on(worker) if event.hits_worker else [self.target]
+        self.spared = [pod for pod in self.redis.names if pod not in hit]
+        self.crashed: tuple[str, float] | None = None  # the run ID and the time
         self.old_run_id = self.redis.field(self.master, "server", "run_id")
         self.replicated: set[str] | None = None
         self.began = time.monotonic()
 
     def record_replicated(self) -> None:
         """Call it at once after the target has failed. A silent replica is an error, because its keys would be excused."""
-        self.replicated = set().union(*(self.keys_on(pod) for pod in self.redis.names if pod != self.target))
+        self.replicated = set().union(*(self.keys_on(pod) for pod in self.spared))
 
     def crash(self) -> None:
         self.redis.kill(self.target)
         self.record_replicated()
 
+    def delete_others(self) -> None:
+        kubectl("delete", "pod", *self.spared, "-n", self.redis.namespace, "--wait=false")
+
+    def crash_another(self) -> None:
+        masters = [pod for pod in self.spared if self.redis.field(pod, "replication", "role") == "master"]
+        pod = (masters or self.spared)[0]
+        self.crashed = (self.redis.field(pod, "server", "run_id"), time.monotonic())
+        self.redis.kill(pod)
+
+    def change_password_in_values(self, marker: str) -> None:
+        """Sentinels with different passwords cannot agree, so their release only gets the rollout."""
+        if not self.redis.kind.has_sentinels:
+            old, self.redis.password = self.redis.password, secrets.token_hex(16)
+            self.writers.change_password(self.redis.password, old)
+        self.redis.deploy(marker)
+
+    def forget_values(self, marker: str) -> None:
+        """A rollout without harden.yaml, and then the one that corrects it."""
+        self.redis.values.unlink(missing_ok=True)
+        self.redis.deploy(marker)
+        eventually("the release has a master again", self.redis.settled_master, SETTLE_SECONDS, 1)
+        if self.guards:
+            deployments.harden(self.redis)
+        else:
+            self.redis.deploy(f"{marker}-again")
+
     def rotate_password(self) -> None:
-        """The steps of docs/password.md."""
+        """The steps of docs/password.md, which need redisctl."""
+        if self.is_stock:
+            self.change_password_in_values(f"password-{secrets.token_hex(2)}")
+            return
         file = self.redis.folder / "password"
         file.touch(0o600)
         file.write_text(secrets.token_hex(16))
@@ -107,6 +166,8 @@ class System:
 
     def kill_guard(self) -> None:
         """Or a Sentinel. Returns when the kubelet has restarted it, and another guard process is active."""
+        if self.is_stock:
+            return
         pod = self.guards.wait_until_leading() if self.guards else self.redis.pod(self.master)
         killed = self.guards and self.guards.holder()
         [status] = (each for each in pod["status"]["containerStatuses"] if each["name"] != "redis")
@@ -134,11 +195,35 @@ class System:
         self.kept = expected - lost
         self.outcome.acknowledged, self.outcome.lost = len(writes), len(lost)
         self.outcome.guard_memory_kb = self.guards.peak_memory_kb() if self.guards else 0
+        if self.guards:
+            self.check_nothing_is_left(event, lost)
         if event.loses_master and self.replicated is not None:
             lost -= {write.key for write in writes if write.server == self.old_run_id} - self.replicated
             self.check_one_master_at_a_time(writes)
-        if lost:
+        if self.crashed:
+            lost -= {write.key for write in writes if write.server == self.crashed[0] and write.at > self.crashed[1] - TAIL_SECONDS}
+        self.outcome.lost_beyond_tail = len(lost)
+        # Without an AOF, two crashes can erase every copy.
+        if lost and (event.conditions.has_aof or not self.crashed):
             self.outcome.problems.append(f"lost {len(lost)} writes that had to survive, such as {min(lost)}")
+
+    def check_nothing_is_left(self, event: Event, lost: set[str]) -> None:
+        def reports_saved_writes() -> bool:
+            status = json.loads(redisctl("status", "-n", self.redis.namespace, "--json").out)
+            return any(finding["code"] == "WRITES_SAVED" for finding in status["findings"])
+
+        def have_fence() -> bool:
+            return all(self.redis.field(pod, "replication", "min_slaves_good_slaves") for pod in self.redis.names)
+
+        if event.conditions.has_fence:
+            eventually("every node has its self-fence again", have_fence)
+        files = [file for pod in self.redis.names for file in self.redis.volume_of(pod).glob("redisctl/saved*/*")]
+        if any(lost & keys_in(file.read_bytes()) for file in files):
+            eventually("status reports the writes that a start hook has saved", reports_saved_writes, 90, 2)
+        self.has_lost_master |= event.loses_master or bool(self.crashed) or event.kind == "forget-values"
+        if not self.has_lost_master and not lost and reports_saved_writes():
+            self.outcome.problems.append("status offers a file that is only an older copy")
+        kubectl("annotate", "services", "--all", "-n", self.redis.namespace, "redisctl.io/saved-writes-")
 
     def check_one_master_at_a_time(self, writes: list[Write]) -> None:
         old = [write.at for write in writes if write.server == self.old_run_id]

@@ -23,6 +23,7 @@ class Target(NamedTuple):
     password: str | None
     asks_sentinels: bool
     sentinels_need_password: bool
+    old_password: str | None = None  # tried if the other is rejected
 
     def connect(self) -> Client:
         host = self.service_ip
@@ -35,8 +36,13 @@ class Target(NamedTuple):
                 raise ConnectionError("the Sentinel monitors no master")
             host = master[0].decode()
         client = Client(socket.create_connection((host, 6379), TIMEOUT_SECONDS))
-        if self.password:
-            client.command("AUTH", self.password)
+        try:
+            if self.password:
+                client.command("AUTH", self.password)
+        except ReplyError:
+            if not self.old_password:
+                raise
+            client.command("AUTH", self.old_password)
         return client
 
 

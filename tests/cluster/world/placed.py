@@ -56,6 +56,7 @@ class Placed(Switched):
         # With a new name, it need not wait until the previous test's namespace is gone.
         super().__init__(replace(kind.system, name=f"{kind.name}-{secrets.token_hex(2)}"), kind.instance, kind.password)
         self.kind, self.names = kind, kind.nodes
+        self.pinned: dict[str, str] = {}  # the pods whose volume only one worker can mount
 
     def pods_on(self, worker: str) -> dict[str, dict]:
         return {name: pod for name, pod in pods(self.namespace).items() if pod["spec"].get("nodeName") == worker}
@@ -97,6 +98,9 @@ class Placed(Switched):
             directory.chmod(0o777)
             spec = {"storageClassName": volumes.CLASS, "capacity": claim["spec"]["resources"]["requests"], "accessModes": ["ReadWriteOnce"],
                     "hostPath": {"path": str(directory)}, "claimRef": reference}
+            if only := [worker for pod, worker in self.pinned.items() if reference["name"].endswith(f"-{pod}")]:
+                term = {"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": only}]}
+                spec["nodeAffinity"] = {"required": {"nodeSelectorTerms": [term]}}
             create("persistentvolumes", {"metadata": {"name": f"pvc-{reference['uid']}"}, "spec": spec})
         return not pending
 
@@ -115,7 +119,7 @@ class Placed(Switched):
                     create(f"namespaces/{self.namespace}/bindings", {"metadata": {"name": name}, "target": {"kind": "Node", "name": worker}})
             return len(found) == self.system.pods
 
-        eventually(f"the pods of {self.namespace} are placed", bind_new_pods, 180, 0.5)
+        eventually(f"the pods of {self.namespace} are placed", bind_new_pods, 300, 0.5)
 
     def sentinels_have_met(self) -> bool:
         for name, pod in pods(self.namespace).items():

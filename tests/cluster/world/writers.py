@@ -63,10 +63,10 @@ class Writers:
             process.kill()
             process.wait()
 
-    def change_password(self, password: str) -> None:
+    def change_password(self, password: str, old_password: str | None = None) -> None:
         """As a rolling update does it: the new clients write before the old ones end."""
         previous = list(self.processes)
-        self.target = self.target._replace(password=password)
+        self.target = self.target._replace(password=password, old_password=old_password)
         for worker in workers.NAMES:
             prefix = f"<{worker}:{len(self.processes)}:"
             self.start(worker)
