@@ -138,24 +138,71 @@ class SmallInstances(Guarded):
         self.assertEqual(self.cluster.all("poddisruptionbudgets"), [])
 
 
-class LoadingMaster(ServiceFollowers):
-    def test_a_replica_takes_over_from_a_master_that_loads_its_data(self):
-        hook = ["sh", "-c", "", "redisctl-start-hook", "version=1", f"service={SERVICE}", f"service_port={self.proxy.port}"]
+class Hardened(ServiceFollowers):
+    """Only the pods' specs have the hook. tests/cluster/test_unattended.py runs it."""
+
+    def setUp(self):
+        super().setUp()
+        hook = ["sh", "-c", "", "redisctl-start-hook", "version=1", f"service={SERVICE}", f"service_port={self.proxy.port}",
+                "dir=/data", "files=dump.rdb appendonly.aof appendonlydir"]
         for pod in PODS:
             self.cluster.change("pods", pod, lambda one: one["spec"]["containers"][0].update(lifecycle={"postStart": {"exec": {"command": hook}}}))
         self.start_as_replicas_of_service()
         self.follow_service(SECOND, THIRD)
+
+    def guard(self):
+        guard = self.begin("guard", "--interval", "300ms", "--failover-after", "5m", "--no-evacuate")
+        self.addCleanup(lambda: print("".join(guard.lines), guard.stderr()))  # shown if the test fails
+        guard.until_event("watch", "started")
+        return guard
+
+    def await_promotion(self):
+        return eventually("a replica is promoted", lambda: next(filter(is_master, map(self.server, (SECOND, THIRD))), None), SECONDS)
+
+    def lock_out_replicas(self, max_lag):
+        master = self.server(FIRST)
+        master.command("CONFIG", "SET", "min-replicas-to-write", 1, "min-replicas-max-lag", max_lag)
+        master.command("ACL", "SETUSER", "default", "-psync", "-sync")
+        master.command("CLIENT", "KILL", "TYPE", "replica")
+        return master
+
+    def test_the_self_fence_is_suspended_while_no_replica_is_in_sync_and_a_successor_restores_it(self):
+        guard = self.guard()
+        master = self.lock_out_replicas(max_lag=5)
+        guard.until_event("lower-min-replicas", "done", seconds=SECONDS)
+        self.assertEqual(master.command("SET", "meanwhile", 1), b"OK")
+        guard.process.terminate()
+        guard.finish()
+        master.command("ACL", "SETUSER", "default", "+@all")
+        self.guard().until_event("restore-min-replicas", "done", seconds=SECONDS)
+        self.assertEqual(master.command("CONFIG", "GET", "min-replicas-to-write")[1], b"1")
+
+    def test_the_users_own_minimum_stays(self):
+        guard = self.guard()
+        master = self.lock_out_replicas(max_lag=10)
+        guard.until_event("alarm", seconds=SECONDS)
+        self.assertEqual(master.command("CONFIG", "GET", "min-replicas-to-write")[1], b"1")
+
+    def test_a_replica_takes_over_from_a_master_that_restarts_empty(self):
+        guard = self.guard()
+        master = self.server(FIRST)
+        master.stop()
+        guard.until_event("detach", seconds=SECONDS)
+        master.options = [*master.options, f"replicaof {SERVICE} {self.proxy.port}"]
+        self.assertTrue(master.start())
+        self.assertEqual(self.await_promotion().command("GET", "kept"), b"1")
+
+    def test_a_replica_takes_over_from_a_master_that_loads_its_data(self):
         master = self.server(FIRST)
         master.command("MSET", *(word for number in range(150) for word in (number, os.urandom(2000))))
         master.command("SAVE")
         master.command("SET", "replicated", 1)
-        guard = self.begin("guard", "--interval", "300ms", "--failover-after", "5m", "--no-evacuate")
-        guard.until_event("watch", "started")
+        self.guard()
         master.dump = (master.folder / "dump.rdb").read_bytes()
         master.stop()
         master.options = [*master.options, f"replicaof {SERVICE} {self.proxy.port}", "key-load-delay 100000", "loading-process-events-interval-bytes 1024"]
         self.assertTrue(master.start())
-        promoted = eventually("a replica is promoted", lambda: next(filter(is_master, map(self.server, (SECOND, THIRD))), None), SECONDS)
+        promoted = self.await_promotion()
         self.assertEqual((master.info("persistence")["loading"], promoted.command("EXISTS", "replicated")), ("1", 1))
         eventually("the old master follows", lambda: master.info().get("master_link_status") == "up", 90, 0.5)
         self.assertEqual((master.command("EXISTS", "replicated"), promoted.command("SET", "later", 1)), (1, b"OK"))

@@ -32,6 +32,7 @@ void SimulatedGuard::step() {
     } catch (const Killed&) {
         alarms_ = {};
         retry_at_.clear();
+        detached_at_.reset();
         client_.model.advance(guard_takeover);
     }
 }
@@ -56,6 +57,7 @@ bool SimulatedGuard::poll() {
         const Node& node = client_.model.nodes.at(node_at(name).value());
         situation.writes.emplace(name, guard::OwnWrites{node.counters.writes_run > 0, std::ssize(node.writes)});
     }
+    if (detached_at_) situation.detached_for = std::chrono::floor<Millis>(SteadyClock::now() - *detached_at_);
     guard::Reconciliation next = guard::reconcile(situation);
     std::ranges::move(guard::alarms_from_findings(state), std::back_inserter(next.alarms));
     for (const guard::Alarm& alarm : alarms_.replace(next.alarms, SteadyClock::now()).raised)
@@ -88,7 +90,22 @@ bool SimulatedGuard::run(const guard::Situation& situation, const guard::Action&
         for (const std::string& name : detach->replicas)
             (void)client_.ask_one({name, {changes::replicaof(redis::parking_host, redis::parking_port)}},
                                   guard_interval);
+        detached_at_ = SteadyClock::now();
         return true;
+    }
+    if (const auto* suspend = std::get_if<action::SuspendFence>(&next)) {
+        record.nodes[suspend->node].fence = {};
+        record.nodes[suspend->node].is_lowered = true;
+        stored_record_ = observe::guard_record_text(record);
+        const changes::Words set = changes::config_set("min-replicas-to-write", "0");
+        return client_.ask_one({suspend->node, {set}}, guard_interval).has_value();
+    }
+    if (const auto* move = std::get_if<action::MoveMaster>(&next)) {
+        failover::SwitchOptions options;
+        options.planned_only = true;
+        options.promote = move->targets.front();
+        options.overrides = {"drift"};
+        return run_change(session_.plan_failover(options), Deadline::after(Millis(0)), record);
     }
     if (const auto* restore = std::get_if<action::RestoreMinimum>(&next)) {
         const changes::Words set = changes::config_set("min-replicas-to-write", std::to_string(restore->value));
@@ -116,7 +133,7 @@ bool SimulatedGuard::run_change(const Result<Proposed>& proposed, Deadline fence
         return false;
     }
     client_.model.advance(fenced_at.left());
-    may_resume_ = proposed->plan.engine.empty();
+    may_resume_ = proposed->plan.kind() != changes::PlanKind::emergency_switch;
     session_.run(*proposed);
     if (session_.has_committed()) guard::record_promotion(record, *proposed->state.node(proposed->plan.to));
     return session_.last_outcome() == changes::Outcome::done;

@@ -6,6 +6,7 @@
 #include "session.h"
 
 #include <map>
+#include <optional>
 #include <string>
 
 namespace redisctl::simulation {
@@ -30,6 +31,7 @@ class SimulatedGuard {
     SimulatedClient& client_;
     Session session_;
     std::string stored_record_;
+    std::optional<TimePoint> detached_at_;
     bool may_resume_ = false;
     guard::AlarmLog alarms_;
     std::map<size_t, TimePoint> retry_at_;  // by the kind of action

@@ -18,25 +18,36 @@ namespace redisctl::simulation {
 
 namespace {
 
-constexpr Millis worker_absence{45'000}, time_to_repair{90'000};
+constexpr Millis worker_absence{45'000}, time_to_repair{180'000};
 constexpr size_t faults_per_trial = 4;
 
+std::vector<size_t> nodes_on_worker_of(const Model& model, size_t node) {
+    std::vector<size_t> found;
+    for (size_t i = 0; i < model.nodes.size(); i++)
+        if (model.workers[i] == model.workers[node]) found.push_back(i);
+    return found;
+}
+
 void cut_off_worker(Model& model, size_t node) {
-    model.nodes.at(node).cut_until = SteadyClock::now() + worker_absence;
+    for (const size_t i : nodes_on_worker_of(model, node))
+        model.nodes[i].cut_until = SteadyClock::now() + worker_absence;
 }
 
 void power_off_worker(Model& model, size_t node) {
     cut_off_worker(model, node);
-    model.hang(node, worker_absence);
-    model.later.emplace(SteadyClock::now() + worker_absence,
-                        [node](Model& then) { then.restart(node, RestartWith::older_file, Millis(1'000)); });
+    for (const size_t i : nodes_on_worker_of(model, node)) {
+        model.hang(i, worker_absence);
+        model.later.emplace(SteadyClock::now() + worker_absence,
+                            [i](Model& then) { then.restart(i, RestartWith::older_file, Millis(1'000)); });
+    }
 }
 
+// The stock chart's pod is Ready before it has synced.
 void roll_out(Model& model) {
-    constexpr Millis time_per_pod{8'000};
-    for (size_t i = 0; i < node_count; i++) {
+    const Millis time_per_pod = Millis(8'000) + model.start_time;
+    for (size_t i = 0; i < model.nodes.size(); i++) {
         const auto replace = [i](Model& then) {
-            then.restart(node_count - 1 - i, RestartWith::all_data, Millis(3'000));
+            then.restart(then.nodes.size() - 1 - i, RestartWith::all_data, Millis(3'000));
         };
         model.later.emplace(SteadyClock::now() + static_cast<int64_t>(i) * time_per_pod, replace);
     }
@@ -62,7 +73,7 @@ std::vector<Fault> faults_for_guard() {
     for (const size_t distance : {0UL, 1UL}) {
         const auto add = [&](const char* what, const std::function<void(Model&, size_t)>& begin) {
             const auto hit = [=](Client& client) {
-                begin(client.model, (selected_node(client.model) + distance) % node_count);
+                begin(client.model, (selected_node(client.model) + distance) % client.model.nodes.size());
             };
             faults.push_back({fmt::format("{} {}", distance == 0 ? "master" : "replica", what), hit});
         };
@@ -77,11 +88,20 @@ std::vector<Fault> faults_for_guard() {
 
 Model guarded_model(std::mt19937& random) {
     set_virtual_time(TimePoint(std::chrono::hours(1)));
-    Model model(Platform::kubernetes);
+    const size_t size = 2 + random() % 3;
+    Model model(Platform::kubernetes, size);
+    const bool shares_worker = size == 4 || (size == 3 && random() % 4 == 0);
+    if (shares_worker) model.workers.back() = random() % (size - 1);
+    if (random() % 4 == 0) model.start_time += Millis(30'000);
+    if (const bool has_large_data = random() % 3 == 0; has_large_data) {
+        model.start_time += Millis(8'000);
+        model.full_resync_time = Millis(15'000);
+    }
     model.persistence = random() % 2 == 0 ? Persistence::rdb : Persistence::aof;
     model.writer = random() % 4 == 0 ? Writer::idle : Writer::on_routed_master;
     model.forbids_two_writers = true;
-    if (random() % 2 == 0) model.configured = {{"min-replicas-to-write", "1"}, {"min-replicas-max-lag", "5"}};
+    if (size > 2 && random() % 3 != 0)
+        model.configured = {{"min-replicas-to-write", "1"}, {"min-replicas-max-lag", "5"}};
     for (Node& node : model.nodes)
         for (const auto& [name, value] : model.configured) node.settings[name] = value;
     model.write(0, 100);
@@ -96,12 +116,15 @@ class GuardTrial {
     GuardTrial(unsigned long seed, bool is_traced, const Environment& environment)
         : random_(seed), model_(guarded_model(random_)), guard_(client_, environment) {
         client_.is_traced = is_traced;
+        if (is_traced)
+            fmt::print("workers {}, a start takes {} ms, a full resync {} ms\n", model_.workers,
+                       model_.start_time.count(), model_.full_resync_time.count());
     }
 
     void run_separate_faults() {
         guard_.step();
         for (size_t i = 0; i < faults_per_trial && model_.violations.empty(); i++) {
-            const Writes replicated = model_.nodes.at((selected_node(model_) + 1) % node_count).writes;
+            const Writes replicated = model_.nodes.at((selected_node(model_) + 1) % model_.nodes.size()).writes;
             schedule_fault(client_.requests);
             run_until_quiet(client_.requests);
             if (!is_healthy()) model_.violations.insert("a single fault was not repaired");
@@ -123,7 +146,7 @@ class GuardTrial {
     // As in the upgrade of a node pool: the pods stop cleanly, one after another, and can take long to start.
     void run_staggered_restarts() {
         const TimePoint began = SteadyClock::now();
-        for (size_t node = 0; node < node_count; node++) {
+        for (size_t node = 0; node < model_.nodes.size(); node++) {
             const Millis delay(2'000 + random_() % 20'000), downtime(1'000 + random_() % 35'000);
             if (client_.is_traced)
                 fmt::print("node {} stops at {} ms for {} ms\n", node, delay.count(), downtime.count());
@@ -141,7 +164,9 @@ class GuardTrial {
         check_minimum_is_restored();
     }
 
-    bool is_healthy() const { return writes_work() && model_.linked_replicas(selected_node(model_)) == node_count - 1; }
+    bool is_healthy() const {
+        return writes_work() && model_.linked_replicas(selected_node(model_)) == model_.nodes.size() - 1;
+    }
     const Model& model() const { return model_; }
 
   private:

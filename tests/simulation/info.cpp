@@ -39,7 +39,7 @@ std::string link_fields(const Node& node) {
 std::string replica_list(const Model& model, size_t index) {
     std::string lines;
     size_t listed = 0;
-    for (size_t i = 0; i < node_count; i++) {
+    for (size_t i = 0; i < model.nodes.size(); i++) {
         const Node& replica = model.nodes[i];
         const bool is_connected = replica.link_up || replica.full_resync_at;
         if (!is_connected || node_at(replica.master) != index) continue;
@@ -92,7 +92,7 @@ std::string Model::info(size_t index, const std::string& section) const {
 
 std::string Model::describe() const {
     std::string lines;
-    for (size_t i = 0; i < node_count; i++) {
+    for (size_t i = 0; i < nodes.size(); i++) {
         const Node& node = nodes[i];
         lines += fmt::format("  | {}: {}; {} keys; ID {} at {}", i, describe_role(node), node.writes.size(),
                              node.replid, node.offset);

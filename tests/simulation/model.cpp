@@ -39,8 +39,9 @@ std::optional<size_t> node_at(const std::string& host) {
 }
 
 // NOLINTNEXTLINE(bugprone-random-generator-seed): every run must be repeatable.
-Model::Model(Platform where) : platform(where) {
-    for (size_t i = 0; i < node_count; i++) {
+Model::Model(Platform where, size_t size) : platform(where), nodes(size), acknowledged(size) {
+    for (size_t i = 0; i < nodes.size(); i++) {
+        workers.push_back(i);
         nodes[i].run_id = new_id();
         nodes[i].replid = new_id();
         nodes[i].master = nodes[i].master_in_file = i == 0 ? "" : host_of(0);
@@ -62,7 +63,7 @@ void Model::advance(Millis duration) {
         if (forbids_two_writers) check_writers();
         if (sentinels) run_sentinels();
         for (Node& node : nodes) continue_failover(node);
-        for (size_t i = 0; i < node_count; i++) {
+        for (size_t i = 0; i < nodes.size(); i++) {
             if (has_writer(i)) write(i, 1);
             ping_replicas(i);
         }
@@ -75,10 +76,10 @@ void Model::advance(Millis duration) {
 // A master that the chart starts during a promotion or after it is not that promotion's fault.
 void Model::check_writers() {
     constexpr Millis unobservable{1'000};
-    for (size_t promoted = 0; promoted < node_count; promoted++) {
+    for (size_t promoted = 0; promoted < nodes.size(); promoted++) {
         const Node& node = nodes[promoted];
         if (node.master_since == node.started || !accepts_writes(promoted)) continue;
-        for (size_t old = 0; old < node_count; old++)
+        for (size_t old = 0; old < nodes.size(); old++)
             if (accepts_writes(old) && nodes[old].master_since + unobservable < node.master_since)
                 violations.insert("two masters accept writes");
     }
@@ -134,7 +135,7 @@ void Model::run_sentinels() {
     if (is_down || !monitored.responds() || !monitored.is_master()) return;
     // They correct other nodes only after an INFO has shown the master in its role (sentinelMasterLooksSane).
     if (virtual_now < monitored.master_since + shortest_info_period) return;
-    for (size_t i = 0; i < node_count; i++) {
+    for (size_t i = 0; i < nodes.size(); i++) {
         Node& node = nodes[i];
         if (i == sentinels->master || !node.responds() || node_at(node.master) == sentinels->master) continue;
         const TimePoint wrong_since =
@@ -154,13 +155,13 @@ bool Model::elect() {
         return std::tuple(-priority, nodes[i].is_master() ? 0 : nodes[i].offset, i == sentinels->preferred);
     };
     std::optional<size_t> winner;
-    for (size_t i = 0; i < node_count; i++) {
+    for (size_t i = 0; i < nodes.size(); i++) {
         const bool is_eligible = i != sentinels->master && nodes[i].responds() && std::get<0>(rank(i)) != 0;
         if (is_eligible && (!winner || rank(i) > rank(*winner))) winner = i;
     }
     if (!winner) return false;
     promote(nodes.at(*winner));
-    for (size_t i = 0; i < node_count; i++) {
+    for (size_t i = 0; i < nodes.size(); i++) {
         if (i == sentinels->master || !nodes[i].responds()) continue;
         if (i != winner) follow(nodes[i], host_of(*winner));
         nodes[i].master_in_file = nodes[i].master;
@@ -209,7 +210,7 @@ void Model::restart(size_t index, RestartWith data, Millis downtime) {
     node.pod_generation = before.pod_generation;
     node.master_in_file = before.master_in_file;
     node.master = start_role(index);
-    node.started = node.master_since = node.down_until = virtual_now + downtime;
+    node.started = node.master_since = node.down_until = virtual_now + downtime + start_time;
     node.file = before.file;
     node.writes = node.file.writes;
     node.counters.keys_loaded = node.writes.size();
@@ -238,7 +239,7 @@ bool Model::in_kubernetes() const {
 
 std::vector<size_t> Model::masters() const {
     std::vector<size_t> found;
-    for (size_t i = 0; i < node_count; i++)
+    for (size_t i = 0; i < nodes.size(); i++)
         if (nodes[i].is_master() && nodes[i].responds()) found.push_back(i);
     return found;
 }

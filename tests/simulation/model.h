@@ -1,4 +1,4 @@
-// A master, two replicas, their Sentinels, their Services and a writer on every master, in virtual time. The Sentinels
+// A master, its replicas, their Sentinels, their Services and a writer on every master, in virtual time. The Sentinels
 // always agree with each other, and a pod keeps its address. Nodes are numbered; node 0 starts as the master.
 #pragma once
 
@@ -6,7 +6,6 @@
 #include "changes/plan/plan.h"
 #include "redis/value.h"
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -19,7 +18,7 @@
 
 namespace redisctl::simulation {
 
-inline constexpr size_t node_count = 3;
+inline constexpr size_t node_count = 3;  // the guard's trials also draw other sizes
 inline constexpr int64_t redis_port = 6379, sentinel_port = 26379;
 
 enum class Platform : uint8_t { hosts, hosts_with_sentinels, kubernetes, kubernetes_with_sentinels };
@@ -103,7 +102,7 @@ std::optional<size_t> node_at(const std::string& host);
 
 class Model {
   public:
-    explicit Model(Platform where);
+    explicit Model(Platform where, size_t size = node_count);
 
     // model.cpp: what happens without redisctl.
     void advance(Millis duration);
@@ -143,12 +142,14 @@ class Model {
     Persistence persistence = Persistence::aof;
     Writer writer = Writer::on_every_master;
     Millis full_resync_time{2'000};
+    Millis start_time{0};  // added to each restart: for a volume to attach, and for the data to load
     // A refused replica tries again at a random time within this. Each request of redisctl takes 1 ms.
     Millis longest_retry{0};
     std::minstd_rand retry_random;
     std::set<size_t> masters_to_replace;  // by the running plan, with the user's consent
-    std::array<Node, node_count> nodes;
-    std::array<Writes, node_count> acknowledged;
+    std::vector<Node> nodes;
+    std::vector<Writes> acknowledged;
+    std::vector<size_t> workers;  // of each node
     std::optional<Sentinels> sentinels;
     std::map<std::string, Service> services;
     std::map<std::string, std::string> configured;  // the settings with which a node restarts

@@ -7,6 +7,7 @@
 
 #include <fmt/core.h>
 
+#include <map>
 #include <memory>
 #include <utility>
 
@@ -42,15 +43,19 @@ fleet::Listed sentinel_chart() {
 }
 
 testing::HealthyInstance& chart(const Model& model) {
-    static testing::HealthyInstance fixed_master;
+    static std::map<int, testing::HealthyInstance> fixed_master;  // by size
     static testing::HealthyInstance with_sentinels(sentinel_chart());
-    return model.sentinels ? with_sentinels : fixed_master;
+    if (model.sentinels) return with_sentinels;
+    const int size = static_cast<int>(model.nodes.size());
+    if (!fixed_master.contains(size)) fixed_master.try_emplace(size, testing::sb_replica("redis", "redis", size));
+    return fixed_master.at(size);
 }
 
 fleet::Instance kubernetes_instance(const Model& model) {
     fleet::Instance instance = chart(model).world.instance();
-    for (size_t i = 0; i < node_count; i++) {
+    for (size_t i = 0; i < model.nodes.size(); i++) {
         instance.nodes[i].uid = uid_of(model, i);
+        instance.nodes[i].k8s_node = fmt::format("n{}", model.workers[i] + 1);
         instance.nodes[i].worker.is_kubelet_unreachable = model.nodes[i].is_cut_off();
     }
     for (const auto& [name, stored] : model.services) {
@@ -109,9 +114,11 @@ InstanceState observe_model(SimulatedClient& client) {
     const bool is_kubernetes = model.in_kubernetes();
     InstanceState state(is_kubernetes ? kubernetes_instance(model) : hosts_instance(model));
     if (is_kubernetes) state.kubernetes = chart(model).state.kubernetes;
+    for (const NodeState& node : state.nodes)
+        if (is_kubernetes) state.kubernetes->k8s_nodes.emplace(node.k8s_node, state.kubernetes->k8s_nodes.at("n1"));
 
     const std::vector<changes::Words> requests{{"INFO", "server"}, {"INFO", "replication"}, {"INFO"}, {"ROLE"}};
-    for (size_t i = 0; i < node_count; i++)
+    for (size_t i = 0; i < model.nodes.size(); i++)
         read_node(model.nodes[i], client.answer({state.nodes[i].name, requests}), state.nodes[i]);
     for (SentinelState& sentinel : state.sentinels)
         sentinel.view =

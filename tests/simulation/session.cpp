@@ -127,7 +127,7 @@ std::string Session::run(const Proposed& proposed) {
     if (plan.mode == Mode::emergency && !plan.from.empty() && proposed.state.view_of(plan.from) == nullptr) {
         // The user agrees to lose the writes that only the failed master has.
         Writes unreplicated = model.nodes.at(master).writes;
-        for (size_t i = 0; i < node_count; i++)
+        for (size_t i = 0; i < model.nodes.size(); i++)
             if (i != master)
                 std::erase_if(unreplicated,
                               [&](int write) { return std::ranges::binary_search(model.nodes[i].writes, write); });

@@ -1,6 +1,9 @@
+#include "base/reasons.h"
+#include "fleet/unacknowledged.h"
 #include "guard/colocation.h"
 #include "guard/decision.h"
 #include "guard/mode.h"
+#include "guard/older_copies.h"
 #include "observe/guard_record_format.h"
 #include "tests/support/world.h"
 
@@ -31,6 +34,7 @@ std::string describe_action(const guard::Action& next) {
                                       : fmt::format("promote in {} ms", fail_over->fenced_in.count());
     if (const auto* restore = std::get_if<action::RestoreMinimum>(&next))
         return fmt::format("require {} on {}", restore->value, restore->node);
+    if (const auto* suspend = std::get_if<action::SuspendFence>(&next)) return "suspend " + suspend->node;
     if (std::holds_alternative<action::MoveMaster>(next)) return "move";
     return std::holds_alternative<action::RepairRoutes>(next) ? "route" : "follow the Service";
 }
@@ -103,6 +107,7 @@ struct Guarded {
         record = observe::parse_guard_record(observe::guard_record_text(record)).value();
         update_record(record, state, now);
         Situation situation{state, record, now, failover_after};
+        situation.detached_for = detached_for;
         for (const std::string& name : second_masters(state, record)) situation.writes.emplace(name, writes);
 
         const Reconciliation next = reconcile(situation);
@@ -115,7 +120,7 @@ struct Guarded {
     World world{sb_replica()};
     GuardRecord record;
     WallTime now{std::chrono::hours(1'000)};
-    std::optional<Millis> failover_after;
+    std::optional<Millis> failover_after, detached_for;
     Result<OwnWrites> writes = OwnWrites{false, 0};
     bool has_fence = false;
 };
@@ -320,6 +325,51 @@ TEST_CASE("A master on a failed Kubernetes node is replaced only behind its self
     if (loses_replica) it.lose_worker("redis-2");
     it.poll();
     CHECK(it.poll(seconds(10)).front() == expected);
+}
+
+TEST_CASE("The fence is awaited from the detachment on a silent machine, and a slow server is deleted when it is due") {
+    FailingOver it(true);
+    Error timeout{ErrorCode::timeout, "no response", "", "", reasons::no_answer};
+    it.world.silence("redis-1", timeout);
+    it.detach_replicas(0);
+    it.poll();
+    CHECK(it.poll(seconds(4)) == Lines{"NO_MASTER redis-1"});
+
+    timeout.cause = fleet::unacknowledged_cause;
+    it.world.silence("redis-1", timeout);
+    CHECK(it.poll(seconds(0)).front() == "promote in 8000 ms");
+    it.detached_for = Millis(400);
+    CHECK(it.poll(seconds(0)).front() == "promote in 6600 ms");
+    it.detached_for = seconds(60);  // in an earlier outage
+    CHECK(it.poll(seconds(0)).front() == "promote in 8000 ms");
+    it.detach_replicas(30);
+    CHECK(it.poll(seconds(0)).front() == "promote in 6000 ms");
+}
+
+TEST_CASE("The fence is suspended before a repair that has to save and resync a node") {
+    FailingOver it(true);
+    it.restart("redis-1");
+    it.detach_replicas(1);
+    it.world.view("redis-1").master_host = redis::parking_host;
+    it.world.view("redis-1").master_port = redis::parking_port;
+    CHECK(it.poll() == Lines{"suspend redis-0", "keep redis-0", "NO_MASTER redis-1"});
+}
+
+TEST_CASE("Only a replica that shows no sign of newer writes has a mere older copy") {
+    FailingOver it;
+    const auto is_older = [&](const char* node, const char* kept) {
+        const InstanceState state = it.world.look();
+        return has_only_older_copy(it.record, *state.node(node), *state.node(kept));
+    };
+    it.lose_links(1);
+    it.restart("redis-1");
+    it.restart("redis-2");
+    for (const char* name : {"redis-1", "redis-2"}) it.set_keys(name, 1'000);
+    CHECK(is_older("redis-2", "redis-1"));
+    CHECK_FALSE(is_older("redis-0", "redis-1"));
+    CHECK_FALSE(is_older("redis-1", "redis-0"));
+    it.set_keys("redis-2", 1'001);
+    CHECK_FALSE(is_older("redis-2", "redis-1"));
 }
 
 TEST_CASE("A replica that was away while the master accepted writes is promoted only once it has caught up") {

@@ -13,6 +13,8 @@ namespace {
 // has died, and reports a link that a partition has cut as up.
 bool is_linked_to(const InstanceState& state, const NodeState& master, const NodeState& node) {
     constexpr int64_t longest_lag_seconds = 2;
+    // It is listed as online while it loads a snapshot, but has none of the writes since.
+    if (node.view && node.view->loading == true) return false;
     const redis::AttachedReplica* line = state.masters.current == master.name ? line_of(state, node.name) : nullptr;
     if (line != nullptr) return line->state == "online" && line->lag_seconds.value_or(0) <= longest_lag_seconds;
     return node.is_connected_replica() && node.view->replid == master.view->replid;
@@ -45,6 +47,18 @@ bool has_known_gap(const model::GuardRecord& record, const NodeState& node) {
         return false;
     const auto entry = record.nodes.find(node.name);
     return entry == record.nodes.end() || entry->second.has_gap;
+}
+
+void record_replaced_nodes(model::GuardRecord& record, const NodeState& successor) {
+    const bool is_planned = !record.outage_since && record.master != successor.name;
+    if (is_planned || record.master_run_id == successor.view->run_id) return;
+    const bool gives_up_writes = has_known_gap(record, successor);
+    for (auto& [name, entry] : record.nodes) {
+        const bool has_those_writes = gives_up_writes && !entry.has_gap;
+        if (name != record.master && !has_those_writes) continue;
+        if (!entry.replaced_at) entry.replaced_at = record.outage_since ? record.outage_since : record.observed_at;
+        entry.was_cut_off |= gives_up_writes;
+    }
 }
 
 }  // namespace redisctl::guard

@@ -13,4 +13,7 @@ void record_gaps(model::GuardRecord& record, const InstanceState& state, const N
 // Whether the node was away while the master was seen to accept writes.
 bool has_known_gap(const model::GuardRecord& record, const NodeState& node);
 
+// Marks the nodes whose volumes may have writes that this node lacks. Call it before it is recorded as the master.
+void record_replaced_nodes(model::GuardRecord& record, const NodeState& successor);
+
 }  // namespace redisctl::guard

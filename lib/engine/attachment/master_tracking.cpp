@@ -150,6 +150,7 @@ void record_nodes(GuardRecord& record, const InstanceState& state, WallTime now)
         entry.pod_uid = node.uid;
         if (!died_during_poll) entry.fence = model::self_fence_of(state, node);
         if (node.is_master()) entry.was_master = true;
+        if (master != nullptr && !entry.replaced_at) entry.was_cut_off = false;
         if (!node.is_connected_replica()) continue;
         entry.was_master = false;
         if (master != nullptr) entry.linked_at = now;
@@ -173,6 +174,12 @@ std::optional<std::chrono::seconds> silence_of_master(const InstanceState& state
     return shortest;
 }
 
+// A pod that has ended loses its address before its status says so.
+bool may_run_unseen(const InstanceState& state, const NodeState& node) {
+    if (node.view || rules::is_stopped(state, node, *node.error())) return false;
+    return !node.terminating || node.worker.has_failed();
+}
+
 // An outage begins when neither a guard nor a replica hears the master. Failed polls and a change of guards do not
 // restart it.
 void record_outage(GuardRecord& record, const InstanceState& state, WallTime now) {
@@ -187,6 +194,8 @@ void record_outage(GuardRecord& record, const InstanceState& state, WallTime now
         const WallTime heard_at = now - std::chrono::seconds(node.view->last_io_seconds.value_or(0));
         record.outage_since = std::max(*record.outage_since, heard_at);
     }
+    if (const NodeState* master = state.node(record.master); master != nullptr && may_run_unseen(state, *master))
+        record.nodes[record.master].was_cut_off = true;
     record.outage_since = std::min(*record.outage_since, now);  // the previous guard's clock may be ahead
 }
 
@@ -206,6 +215,7 @@ void update_record(GuardRecord& record, const InstanceState& state, WallTime now
 
 void record_promotion(GuardRecord& record, const NodeState& node) {
     if (!node.view) return;  // the next observation finds the new master
+    record_replaced_nodes(record, node);
     if (!record.master.empty() && record.master != node.name) {
         model::RecordedNode& deposed = record.nodes[record.master];
         deposed.run_id.clear();

@@ -43,6 +43,8 @@ Json stored_node(const model::RecordedNode& node) {
     if (node.has_gap) object["hasGap"] = true;
     if (node.required_replicas > 0) object["requiredReplicas"] = node.required_replicas;
     if (node.is_lowered) object["isLowered"] = true;
+    if (node.replaced_at) object["replacedAtMs"] = stored_time(node.replaced_at);
+    if (node.was_cut_off) object["wasCutOff"] = true;
     return object;
 }
 
@@ -58,6 +60,8 @@ model::RecordedNode parse_recorded_node(const Json& object) {
     node.has_gap = stored_flag_at(object, "hasGap");
     node.required_replicas = stored_number_at(object, "requiredReplicas").value_or(0);
     node.is_lowered = stored_flag_at(object, "isLowered");
+    node.replaced_at = stored_time_at(object, "replacedAtMs");
+    node.was_cut_off = stored_flag_at(object, "wasCutOff");
     return node;
 }
 

@@ -121,15 +121,26 @@ void reconcile_routes(const Situation& situation, const NodeState& master, Recon
     if (is_misrouted) out.actions.emplace_back(action::RepairRoutes{});
 }
 
-void restore_minimums(const Situation& situation, const NodeState& master, Reconciliation& out) {
-    const int64_t linked = std::ranges::count_if(master.view->replicas, [](const redis::AttachedReplica& line) {
-        return line.state == "online" && line.lag_seconds <= 1;
+int64_t count_replicas_heard_within(const NodeState& master, int64_t seconds) {
+    return std::ranges::count_if(master.view->replicas, [&](const redis::AttachedReplica& line) {
+        return line.state == "online" && line.lag_seconds <= seconds;
     });
+}
+
+void restore_minimums(const Situation& situation, const NodeState& master, Reconciliation& out) {
+    const int64_t linked = count_replicas_heard_within(master, 1);
     for (const auto& [name, entry] : situation.record.nodes) {
         if (!entry.is_lowered || situation.state.view_of(name) == nullptr) continue;
         if (name != master.name || linked >= entry.required_replicas)
             out.actions.emplace_back(action::RestoreMinimum{name, entry.required_replicas});
     }
+}
+
+// If the replicas fall silent, this comes a few seconds before the master would refuse writes.
+void suspend_closing_fence(const Situation& situation, const NodeState& master, Reconciliation& out) {
+    const bool is_closing = count_replicas_heard_within(master, 2) == 0 && model::has_standard_fence(master);
+    if (!is_closing || !situation.failover_after || !model::is_hardened(situation.state)) return;
+    out.actions.insert(out.actions.begin(), action::SuspendFence{master.name});
 }
 
 // The targets are alone on their Kubernetes nodes, so the new master has no reason to move again.
@@ -166,6 +177,7 @@ Reconciliation reconcile_with_master(const Situation& situation, const NodeState
     reconcile_nodes(situation, master, out);
     if (state.only_master() == nullptr) return out;
 
+    suspend_closing_fence(situation, master, out);
     reconcile_routes(situation, master, out);
     const bool is_left_fenced = master.view->wanted_replicas == redis::fencing_minimum;
     if (is_left_fenced || situation.record.has_abandoned_change)

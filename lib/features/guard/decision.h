@@ -42,7 +42,12 @@ struct FollowService {
     std::string replica;
 };
 
-// Of min-replicas-to-write, after a failover has lowered it.
+// Sets min-replicas-to-write to 0. The fence prepares for a failover, which is impossible without a linked replica.
+struct SuspendFence {
+    std::string node;
+};
+
+// Of min-replicas-to-write, after that or a failover has lowered it.
 struct RestoreMinimum {
     std::string node;
     int64_t value = 0;
@@ -56,7 +61,7 @@ struct MoveMaster {
 }  // namespace action
 
 using Action = std::variant<action::Attach, action::Detach, action::FailOver, action::Heal, action::RepairRoutes,
-                            action::FollowService, action::RestoreMinimum, action::MoveMaster>;
+                            action::FollowService, action::SuspendFence, action::RestoreMinimum, action::MoveMaster>;
 
 struct Reconciliation {
     // The most urgent first. The guard runs one and observes again; it skips those that have just failed.
@@ -68,8 +73,9 @@ struct Situation {
     const InstanceState& state;
     const GuardRecord& record;  // updated with this state
     WallTime now;
-    std::optional<Millis> failover_after;  // nullopt: no node is promoted, and no write is discarded
-    OwnWritesByNode writes = {};           // of second_masters()
+    std::optional<Millis> failover_after;     // nullopt: no node is promoted, and no write is discarded
+    OwnWritesByNode writes = {};              // of second_masters()
+    std::optional<Millis> detached_for = {};  // since this process last detached a replica
 };
 
 Reconciliation reconcile(const Situation& situation);

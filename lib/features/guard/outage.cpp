@@ -3,12 +3,14 @@
 #include "attachment/known_gaps.h"
 #include "base/hint.h"
 #include "base/reasons.h"
+#include "fleet/unacknowledged.h"
 #include "model/hardening.h"
 #include "model/self_fence.h"
 #include "model/surviving_data.h"
 #include "model/workers.h"
 #include "promotion/candidates.h"
 #include "promotion/checks/emergency_checks.h"
+#include "redis/history.h"
 #include "rules/broken_replicas.h"
 #include "rules/emergency_findings.h"
 
@@ -111,7 +113,9 @@ class OutageDecision {
 
     // Until Kubernetes reports a worker as NotReady, a silent machine is the only sign that a deletion would not end.
     bool prefers_deletion() const {
-        return can_delete_pod() && (is_pod_gone() || has_stopped() || master_->error()->reason == reasons::no_answer);
+        if (!can_delete_pod()) return false;
+        if (is_pod_gone() || has_stopped()) return true;
+        return master_->error()->reason == reasons::no_answer && !fleet::is_unacknowledged(*master_->error());
     }
 
     // Returns whether any replica has yet to be detached.
@@ -129,12 +133,18 @@ class OutageDecision {
 
     // Measured by the replicas, so that it holds whichever guard has detached them. nullopt: one is still attached.
     std::optional<Millis> time_until_fenced() const {
+        constexpr Millis rounding{1'000};
         Millis left(0);
         for (const NodeState& node : state_.nodes) {
             if (!node.is_replica() || state_.view_of(node.master_node) != nullptr) continue;
+            // Its process has had no link to the old master.
+            if (&node == master_) continue;
             const redis::NodeView& view = *node.view;
             if (!redis::is_parked(view)) return std::nullopt;
-            const std::chrono::seconds unlinked(view.link_down_seconds.value_or(view.uptime_seconds.value_or(0)));
+            Millis unlinked = std::chrono::seconds(view.link_down_seconds.value_or(view.uptime_seconds.value_or(0)));
+            // The delay allows for that count being a second too high. This guard's own time needs no such allowance.
+            const std::optional<Millis>& exact = situation_.detached_for;
+            if (exact && *exact < unlinked + rounding) unlinked = std::max(unlinked, *exact + rounding);
             left = std::max(left, model::fence_delay(recorded_.fence) - unlinked);
         }
         return left;
@@ -151,18 +161,54 @@ class OutageDecision {
 
         // The start hook of a hardened release protects the replicas' data itself, and waits while one is detached.
         const Millis lead = uses_fence ? model::fence_delay(recorded_.fence) : Millis(0);
-        const bool must_detach = !model::is_hardened(state_) || (can_replace && is_due(lead));
+        const bool replaces_now = can_replace && is_due(lead);
+        const bool replaces_at_restart = has_stopped() && has_ready_replica();
+        const bool must_detach = !model::is_hardened(state_) || replaces_now || replaces_at_restart;
         if (must_detach && detach_replicas()) return;
-        if (!can_replace || !is_due()) return;
+        if (!replaces_now) return;
 
         // A pod that was deleted by force, or with its Node object, may still run.
         const bool awaits_fence = uses_fence || (why_unfenced.empty() && is_pod_gone());
         const std::optional<Millis> fenced_in = awaits_fence ? time_until_fenced() : Millis(0);
         if (!fenced_in) return;
+        // The checks of the repair run during this wait.
+        const Millis wait = std::max(*fenced_in, *situation_.failover_after - lasted_);
         if (!state_.has_master())
-            out_.actions.emplace_back(action::FailOver{.deletes_pod = !uses_fence, .fenced_in = *fenced_in});
+            fail_over({.deletes_pod = !uses_fence, .fenced_in = wait});
         else if (uses_fence || has_stopped())
-            keep_best_node(*fenced_in);  // the chart has started another master meanwhile
+            keep_best_node(wait);  // the chart has started another master meanwhile
+    }
+
+    void fail_over(const action::FailOver& how) {
+        for (const NodeState& node : state_.nodes)
+            if (node.view && &node != master_ && !has_known_gap(record_, node)) suspend_fence_for_resyncs(node);
+        out_.actions.emplace_back(how);
+    }
+
+    // A repair saves and resyncs each node that has no history in common with the new master.
+    void suspend_fence_for_resyncs(const NodeState& candidate) {
+        const auto needs_full_resync = [&](const NodeState& other) {
+            if (&other == &candidate || !other.view) return false;
+            const bool is_left_alone = &other == master_ && other.view->loading == true;
+            return !is_left_alone && redis::compare(*other.view, *candidate.view).replid.empty();
+        };
+        if (model::has_standard_fence(candidate) && std::ranges::any_of(state_.nodes, needs_full_resync))
+            out_.actions.emplace_back(action::SuspendFence{candidate.name});
+    }
+
+    bool has_ready_replica() const {
+        return std::ranges::any_of(state_.nodes, [&](const NodeState& node) {
+            if (!node.is_replica() || node.view->loading == true || node.terminating || node.view->priority == 0)
+                return false;
+            // One that has restarted too has only its own files.
+            return node.view->link_down_seconds >= 0 && !has_known_gap(record_, node);
+        });
+    }
+
+    // If the master's pod was deleted by force on a silent machine, its process may run beside that of the new pod.
+    Millis time_until_old_pod_is_fenced() const {
+        if (!recorded_.was_cut_off || recorded_.fence.min_replicas == 0) return Millis(0);
+        return time_until_fenced().value_or(Millis(0));
     }
 
     bool have_all_replicas_gaps() const {
@@ -197,16 +243,10 @@ class OutageDecision {
     bool may_replace_loading_master() const {
         const bool is_loading = master_ != nullptr && master_->is_replica() && master_->view->loading == true;
         if (!is_loading || master_->view->run_id == record_.master_run_id) return false;
-        const auto is_ready = [&](const NodeState& node) {
-            if (!node.is_replica() || node.view->loading == true || node.terminating || node.view->priority == 0)
-                return false;
-            // One that has restarted too has only its own files.
-            return node.view->link_down_seconds >= 0 && !has_known_gap(record_, node);
-        };
-        return model::is_hardened(state_) && !state_.has_master() && std::ranges::any_of(state_.nodes, is_ready);
+        return model::is_hardened(state_) && !state_.has_master() && has_ready_replica();
     }
 
-    // The old master's process is gone, or is a replica, so there is nothing to fence.
+    // The old master's pod responds, with another process or as a replica.
     void restore_best_data() {
         const auto hears_unknown_master = [&](const NodeState& node) {
             return node.is_replica() && model::has_live_link(*node.view) && state_.view_of(node.master_node) == nullptr;
@@ -217,7 +257,7 @@ class OutageDecision {
         };
         if (std::ranges::any_of(state_.nodes, hears_unknown_master)) return;
         if (may_replace_loading_master()) {
-            if (!detach_replicas()) out_.actions.emplace_back(action::FailOver{});
+            if (!detach_replicas()) fail_over({.fenced_in = time_until_old_pod_is_fenced()});
             return;
         }
         if (is_start_hook_at_work(state_, record_)) return;
@@ -239,7 +279,8 @@ class OutageDecision {
         const bool waits_for_hook = !is_due() && std::ranges::none_of(state_.nodes, is_detached);
         if (model::is_hardened(state_) && (waits_for_hook || best_node().empty())) return;
         if (detach_replicas()) return;
-        if (all_respond || state_.has_master() || is_due()) keep_best_node(Millis(0));
+        if (state_.has_master()) return keep_best_node(Millis(0));
+        if (all_respond || is_due() || has_ready_replica()) keep_best_node(time_until_old_pod_is_fenced());
     }
 
     std::vector<std::string> nodes_with_best_data() const {
@@ -277,7 +318,10 @@ class OutageDecision {
 
     void keep_best_node(Millis fenced_in) {
         std::string best = best_node();
-        if (!best.empty()) out_.actions.emplace_back(action::Heal{std::move(best), subject(), fenced_in});
+        if (best.empty()) return;
+        // A master would accept writes before the repair has confirmed it.
+        if (state_.node(best)->is_replica()) suspend_fence_for_resyncs(*state_.node(best));
+        out_.actions.emplace_back(action::Heal{std::move(best), subject(), fenced_in});
     }
 
     const Situation& situation_;

@@ -190,6 +190,7 @@ void Reconciler::poll_failed(const Error& error) {
 void Reconciler::reconcile_roles(const InstanceState& state, std::vector<Alarm>& alarms) {
     Situation situation{state, record_, *record_.observed_at, options_.failover_after};
     situation.writes = ask_own_writes(context_.fleet(), state, second_masters(state, record_));
+    situation.detached_for = repairs_.detached_for();
     Reconciliation next = reconcile(situation);
 
     const NodeState* master = live_master(state, record_);

@@ -62,8 +62,8 @@ class Reconciler {
     std::optional<std::string> own_worker_;  // nullopt: not read yet; empty outside a pod
     ModeTracker mode_;
     GuardRecord record_, stored_;
-    Repairs repairs_{context_, log_, record_};
-    SavedWritesKeeper saved_writes_{context_, options_.save_directory};
+    Repairs repairs_{context_, log_, record_, lease_};
+    SavedWritesKeeper saved_writes_{context_, options_.save_directory, record_};
     StrandedClients stranded_clients_;
     std::optional<DrainWatch> drains_;
     std::set<std::string> deposed_;  // whose disconnection has been logged

@@ -9,7 +9,10 @@
 #include "changes/plan/journal.h"
 #include "changes/plan/steps.h"
 #include "failover/switching.h"
+#include "guard/min_replicas.h"
+#include "guard/older_copies.h"
 #include "guard/outage.h"
+#include "guard/unattended.h"
 #include "guard/unfinished_change.h"
 #include "heal/heal.h"
 #include "heal/sync_labels.h"
@@ -44,39 +47,6 @@ constexpr Millis service_following_retry{600'000};
 // Each attempt runs all checks of a planned failover.
 constexpr Millis master_move_retry{120'000};
 
-// Stands in for the user: it prints only the steps, and consents only to what the guard's flags allow.
-class Unattended final : public changes::PartObserver {
-  public:
-    Unattended(Context& context, GuardLog& log, const Situation& situation, Millis fenced_in = Millis(0))
-        : PartObserver(log.observer()),
-          context_(context),
-          log_(log),
-          accepts_loss_(situation.failover_after.has_value()),
-          fenced_at_(Deadline::after(fenced_in)) {}
-
-    bool keeps_watching() const override { return true; }
-    Result<void> planned(const changes::ShownPlan&) override { return {}; }
-
-    // The checks have run meanwhile, and the runner checks the roles again after this wait.
-    Result<void> agree(const std::string&, const changes::Consent& consent) override {
-        if (!consent.warning.empty() && !accepts_loss_)
-            return fail(Error{ErrorCode::refused, "the repair can lose recent writes", "", Hint("heal"), "DATA_LOSS"});
-        TRY(context_.loop().pause(fenced_at_));
-        return context_.fleet().check_authority();
-    }
-
-    Result<void> may_continue(const changes::StepQuestion&) override {
-        log_.status.progressed_at = SteadyClock::now();
-        return context_.fleet().check_authority();
-    }
-
-  private:
-    Context& context_;
-    GuardLog& log_;
-    const bool accepts_loss_;
-    const Deadline fenced_at_;
-};
-
 struct RetryRule {
     std::string key;      // equal for two attempts at the same repair
     std::string subject;  // of the alarm
@@ -93,6 +63,8 @@ RetryRule retry_rule(const Situation& situation, const Action& next) {
     if (const auto* request = std::get_if<action::Heal>(&next)) return {"heal " + request->keep, request->subject};
     if (const auto* repair = std::get_if<action::RepairRoutes>(&next))
         return {repair->by_labels ? "labels" : "selectors", situation.state.name};
+    if (const auto* suspend = std::get_if<action::SuspendFence>(&next))
+        return {"suspend " + suspend->node, suspend->node, 3 * quick_retry};
     if (const auto* restore = std::get_if<action::RestoreMinimum>(&next))
         return {"minimum " + restore->node, restore->node};
     if (std::holds_alternative<action::MoveMaster>(next))
@@ -167,6 +139,11 @@ std::vector<Alarm> Repairs::failures(const Situation& situation, const std::vect
     return alarms;
 }
 
+std::optional<Millis> Repairs::detached_for() const {
+    if (!detached_at_) return std::nullopt;
+    return std::chrono::floor<Millis>(SteadyClock::now() - *detached_at_);
+}
+
 bool Repairs::end_unfinished(const Situation& situation) {
     Unattended observer(context_, log_, situation);
     const Result<Unfinished> ended = end_unfinished_change(context_, situation.state, record_.holder, observer);
@@ -200,6 +177,7 @@ Result<void> Repairs::take_result(const InstanceState& state, const Result<chang
     changes::Report& report = result.report;
     // The guard itself attaches the old master when it returns.
     std::erase_if(report.warnings, [](const Error& error) { return error.reason == reasons::old_master_away; });
+    set_aside_older_copies(state, record_, result);
     if (report.changed) {
         log_.status.changes++;
         (void)log_.observer().part_ended(result);
@@ -253,11 +231,13 @@ Result<void> Repairs::run(const Situation& situation, const action::Detach& deta
         if (!is_unchanged || model::has_just_heard_master(*view)) return {};
         asks.push_back({name, {changes::replicaof(redis::parking_host, redis::parking_port)}});
     }
+    detached_at_.reset();
     for (const changes::Answer& answer : client.ask(asks, Deadline::after(repair_request_timeout))) {
         TRY(answer);
         if (answer->front().is_error())
             return fail(ErrorCode::server, "a replica could not be detached", answer->front().text, Hint("status"));
     }
+    detached_at_ = SteadyClock::now();
     log_.status.changes++;
     log_.notify(
         {"detach", record_.master, StepStatus::done, {}, {}},
@@ -306,18 +286,18 @@ Result<void> Repairs::run(const Situation& situation, const action::FollowServic
     return {};
 }
 
+Result<void> Repairs::run(const Situation& situation, const action::SuspendFence& suspend) {
+    TRY_ASSIGN(const auto held, lock(situation.state));
+    TRY(suspend_fence(context_, situation.state, suspend.node, record_, lease_));
+    log_.status.changes++;
+    log_.notify({"lower-min-replicas", suspend.node, StepStatus::done, {}, {}},
+                fmt::format("set min-replicas-to-write 0 on {} until a replica is in sync with it", suspend.node));
+    return {};
+}
+
 Result<void> Repairs::run(const Situation& situation, const action::RestoreMinimum& restore) {
-    const InstanceState& state = situation.state;
-    TRY_ASSIGN(const auto held, lock(state));
-    changes::Ask ask{restore.node, {changes::config_set("min-replicas-to-write", std::to_string(restore.value))}};
-    if (state.config_stays() && !state.view_of(restore.node)->config_file.empty())
-        ask.requests.push_back({"CONFIG", "REWRITE"});
-    changes::LiveInstanceClient client(context_.loop(), context_.fleet(), state, context_.client());
-    TRY_ASSIGN(const auto replies, client.ask_one(ask, repair_request_timeout));
-    if (replies.front().is_error())
-        return fail(ErrorCode::server, fmt::format("min-replicas-to-write could not be restored on {}", restore.node),
-                    replies.front().text,
-                    Hint("config set", "min-replicas-to-write", restore.value, "--node", restore.node));
+    TRY_ASSIGN(const auto held, lock(situation.state));
+    TRY(set_min_replicas(context_, situation.state, restore.node, restore.value));
     log_.status.changes++;
     log_.notify({"restore-min-replicas", restore.node, StepStatus::done, {}, {}},
                 fmt::format("restored min-replicas-to-write {} on {}", restore.value, restore.node));

@@ -23,8 +23,9 @@ void record_change(Context& context, GuardLog& log, const InstanceState& state, 
 
 class Repairs {
   public:
-    // `record` is that of each Situation.
-    Repairs(Context& context, GuardLog& log, GuardRecord& record) : context_(context), log_(log), record_(record) {}
+    // `record` is that of each Situation. `lease` is the guard's own, which stores it.
+    Repairs(Context& context, GuardLog& log, GuardRecord& record, changes::LeaseLock& lease)
+        : context_(context), log_(log), record_(record), lease_(lease) {}
 
     // Runs the first action that is not waiting for a retry, unless another change is running. Returns whether the
     // observation is now out of date.
@@ -33,6 +34,9 @@ class Repairs {
 
     // Why the last attempts at these actions have failed.
     std::vector<Alarm> failures(const Situation& situation, const std::vector<Action>& actions) const;
+
+    // For Situation::detached_for.
+    std::optional<Millis> detached_for() const;
 
     // For an evacuation that has failed in its own process.
     void expect_unfinished_change() { may_be_unfinished_ = true; }
@@ -56,12 +60,15 @@ class Repairs {
     Result<void> run(const Situation& situation, const action::Heal& request);
     Result<void> run(const Situation& situation, const action::RepairRoutes& repair);
     Result<void> run(const Situation& situation, const action::FollowService& follow);
+    Result<void> run(const Situation& situation, const action::SuspendFence& suspend);
     Result<void> run(const Situation& situation, const action::RestoreMinimum& restore);
     Result<void> run(const Situation& situation, const action::MoveMaster& move);
 
     Context& context_;
     GuardLog& log_;
     GuardRecord& record_;
+    changes::LeaseLock& lease_;
+    std::optional<TimePoint> detached_at_;
     std::map<std::string, Attempt> attempts_;
     bool may_be_unfinished_ = true;
 };

@@ -3,6 +3,8 @@
 #include "base/text.h"
 #include "changes/executor/live_instance_client.h"
 #include "changes/plan/journal.h"
+#include "guard/older_copies.h"
+#include "guard/own_pod.h"
 #include "guard/saved_data.h"
 #include "model/services.h"
 #include "output/messages.h"
@@ -46,6 +48,7 @@ std::set<std::filesystem::path> new_saved_files(const std::string& directory, co
 }  // namespace
 
 std::optional<Alarm> SavedWritesKeeper::on_poll(const InstanceState& state) {
+    announce_hook_files(state);
     if (!search_at_.passed()) return alarm_;
     const Result<void> kept = keep_all(state);
     search_at_ = Deadline::after(kept ? saved_writes_search_interval : saved_writes_retry_interval);
@@ -64,8 +67,8 @@ std::optional<Alarm> SavedWritesKeeper::on_poll(const InstanceState& state) {
 Result<void> SavedWritesKeeper::keep_all(const InstanceState& state) {
     const std::string journals = changes::journal_directory(context_.environment());
     for (const std::filesystem::path& file : new_saved_files(journals, state)) {
-        TRY_ASSIGN(const std::string path, copy(file));
-        TRY(announce(state, path));
+        TRY_ASSIGN(const std::string path, copy(state, file));
+        if (!is_marked_as_older_copy(file)) TRY(announce(state, path));
         TRY(storage::write_file(file.parent_path(), file.filename().string() + kept_suffix, ""));
     }
     for (const std::string& path : prune_saved_data(journals, state.names()))
@@ -74,8 +77,21 @@ Result<void> SavedWritesKeeper::keep_all(const InstanceState& state) {
     return {};
 }
 
-Result<std::string> SavedWritesKeeper::copy(const std::filesystem::path& file) {
-    if (directory_.empty()) return file.string();
+void SavedWritesKeeper::announce_hook_files(const InstanceState& state) {
+    for (const auto& [node, path] : hook_files_.find(context_, state, record_)) {
+        if (!path.empty()) {
+            if (!announce(state, path)) continue;
+            context_.messages().note(fmt::format("the start hook has saved data that the master may lack in {}", path));
+        }
+        record_.nodes.at(node).replaced_at.reset();
+    }
+}
+
+// Returns where a user finds the file.
+Result<std::string> SavedWritesKeeper::copy(const InstanceState& state, const std::filesystem::path& file) {
+    TRY_ASSIGN(const std::optional<OwnPod> pod, read_own_pod(*context_.client(), context_.environment(), state.ns));
+    const std::string place = pod && !storage::is_url(directory_) ? pod->name + ":" : "";
+    if (directory_.empty()) return place + file.string();
     std::string name = file.lexically_relative(changes::journal_directory(context_.environment()));
     std::ranges::replace(name, '/', '-');
 
@@ -91,16 +107,19 @@ Result<std::string> SavedWritesKeeper::copy(const std::filesystem::path& file) {
     TRY(storage::local_storage()->read(file, copy_piece));
     TRY(upload->finish());
     TRY(upload->commit());
-    std::string path = storage::join(directory_, name);
+    const std::string path = storage::join(directory_, name);
     context_.messages().note(fmt::format("copied {} to {}", file.string(), path));
-    return path;
+    return place + path;
 }
 
 Result<void> SavedWritesKeeper::announce(const InstanceState& state, const std::string& path) {
     changes::LiveInstanceClient client(context_.loop(), context_.fleet(), state, context_.client());
-    const std::string text = fmt::format("at {} in {}", rfc3339_now(), path);
-    for (const kube::Service* service : model::master_services(state))
+    for (const kube::Service* service : model::master_services(state)) {
+        TRY_ASSIGN(kube::Service current, client.service(service->meta.name));
+        const std::string text =
+            rules::with_saved_file(current.meta.annotations[rules::saved_writes_annotation], rfc3339_now(), path);
         TRY(client.annotate(service->meta.name, {{rules::saved_writes_annotation, text}}));
+    }
     return {};
 }
 

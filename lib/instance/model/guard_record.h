@@ -36,9 +36,12 @@ struct RecordedNode {
     std::optional<WallTime> linked_at;
     SelfFence fence;
     bool has_gap = false;  // it was not linked when the master last accepted writes
-    // Its min-replicas-to-write, and whether a failover has set a lower value since.
+    // Its min-replicas-to-write, and whether a failover or the guard has set a lower value since.
     int64_t required_replicas = 0;
     bool is_lowered = false;
+    // It may have had writes that the next master lacks. Set until the guard knows whether its start hook saved them.
+    std::optional<WallTime> replaced_at;
+    bool was_cut_off = false;  // from that master, so even after a clean shutdown it can be ahead
 
     bool operator==(const RecordedNode&) const = default;
 };

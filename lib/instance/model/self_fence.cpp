@@ -67,6 +67,10 @@ std::string why_not_self_fencing(const InstanceState& state, const std::string& 
                        master);
 }
 
+bool has_standard_fence(const NodeState& node) {
+    return node.number("min-replicas-to-write") == 1 && node.number("min-replicas-max-lag") == 5;
+}
+
 bool is_alone_on_worker(const InstanceState& state, const NodeState& node) {
     return node.k8s_node.empty() || std::ranges::count(state.nodes, node.k8s_node, &NodeState::k8s_node) == 1;
 }

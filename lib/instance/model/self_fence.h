@@ -19,6 +19,9 @@ Millis fence_delay(const SelfFence& fence);
 // Why the fence would not stop the master if its Kubernetes node were cut off now; empty if it would.
 std::string why_not_self_fencing(const InstanceState& state, const std::string& master, const SelfFence& fence);
 
+// Whether the node has the values of `harden --self-fence`. Any others are the user's own rule for durability.
+bool has_standard_fence(const NodeState& node);
+
 // Whether no other server of the instance runs on its Kubernetes node. True without Kubernetes.
 bool is_alone_on_worker(const InstanceState& state, const NodeState& node);
 

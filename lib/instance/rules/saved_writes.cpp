@@ -2,28 +2,72 @@
 
 #include "base/text.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <string>
 #include <vector>
 
 namespace redisctl::rules {
 
+namespace {
+
+std::string_view place_of_saved_file(std::string_view line) {
+    constexpr std::string_view separator = " in ";
+    const size_t at = line.find(separator);
+    return at == std::string_view::npos ? std::string_view() : line.substr(at + separator.size());
+}
+
+std::string saved_file_hint(const Findings& out, std::string_view place) {
+    std::string file = printable(place);
+    std::string copy;
+    const size_t colon = file.find(":/");
+    const bool is_in_pod = colon < file.find('/') && file.find("://") != colon;
+    if (is_in_pod) {
+        const std::string local = fmt::format("{}-{}", file.substr(0, colon), file.substr(file.rfind('/') + 1));
+        copy = fmt::format("copy it out of the pod: {}\n", out.kubectl("cp", file, local));
+        file = "./" + local;
+    }
+    if (file.ends_with(".resp"))
+        return fmt::format("{}to replay the writes: {}\n", copy, out.command("restore aof", file, "--replay"));
+    const char* command = file.ends_with(".rdb") ? "restore rdb" : "restore aof";
+    return fmt::format("{}to add the missing keys, and list those that differ: {}\n", copy,
+                       out.command(command, file, "--only-missing"));
+}
+
+}  // namespace
+
+std::string with_saved_file(std::string_view annotation, std::string_view time, std::string_view place) {
+    constexpr size_t most_files = 10;
+    std::vector<std::string> lines{fmt::format("at {} in {}", time, place)};
+    for (const std::string_view line : split(annotation, '\n'))
+        if (!line.empty() && place_of_saved_file(line) != place) lines.emplace_back(line);
+    if (lines.size() > most_files) lines.erase(lines.begin() + 1);
+    return fmt::to_string(fmt::join(lines, "\n"));
+}
+
 void find_saved_writes(Findings& out, const InstanceState& state) {
     std::vector<std::string> services;
-    std::string newest;
+    std::string_view text;
     for (const kube::Service& service : state.services) {
         const auto annotation = service.meta.annotations.find(saved_writes_annotation);
         if (annotation == service.meta.annotations.end()) continue;
         services.push_back(service.meta.name);
-        newest = annotation->second;
+        text = annotation->second;
     }
     if (services.empty()) return;
 
+    std::vector<std::string> files;
+    std::string hint;
+    for (const std::string_view line : split(text, '\n')) {
+        files.push_back(printable(line));
+        if (const std::string_view place = place_of_saved_file(line); !place.empty())
+            hint += saved_file_hint(out, place);
+    }
     const std::string dismiss = out.kubectl("annotate service", services, std::string(saved_writes_annotation) + "-");
     out.add(Severity::info, "WRITES_SAVED", "",
-            fmt::format("the guard has saved data that the master may lack, most recently {}", printable(newest)),
-            "when you have reviewed the files: " + dismiss);
+            fmt::format("data that the master may lack was saved {}", fmt::join(files, ", and ")),
+            hint + "when you have reviewed the files: " + dismiss);
 }
 
 }  // namespace redisctl::rules

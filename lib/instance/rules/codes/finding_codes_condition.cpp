@@ -38,7 +38,7 @@ std::vector<FindingCode> condition_finding_codes() {
          {"redisctl upgrade run --image IMAGE", "redisctl upgrade rollback"}},
         {"WRITES_SAVED",
          info,
-         "a guard has saved the data of a node before attaching it, because the master may lack some of it",
+         "a guard or a start hook has saved the data of a node before a resync, because the master may lack some of it",
          "review the file, replay what you need, and remove the annotation",
          {"kubectl annotate service SERVICE redisctl.io/saved-writes-"}},
         {"GUARD_BLIND",

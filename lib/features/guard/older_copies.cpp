@@ -1,0 +1,59 @@
+#include "guard/older_copies.h"
+
+#include "attachment/known_gaps.h"
+#include "model/data_ranking.h"
+#include "redis/history.h"
+#include "storage/storage.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <string>
+#include <system_error>
+#include <vector>
+
+namespace redisctl::guard {
+
+namespace {
+
+// Of an empty file beside the saved one.
+constexpr const char* older_copy_suffix = ".older";
+
+}  // namespace
+
+bool has_only_older_copy(const model::GuardRecord& record, const NodeState& node, const NodeState& kept) {
+    const auto entry = record.nodes.find(node.name);
+    if (entry == record.nodes.end() || entry->second.was_master || entry->second.replaced_at) return false;
+    if (!node.is_replica() || node.view->read_only == false || !kept.view || has_known_gap(record, kept)) return false;
+    if (redis::compare(*node.view, *kept.view).only_first > 0 || model::has_more_keys(*node.view, *kept.view))
+        return false;
+    // A replica that outlived its master can have writes that never reached the master's disk.
+    const bool has_outlived_master = node.view->link_down_seconds >= 0 && !has_known_gap(record, node);
+    return !has_outlived_master;
+}
+
+void set_aside_older_copies(const InstanceState& before, const model::GuardRecord& record,
+                            changes::OperationResult& result) {
+    const NodeState* kept = before.node(result.to);
+    if (kept == nullptr) return;
+    std::vector<changes::DivergentWrites>& saved = result.report.readings.saved;
+    std::vector<std::string> files;
+    std::erase_if(saved, [&](const changes::DivergentWrites& one) {
+        const NodeState* node = before.node(one.node);
+        if (!one.file.ends_with(".rdb") || node == nullptr || !has_only_older_copy(record, *node, *kept)) return false;
+        const std::filesystem::path file(one.file);
+        if (!storage::write_file(file.parent_path(), file.filename().string() + older_copy_suffix, "")) return false;
+        files.push_back(one.file);
+        return true;
+    });
+    if (files.empty() || !saved.empty()) return;
+    result.lost_reason = fmt::format("the previous master's last writes; older copies of the data are kept in {}",
+                                     fmt::join(files, " and "));
+}
+
+bool is_marked_as_older_copy(const std::filesystem::path& file) {
+    std::error_code unreadable;
+    return std::filesystem::exists(file.string() + older_copy_suffix, unreadable);
+}
+
+}  // namespace redisctl::guard

@@ -1,0 +1,32 @@
+// Stands in for the user during a repair: it prints only the steps, and consents only to what the guard's flags allow.
+#pragma once
+
+#include "guard/decision.h"
+#include "guard/guard_log.h"
+#include "runner/observer.h"
+#include "session/context.h"
+
+#include <string>
+
+namespace redisctl::guard {
+
+class Unattended final : public changes::PartObserver {
+  public:
+    // It consents no earlier than after `fenced_in`, and not at all if a silent master responds meanwhile.
+    Unattended(Context& context, GuardLog& log, const Situation& situation, Millis fenced_in = Millis(0));
+
+    bool keeps_watching() const override { return true; }
+    Result<void> planned(const changes::ShownPlan&) override { return {}; }
+    Result<void> agree(const std::string& instance, const changes::Consent& consent) override;
+    Result<void> may_continue(const changes::StepQuestion& question) override;
+
+  private:
+    Result<void> await_fence();
+
+    Context& context_;
+    GuardLog& log_;
+    const Situation& situation_;
+    const Deadline fenced_at_;
+};
+
+}  // namespace redisctl::guard
