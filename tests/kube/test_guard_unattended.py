@@ -159,10 +159,14 @@ class Hardened(ServiceFollowers):
     def await_promotion(self):
         return eventually("a replica is promoted", lambda: next(filter(is_master, map(self.server, (SECOND, THIRD))), None), SECONDS)
 
+    def set_masterauth(self, password):
+        for pod in (SECOND, THIRD):
+            self.server(pod).command("CONFIG", "SET", "masterauth", password)
+
     def lock_out_replicas(self, max_lag):
         master = self.server(FIRST)
         master.command("CONFIG", "SET", "min-replicas-to-write", 1, "min-replicas-max-lag", max_lag)
-        master.command("ACL", "SETUSER", "default", "-psync", "-sync")
+        self.set_masterauth("wrong")
         master.command("CLIENT", "KILL", "TYPE", "replica")
         return master
 
@@ -173,23 +177,25 @@ class Hardened(ServiceFollowers):
         self.assertEqual(master.command("SET", "meanwhile", 1), b"OK")
         guard.process.terminate()
         guard.finish()
-        master.command("ACL", "SETUSER", "default", "+@all")
+        self.set_masterauth(master.password)
         self.guard().until_event("restore-min-replicas", "done", seconds=SECONDS)
         self.assertEqual(master.command("CONFIG", "GET", "min-replicas-to-write")[1], b"1")
 
     def test_the_users_own_minimum_stays(self):
         guard = self.guard()
         master = self.lock_out_replicas(max_lag=10)
-        guard.until_event("alarm", seconds=SECONDS)
+        guard.until_event("alarm", "failed", seconds=SECONDS)
         self.assertEqual(master.command("CONFIG", "GET", "min-replicas-to-write")[1], b"1")
 
     def test_a_replica_takes_over_from_a_master_that_restarts_empty(self):
         guard = self.guard()
         master = self.server(FIRST)
         master.stop()
+        self.cluster.change("pods", FIRST, lambda pod: pod["status"].update(phase="Pending"))
         guard.until_event("detach", seconds=SECONDS)
         master.options = [*master.options, f"replicaof {SERVICE} {self.proxy.port}"]
         self.assertTrue(master.start())
+        self.cluster.change("pods", FIRST, lambda pod: pod["status"].update(phase="Running"))
         self.assertEqual(self.await_promotion().command("GET", "kept"), b"1")
 
     def test_a_replica_takes_over_from_a_master_that_loads_its_data(self):
@@ -201,6 +207,7 @@ class Hardened(ServiceFollowers):
         master.dump = (master.folder / "dump.rdb").read_bytes()
         master.stop()
         master.options = [*master.options, f"replicaof {SERVICE} {self.proxy.port}", "key-load-delay 100000", "loading-process-events-interval-bytes 1024"]
+        master.wait = False
         self.assertTrue(master.start())
         promoted = self.await_promotion()
         self.assertEqual((master.info("persistence")["loading"], promoted.command("EXISTS", "replicated")), ("1", 1))

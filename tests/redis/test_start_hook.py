@@ -256,13 +256,14 @@ class SlowData(Hooked):
     def test_rollouts_keep_the_files_of_a_crash(self):
         self.started(*AOF, "repl-diskless-sync-delay 2")
         self.first.stop()
-        self.check_master(self.master, self.master.keys(), self.first.run())
+        self.first.run().wait_for_log("previous stop: crash")
+        self.check_master(self.master, self.master.keys())
         marker = self.first.folder / "redisctl" / "saved" / "of-the-crash"
         marker.touch()
         self.first.start_script(HOOK.with_name("stop_hook.sh")).communicate(timeout=60)
         self.first.shut_down()
         self.first.run().wait_for_log("stay in")
-        self.assertTrue(marker.exists())
+        self.assertTrue(marker.exists(), self.first.hook_log())
 
 
 class StaleService(Hooked):

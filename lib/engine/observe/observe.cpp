@@ -159,15 +159,18 @@ Result<void> read_servers(Context& context, Depth depth, InstanceState& state) {
     const bool is_preflight = depth == Depth::preflight;
     TRY(read_details(context, state, depth == Depth::details ? SilentNodes::skipped : SilentNodes::asked_again));
     const TimePoint started = SteadyClock::now();
+    // A server that loads answers only between two parts of its file, so each round trip prolongs the outage.
+    const auto is_loading = [](const NodeState& node) { return node.view && node.view->loading == true; };
+    const bool is_restarting = !state.has_master() && std::ranges::any_of(state.nodes, is_loading);
     if (depth >= Depth::measurements) {
         const Deadline deadline = Deadline::after(measurement_timeout);
-        const Timings timings = is_preflight ? Timings::measured : Timings::skipped;
+        const Timings timings = is_preflight && !is_restarting ? Timings::measured : Timings::skipped;
         TRY(measure(context.loop(), context.fleet(), state, timings, deadline));
         TRY(read_sentinels(context.fleet(), state, deadline));
     }
     // An emergency has no time for the inspection, and no master to compare with.
-    const bool is_emergency =
-        is_preflight && !state.masters.current.empty() && state.view_of(state.masters.current) == nullptr;
+    const bool is_master_silent = !state.masters.current.empty() && state.view_of(state.masters.current) == nullptr;
+    const bool is_emergency = is_preflight && (is_master_silent || is_restarting);
     if (!is_emergency) return inspect(context, state, started);
     for (NodeState& node : state.nodes) node.is_inspected = false;
     return {};
