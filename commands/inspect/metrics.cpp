@@ -163,6 +163,12 @@ Result<ExitCode> print(Context& context, const MetricsOptions& options) {
         [&](const fleet::Instance& instance, Json& item) {
             add_to_item(collected.instances[static_cast<size_t>(&instance - instances.data())], item);
         });
+    for (size_t i = 0; i < instances.size(); i++) {
+        if (!instances[i].has_no_pods()) continue;
+        Json item{{"instance", instances[i].name}, {"namespace", instances[i].ns}, {"nodes", Json::array()}};
+        add_to_item(collected.instances[i], item);
+        document.add_item(std::move(item));
+    }
     for (size_t i = 0; i < collected.instances.size(); i++)
         for (const SentinelMetrics& one : collected.instances[i].sentinels) {
             answered.count(error_of(one.sentinel->view));

@@ -20,8 +20,8 @@ class WithoutPods(Switching):
         answer = self.ask(*words, "--json")
         return answer.code, {item.get("name") or item["instance"]: item["health"] for item in answer.document["items"]}
 
-    def exported(self):
-        findings = exposition.parse(self.ask("metrics").out).get("redisctl_finding", [])
+    def exported(self, *flags):
+        findings = exposition.parse(self.ask("metrics", *flags).out).get("redisctl_finding", [])
         return [(labels["code"], labels["severity"]) for labels, _ in findings]
 
     def test_pods_that_a_quota_rejects_are_critical_everywhere(self):
@@ -33,6 +33,8 @@ class WithoutPods(Switching):
         self.assertEqual(self.health("wait", "--for", "healthy", "--timeout", "2s"), (4, both))
         self.assertEqual(self.health("doctor", "queue"), (1, {"queue": "critical"}))
         self.assertEqual(self.exported(), [("PODS_MISSING", "critical")])
+        self.assertEqual(self.exported("--instance", "queue"), [("PODS_MISSING", "critical")])
+        self.assertIn("PODS_MISSING", self.ask("metrics", "--json").out)
         self.assertIn("critical", self.ask("watch", "queue", "--duration", "100ms").out)
         for words in (["status"], ["status", "queue"], ["status", "--mermaid"], ["status", "queue", "-o", "wide"], ["doctor"]):
             self.assertEqual(self.ask(*words).code, 1, words)

@@ -3,6 +3,8 @@
 #include "session/node_names.h"
 #include "session/views.h"
 
+#include <algorithm>
+
 namespace redisctl::observe {
 
 Result<Asked> ask_each(Context& context, const std::vector<std::string>& names,
@@ -32,7 +34,8 @@ Result<Asked> ask_each(Context& context, fleet::Found found, const std::vector<s
         add(instance.nodes);
         if (sentinels == Sentinels::asked) add(instance.sentinels);
     }
-    if (calls.empty())
+    const auto& instances = asked.found.inventory.instances;
+    if (calls.empty() && std::ranges::none_of(instances, &fleet::Instance::has_no_pods))
         return fail(ErrorCode::not_found, "no Redis server was selected",
                     "only Sentinels were found or specified, but this command reads from masters and replicas",
                     Hint("status"));
