@@ -21,6 +21,7 @@
 #include "output/messages.h"
 #include "output/output.h"
 #include "output/terminal.h"
+#include "redis/needed_rules.h"
 #include "report/change_result.h"
 #include "report/result_view.h"
 #include "runner/read_only.h"
@@ -162,6 +163,7 @@ ExitCode run_command(const Invocation& invocation, const Environment& outside, O
     const Environment environment = with_read_only(outside, invocation.flags.read_only);
     Globals globals = invocation.flags.globals;
     globals.change.dry_run = only_plans(invocation);
+    redis::needed_acl_rules() = redis::acl_rules_of(command.name);
     for (const Error& warning : invocation.named.warnings) output.warn(warning);
     // Here, so that no command can forget it. Those that change something only at times ask for themselves.
     if (command.group == Group::change && !globals.change.dry_run)

@@ -2,6 +2,7 @@
 
 #include "base/reasons.h"
 #include "base/text.h"
+#include "checks/acl_rules.h"
 #include "kube/api_error.h"
 #include "rules/broken_replicas.h"
 
@@ -17,7 +18,7 @@ bool is_covered_by_master(const InstanceState& state, const NodeState& replica) 
     return master != nullptr && master->connections && !rules::why_not_replicating(replica).empty();
 }
 
-void check_other_operations(const InstanceState& state, Checks& out, std::string_view needed) {
+void check_other_operations(const InstanceState& state, Checks& out) {
     Verdicts others(out, "other-redisctl", {}, "none running",
                     "wait until the other operation ends; if its process was killed: " + Hint("resume"));
     std::set<std::string> names;
@@ -27,7 +28,7 @@ void check_other_operations(const InstanceState& state, Checks& out, std::string
         if (!node.connections) {
             if (is_covered_by_master(state, node)) continue;
             unread = fmt::format("{}: {}", node.name, shown(node.connections.error()));
-            if (node.connections.error().reason == reasons::noperm) repair = grant_acl_rules(node.own_user, needed);
+            if (node.connections.error().reason == reasons::noperm) repair = grant_acl_rules(node.own_user);
             continue;
         }
         names.insert(node.connections->operations.begin(), node.connections->operations.end());

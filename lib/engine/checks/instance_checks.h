@@ -1,7 +1,6 @@
 // Checks that any change of an instance may need, whether or not it promotes a node.
 #pragma once
 
-#include "checks/acl_rules.h"
 #include "checks/verdicts.h"
 #include "model/instance_state.h"
 
@@ -12,8 +11,7 @@ namespace redisctl::failover {
 
 // A broken replica may refuse CLIENT LIST. Sentinels and other operations also connect to the master, so its list does.
 bool is_covered_by_master(const InstanceState& state, const NodeState& replica);
-// `needed`: the ACL rules that a refusal suggests.
-void check_other_operations(const InstanceState& state, Checks& out, std::string_view needed = acl_rules);
+void check_other_operations(const InstanceState& state, Checks& out);
 // Adds a check only if the label selector hides the master, which would then look dead.
 void check_selection(const InstanceState& state, Checks& out);
 void check_cluster_mode(const InstanceState& state, Checks& out);

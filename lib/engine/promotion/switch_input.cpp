@@ -190,6 +190,9 @@ SwitchNode switch_node_for(const InstanceState& state, size_t index) {
     participant.followed_host = known.view->master_host;
     participant.followed_port = known.view->master_port.value_or(0);
     participant.min_replicas = setting_text(known, "min-replicas-to-write");
+    // An emergency failover goes on without CONFIG GET, and must still undo a fence. INFO shows whether one is set.
+    if (!known.settings && ability(known, "config|set") == model::Ability::yes)
+        participant.min_replicas = known.view->good_replicas ? "1" : "0";
     participant.min_replicas_lag = setting_text(known, "min-replicas-max-lag");
     participant.priority = known.view->priority.value_or(participant.priority);
     participant.has_config_file = !known.view->config_file.empty();

@@ -5,6 +5,7 @@
 #include "changes/plan/replaceable.h"
 #include "changes/plan/same_system.h"
 #include "heal/diagnosis.h"
+#include "heal/permissions.h"
 #include "heal/remaining_faults.h"
 #include "model/replication.h"
 #include "observe/measurements.h"
@@ -74,6 +75,10 @@ class Heal {
             state.masters.current = diagnosis.survivor;
             TRY(observe::try_logins(context_.fleet(), state, Deadline::after(Millis(5'000))));
             check_logins(state, diagnosis, logs_in_as_default_user(*state.node(diagnosis.survivor)));
+            for (const std::string& name : diagnosis.followers()) {
+                const NodeState& node = *state.node(name);
+                check_repair_permissions(node, node.is_master() || diagnosis.has_lost_writes(name), diagnosis.checks);
+            }
             check_saving(state, diagnosis, options_.give_up);
             check_routes(state, diagnosis);
         }

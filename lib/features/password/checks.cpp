@@ -164,7 +164,7 @@ std::vector<Check> common_checks(const PasswordFacts& input) {
     Checks out;
     check_answers(input, out);
     check_user(input, out);
-    check_other_operations(input.state, out, "+client|list");
+    check_other_operations(input.state, out);
     if (input.state.kubernetes) check_permissions(input.state.kubernetes->reviews, out);
     return out;
 }

@@ -3,6 +3,7 @@
 #include "base/hint.h"
 #include "base/reasons.h"
 #include "base/text.h"
+#include "redis/needed_rules.h"
 
 #include <fmt/format.h>
 
@@ -133,6 +134,16 @@ std::string hide_arguments(std::string_view text, std::string_view command) {
     return shown;
 }
 
+// `missing` has no plus sign.
+std::string with_other_needed_rules(const std::string& missing) {
+    if (missing.starts_with("sentinel")) return missing;
+    std::string rules = missing;
+    for (const std::string_view rule : split(needed_acl_rules(), ' '))
+        if (!rule.empty() && rule.substr(1) != missing) rules += fmt::format(" {}", rule);
+    if (rules == "config|get") return rules + " (which reveals the passwords)";
+    return rules.find("config|get") == std::string::npos ? rules : rules + " (config|get reveals the passwords)";
+}
+
 }  // namespace
 
 Error reply_error(const Value& reply, std::string_view command) {
@@ -148,7 +159,7 @@ Error reply_error(const Value& reply, std::string_view command) {
         // A rule for the whole command would also grant its other subcommands.
         if (const size_t at = reply.text.find("'" + rule + "|"); at != std::string::npos)
             rule = printable(reply.text.substr(at + 1, reply.text.find('\'', at + 1) - at - 1));
-        if (rule == "config|get") rule += " (which reveals the passwords)";
+        if (situation.reason == reasons::noperm) rule = with_other_needed_rules(rule);
         const std::string next = situation.next != nullptr ? situation.next().text() : "";
         return Error{situation.code, fmt::format(fmt::runtime(situation.message), command), quotable(reply.text),
                      fmt::format(fmt::runtime(situation.hint), rule, next), std::string(situation.reason)};
