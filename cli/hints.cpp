@@ -166,8 +166,11 @@ std::string render_redisctl(const Hint& hint, const Globals& globals, std::strin
                 return flag.where == TargetFlag::Where::hosts && flag.value == net::to_string(host);
             });
     Hint::Words words = hint.arguments();
-    if (std::erase(words, not_repeatable) > 0)
-        return words.empty() ? "run it again" : "run it again with " + shell_line(words);
+    if (std::erase(words, not_repeatable) > 0) {
+        if (words.empty()) return "run it again";
+        const bool passes_words_on = hint.command() == "exec" || hint.command() == "cli";
+        return "run it again with " + shell_line(words) + (passes_words_on ? " before the --" : "");
+    }
     if (command != nullptr && command->uses == Uses::target) {
         if (!globals.system_name.empty()) use_system_name(globals, words, flags);
         if (!globals.config_file.empty()) flags.push_back({"--config", globals.config_file});

@@ -58,6 +58,12 @@ class ConfigSet {
     const InstanceState& state() const { return seen_.state(); }
     std::string shown(const std::string& value) const { return shown_value(parameter_, value); }
 
+    Hint with_value_from_stdin() const {
+        Hint hint("config set", parameter_, "--value-stdin");
+        for (const std::string& node : context_.globals().nodes) hint = hint.with("--node", node);
+        return options_.rewrite ? hint.with("--rewrite") : hint;
+    }
+
     Result<void> read_arguments() {
         parameter_ = lower(options_.parameter.front());
         if (parameter_.find_first_of("*?[") != std::string::npos)
@@ -72,8 +78,7 @@ class ConfigSet {
                 Hint("config set", "maxmemory", "512mb"));
         if (!options_.value.empty() && redis::is_secret_parameter(parameter_))
             return fail(ErrorCode::usage, fmt::format("the value of {} is a secret", parameter_),
-                        "other processes on this machine can read command-line arguments",
-                        Hint("config set", parameter_, "--value-stdin"));
+                        "other processes on this machine can read command-line arguments", with_value_from_stdin());
         if (!options_.value.empty()) {
             value_ = options_.value.front();
             return {};

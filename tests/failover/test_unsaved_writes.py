@@ -112,6 +112,31 @@ class DemotedMaster(Healing):
         self.assertIn(b"local-order", Path(self.saved(change, replica)["file"]).read_bytes())
         await_link(replica, "up")
 
+    def test_a_writable_replica_that_stays_disconnected_accepts_nothing_after_its_save(self):
+        master, replica = nodes = self.written(replicas=1, password=PASSWORD)
+        master.command("ACL", "SETUSER", "replicator", "on", f">{PASSWORD}", "+ping")
+        replica.command("CONFIG", "SET", "masteruser", "replicator", "replica-read-only", "no")
+        replica.command("CLIENT", "KILL", "TYPE", "master")
+        self.ask("heal", "--apply", "--confirm", master.address, nodes=nodes)
+        self.assertEqual(replica.info()["slave_read_only"], "1")
+        self.assertNotIn("heal", self.suggested_commands("status", nodes))
+        replica.command("CONFIG", "SET", "replica-read-only", "no")
+        self.assertEqual(self.suggested_commands("status", nodes), {"heal"})
+
+    def test_a_full_resync_saves_the_keys_of_a_replica_that_was_writable(self):
+        master, replica = nodes = self.written(replicas=1, password=PASSWORD)
+        replica.command("CONFIG", "SET", "replica-read-only", "no")
+        replica.command("MSET", *(word for number in range(ORDERS) for word in (f"order:{number}", 1)))
+        replica.command("CONFIG", "SET", "replica-read-only", "yes")
+        self.assertEqual(self.ask("resync-replica", replica.address, "--full", "--confirm", master.address, nodes=nodes).code, 0)
+        self.assertEqual([file.read_bytes().count(b"order:") for file in self.state.rglob("*.rdb")], [ORDERS])
+
+    def test_no_other_finding_suggests_the_repair_of_the_link(self):
+        new, _ = nodes = self.demoted("masterauth", "")
+        new.command("CONFIG", "SET", "min-replicas-to-write", 1)
+        for command in ("status", "doctor"):
+            self.assertNotIn("password sync", self.ask(command, nodes=nodes).out)
+
     def test_a_resumed_password_change_is_refused(self):
         master, replica = nodes = self.written(replicas=1, password=PASSWORD)
         killed = self.change("password rotate", "--new-password-file", self.state / "new", "--yes", nodes=nodes, code=None,

@@ -16,6 +16,7 @@ EXCEPTIONS = {
     "CANDIDATE_DIFFERS": "it is a cause of REPLICA_DATA_DIFFERS, read from the settings",
     "REPLICA_DATA_DIFFERS": "a small difference in the number of keys counts only if a second reading confirms it",
 }
+# Every command gets the Sentinels here. On plain hosts, only `status` and `doctor` spend the 2.5 s that it takes to discover them.
 # A replica in a resync loop changes between these, so two commands need not see the same state.
 ALTERNATING = {"REPLICA_LINK_DOWN", "REPLICA_SYNCING", "REPLICA_ON_OTHER_HISTORY", "REPLICA_HAS_OWN_WRITES", "LOADING", "LAG_UNKNOWN"}
 
@@ -49,7 +50,23 @@ def full_resyncs(system: System) -> int:
     return int(system.master.info("stats")["sync_full"])
 
 
+def roles(system: System) -> list[tuple]:
+    """Changes with every REPLICAOF, also if a later one undoes it."""
+    running = [node for node in system.servers if node.process.poll() is None]
+    return [tuple(map(node.info("commandstats").get, ("cmdstat_slaveof", "cmdstat_replicaof"))) for node in running]
+
+
 def disagreement(system: System) -> str | None:
+    """A comparison during which the Sentinels have changed a role says nothing, and is repeated."""
+    for _ in range(3):
+        before = roles(system)
+        problem = compare_verdicts(system)
+        if not problem or roles(system) == before:
+            break
+    return problem
+
+
+def compare_verdicts(system: System) -> str | None:
     """The state can change meanwhile, so `status` is asked before and after the others."""
     resyncs = full_resyncs(system)
     before, codes_before = by_status(system)

@@ -124,6 +124,9 @@ def harm_of_first_hint(trial: Trial, seconds: float, with_divergent_writes: bool
     # `status` cannot see the writes while it cannot log in to their master. The refusal then has the next hint.
     if with_divergent_writes and any("hint: redisctl heal" in refusal for refusal in refusals):
         return None
+    # The command needs a decision about data, and names the command for each choice.
+    if any(re.search("hint: .*redisctl (heal --keep|failover --accept-data-loss)", refusal) for refusal in refusals):
+        return None
     following = first_finding(system, trial.usual)
     if following and (following.code, following.hint) == (finding.code, finding.hint):
         return f"{pasted}, the finding and its hint are the same"

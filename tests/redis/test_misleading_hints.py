@@ -155,6 +155,17 @@ class MisleadingHints(Asking):
         answer = redisctl("config", "set", "repl-backlog-size", "4mb", "--yes", *instance.target())
         self.assertEqual((answer.code, instance.master.info()["repl_backlog_size"]), (6, str(1 << 20)), answer)
 
+    def test_snapshots_are_tried_before_they_are_enabled_on_the_master(self):
+        instance = self.enterContext(Instance(sentinels=0, replicas=1))
+        instance.master.command("CONFIG", "SET", "save", "")
+        instance.replicas[0].command("CONFIG", "SET", "save", "5 1")
+        self.assertRegex(self.finding("SETTINGS_DIFFER", "doctor", *instance.target())["hint"], "^redisctl bgsave .* && redisctl config set save")
+        (instance.master.folder / "dump.rdb").unlink(missing_ok=True)
+        (instance.master.folder / "dump.rdb").mkdir()
+        self.assertNotEqual(redisctl("bgsave", "--until-done", "--yes", *instance.target()).code, 0)
+        self.assertEqual(redisctl("config", "set", "save", "5 1", "--yes", *instance.target()).code, 6)
+        self.assertEqual(instance.master.command("SET", "key", 1), b"OK")
+
     def test_a_misspelled_command(self):
         server = self.enterContext(Server())
         self.assertIn("spelling", self.ask("exec", "--host", server.address, "--", "GTE", "key", code=1).err)

@@ -19,6 +19,7 @@ constexpr size_t journals_searched_for_saves = 20;
 
 // A replica keeps its replication ID until a resync or a promotion changes its data.
 bool has_dealt_with_writes_of(const changes::Recorded& change, const NodeState& node) {
+    if (node.view->read_only == false) return false;  // it may have accepted more since
     const auto run_id = change.plan.baseline.run_ids.find(node.name);
     const bool is_same_process = run_id != change.plan.baseline.run_ids.end() && run_id->second == node.view->run_id;
     return std::ranges::any_of(change.saved, [&](const changes::DivergentWrites& saved) {

@@ -21,6 +21,7 @@ struct RiskInput {
     int64_t count(const char* field) const { return redis::count_of(info, field).value_or(0); }
     int64_t replicas() const { return redis::count_replicas(info).value_or(0); }
     bool is_master() const { return redis::text_of(info, "role") == "master"; }
+    bool has_failed_to_save() const { return is_master() && redis::text_of(info, "rdb_last_bgsave_status") == "err"; }
     // The buffers of replicas and of the AOF do not count against maxmemory.
     int64_t used() const { return count("used_memory") - count("mem_not_counted_for_evict"); }
     bool is_full() const { return count("maxmemory") > 0 && used() > count("maxmemory"); }
@@ -57,6 +58,7 @@ std::string risk_of_backlog(const RiskInput& in) {
 // nullopt if no value of this parameter has a risk; empty if this value has none.
 std::optional<std::string> assess_risk(std::string_view name, const RiskInput& in) {
     constexpr const char* unsaved = "persistence is turned off, so a restart loses the data";
+    constexpr const char* cannot_save = "its last snapshot failed, so it can reject all writes (MISCONF)";
     const std::optional<int64_t> number = parse_int(in.value);
     if (name == "maxmemory") return risk_of_maxmemory(in);
     if (name == "repl-backlog-size") return risk_of_backlog(in);
@@ -65,7 +67,9 @@ std::optional<std::string> assess_risk(std::string_view name, const RiskInput& i
     if (name == "replica-ignore-maxmemory" || name == "slave-ignore-maxmemory")
         return in.value == "no" && in.is_full() ? "maxmemory is reached, so a replica evicts keys immediately" : "";
     if (name == "appendonly") return in.value == "no" && in.save.empty() ? unsaved : "";
-    if (name == "save") return trim(in.value).empty() && in.count("aof_enabled") == 0 ? unsaved : "";
+    if (name == "save" && trim(in.value).empty()) return in.count("aof_enabled") == 0 ? unsaved : "";
+    if (name == "save") return in.save.empty() && in.has_failed_to_save() ? cannot_save : "";
+    if (name == "stop-writes-on-bgsave-error") return in.value == "yes" && in.has_failed_to_save() ? cannot_save : "";
     if (name == "maxclients")
         return number.value_or(INT64_MAX) <= in.count("connected_clients") ? "no new client can connect" : "";
     if (name == "min-replicas-to-write" || name == "min-slaves-to-write")

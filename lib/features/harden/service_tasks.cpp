@@ -28,7 +28,7 @@ constexpr const char* last_applied_annotation = "kubectl.kubernetes.io/last-appl
 struct ServiceChange {
     std::string ns, name;
     std::string resource_version;
-    Json annotations;  // all of them, as they will be
+    Json annotations;            // all of them, as they will be
     kube::Labels selector = {};  // empty: redisctl need not own it
     std::vector<std::string> lines = {};
 

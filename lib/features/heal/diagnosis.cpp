@@ -5,6 +5,7 @@
 #include "heal/choose_master.h"
 #include "model/data_ranking.h"
 #include "model/graph.h"
+#include "model/replication.h"
 #include "model/surviving_data.h"
 #include "model/system.h"
 #include "promotion/checks/pre_checks_parts.h"
@@ -445,10 +446,16 @@ std::optional<std::string> working_tls_replication(const InstanceState& state, c
     return std::nullopt;
 }
 
-bool lacks_permission_to_replicate(const InstanceState& state, const std::string& replica, const std::string& master) {
+// It follows this master already, and another REPLICAOF will not bring its link up.
+bool has_lasting_link_fault(const InstanceState& state, const std::string& replica, const std::string& master) {
+    const bool may_await_resync = model::has_waiting_replica(*state.view_of(master));
     return std::ranges::any_of(rules::faulty_links(state), [&](const rules::FaultyLink& one) {
-        return one.fault.layer == rules::Layer::permissions && one.link.is_replication() && one.link.is_broken() &&
-               one.link.from.name() == replica && one.link.to.name() == master;
+        if (!one.link.is_replication() || !one.link.is_broken()) return false;
+        if (one.link.from.name() != replica || one.link.to.name() != master) return false;
+        const rules::Layer layer = one.fault.layer;
+        if (layer == rules::Layer::unknown) return !may_await_resync && state.node(master)->is_master();
+        const bool is_repaired_by_heal = layer == rules::Layer::address || one.fault.setting == "tls-replication";
+        return !is_repaired_by_heal;
     });
 }
 
@@ -493,7 +500,7 @@ void check_logins(const InstanceState& state, Diagnosis& diagnosis, bool knows_d
         const bool is_refused = tried && !*tried && !model::is_gone(tried->error());
         // The hints of the checks below would repair its link, and so erase the writes.
         if (node.is_replica() && diagnosis.has_lost_writes(name) &&
-            (has_wrong_tls || is_refused || lacks_permission_to_replicate(state, name, diagnosis.survivor))) {
+            (has_wrong_tls || is_refused || has_lasting_link_fault(state, name, diagnosis.survivor))) {
             const bool is_password = !has_wrong_tls && is_refused && tried->error().code == ErrorCode::unauthenticated;
             if (is_password && knows_default_password && rules::replicates_as_default_user(node)) {
                 diagnosis.wrong_masterauth.push_back(name);

@@ -67,6 +67,7 @@ class HealPlanner {
         if (!is_survivor_at_risk()) fence();
         // These would copy the replica that they follow while it is saved.
         if (!repointed_early_.empty()) add_repointing("repoint-replicas", repointed_early_);
+        stop_local_writes();
         save();
         demote();
         move_labels();
@@ -221,6 +222,18 @@ class HealPlanner {
         step.before.push_back(RoleIs{plan_.to, diagnosis_.promote ? "replica" : "master"});
         step.action = std::move(send);
         step.undo = {std::move(back)};
+    }
+
+    // A later repair of the link would erase what such a replica accepts after its save.
+    void stop_local_writes() {
+        for (const std::string& name : diagnosis_.stay_disconnected) {
+            if (state_.view_of(name)->read_only != false) continue;
+            add_enable_setting(plan_, "read-only-" + name,
+                               fmt::format("Make {} read-only, so that its saved data stays complete.", name), name,
+                               "replica-read-only")
+                .achieved = fmt::format("{} is read-only now; if it should not be, repair its link, and run: {}", name,
+                                        Hint("config set", "replica-read-only", "no", "--node", name));
+        }
     }
 
     // Saves the divergent writes of the losers and of the misdirected replicas.

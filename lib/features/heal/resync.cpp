@@ -6,6 +6,8 @@
 #include "changes/plan/steps.h"
 #include "fleet/replication_stream.h"
 #include "heal/diagnosis.h"
+#include "heal/permissions.h"
+#include "model/data_difference.h"
 #include "model/lag.h"
 #include "model/replication.h"
 #include "model/system.h"
@@ -81,6 +83,8 @@ struct ReplicaState {
             return {.node = options.node,
                     .versus = state.masters.current,
                     .reason = "it accepts writes from its own clients"};
+        if (has_extra_keys() && !why_full().empty())
+            return {.node = options.node, .versus = state.masters.current, .reason = "it has more keys"};
         // The offsets are not read at the same moment, so a linked replica can appear to be ahead.
         if (linked()) return {options.node, state.masters.current, 0, 0};
         redis::Divergence divergence = redis::compare(*node.view, *master.view);
@@ -88,6 +92,13 @@ struct ReplicaState {
         const bool copied = linked() || (node.view->link_up == true && state.stranger_over(options.node));
         if (redis::keys_by_database(node.info).empty() || (copied && !divergence.only_first)) divergence.only_first = 0;
         return divergent_writes_by_offsets(options.node, state.masters.current, divergence);
+    }
+
+    // It may have been writable earlier.
+    bool has_extra_keys() const {
+        if (!node.view->data || !master.view->data) return false;
+        const std::optional<model::KeyDifference> of_master = model::compare_keys(*node.view->data, *master.view->data);
+        return of_master && of_master->lacks_keys;
     }
 
     bool is_copy(const NodeView& view) const {
@@ -187,6 +198,7 @@ std::vector<Check> resync_checks(const InstanceState& state, const ResyncOptions
     check_master_has_data(pair, out);
     check_replica_login(pair, options.node, out);
     const DivergentWrites own = pair.own_writes();
+    check_repair_permissions(node, own.bytes != 0, out);
     Verdicts(out, "own-writes", options.node, fmt::format("no writes that are missing on {}", state.masters.current),
              "to inspect them: " + Hint("heal"))
         .warn_unless(own.bytes == 0, own.bytes == 0 ? "nothing" : own_writes_text(own));

@@ -28,13 +28,19 @@ void report_unsaved_writes(InstanceState& state, const std::string& replica) {
         return one.node == replica && (one.code == "REPLICA_LINK_DOWN" || one.code == "REPLICA_SYNCING");
     };
     // MASTER_EMPTIED and MASTER_OUTDATED replace the link's finding, and have their own hints.
-    if (std::ranges::none_of(state.findings, is_link_down)) return;
+    const auto link = std::ranges::find_if(state.findings, is_link_down);
+    if (link == state.findings.end()) return;
+    const std::string repair = link->hint;
 
     Findings out(state);
     const Hint heal = out.command("heal", arguments_to_save(state, replica));
     for (Finding& finding : state.findings) {
-        const bool is_at_either_end = finding.node == replica || finding.node == node.master_node;
-        if (!is_at_either_end || std::ranges::count(about_link, finding.code) == 0) continue;
+        // A consequence, such as WRITES_REFUSED, quotes the link's hint.
+        if (const size_t at = finding.hint.find(repair); !repair.empty() && at != std::string::npos)
+            finding.hint.replace(at, repair.size(), heal.text());
+        // Until the writes are saved, the repair of any link is refused.
+        const bool is_about_server = state.sentinel(finding.node) == nullptr;
+        if (!is_about_server || std::ranges::count(about_link, finding.code) == 0) continue;
         finding.hint = heal.text();
         finding.hint_command = heal.command();
     }

@@ -45,6 +45,16 @@ bool is_never_promoted(const NodeState& node) {
     return node.is_replica() && node.view->priority == 0;
 }
 
+std::string alignment_hint(const Findings& out, const InstanceState& state, const std::string& odd_node,
+                           const std::string& setting, const std::string& value) {
+    if (setting == "databases") return set_in_file(state, odd_node, {"databases " + value});
+    const Hint set = out.command("config set", setting, value);
+    const NodeState* master = state.node(state.masters.current);
+    if (setting != "save" || master == nullptr || master->setting("save") != "") return set;
+    // Once save is set, a snapshot that fails makes the master refuse writes.
+    return fmt::format("{} && {}", out.command("bgsave", "--node", master->name, "--until-done"), set);
+}
+
 void about_different_settings(Findings& out, const InstanceState& state) {
     std::vector<const char*> names = noticed_settings();
     names.insert(names.end(), {"maxmemory-policy", "appendonly", "save", "maxclients"});
@@ -68,8 +78,7 @@ void about_different_settings(Findings& out, const InstanceState& state) {
         out.add(Severity::warning, "SETTINGS_DIFFER", "",
                 fmt::format("{} differs between the nodes, so a failover can change the value in effect: {}", setting,
                             fmt::join(words, ", ")),
-                setting == "databases" ? set_in_file(state, odd_node, {"databases " + preferred})
-                                       : out.command("config set", setting, preferred).text());
+                alignment_hint(out, state, odd_node, setting, preferred));
     }
 }
 

@@ -55,11 +55,11 @@ std::optional<LinkFault> listener_lockout(const Refusal& at) {
     if (at.is_sentinel() ? !is_connected_to_a_node(at) : !heard_by_master(at.node, at.state)) return std::nullopt;
     const net::HostPort& address = at.node.address;
     // Behind NAT or a load balancer, the master lists an address that the server cannot bind.
-    if (!at.is_sentinel() && !at.node.named && !model::is_loopback(address.host))
+    if (!at.is_sentinel() && !at.node.named)
         return at.fault(Layer::address, {},
                         fmt::format("if {} is not the replica's own address, set its replica-announce-ip and "
                                     "replica-announce-port; otherwise check its bind and port settings",
-                                    address.host));
+                                    net::to_string(address)));
     if (at.is_sentinel() && at.node.pod.empty() && !model::is_loopback(address.host))
         return at.fault(Layer::address, "the process is running: it has open connections to the other Sentinels",
                         fmt::format("if {} is not the Sentinel's own address, correct its announce-ip and "
