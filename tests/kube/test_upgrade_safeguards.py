@@ -46,6 +46,10 @@ class Safeguards(Switching):
         self.assertEqual(self.start("backup rdb", *self.target, "--dir", self.state).finish().code, 0)
         self.assertEqual(self.upgrade("redis:8.0.2", "--dry-run").finish().code, 0)
 
+    def test_an_unknown_version_needs_a_backup_first(self):
+        for image in "redis:8.10.2", "valkey/valkey:9.2.0", "redis:42-alpine":
+            self.assert_says(self.finished(self.upgrade(image), 6, "refused"), "CHECK_FAILED", "backup", hint="backup rdb")
+
     def test_a_newer_version_stops_it_before_the_master_moves(self):
         versions.program("8.0")
         self.assert_says(self.finished(self.upgrade("redis:newer"), 9, "incomplete"), "IRREVERSIBLE", "backup", hint="--override backup")

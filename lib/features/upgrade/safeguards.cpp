@@ -35,8 +35,8 @@ std::optional<redis::Release> release_in_tag(std::string_view image) {
 
     const std::string_view name = image.substr(0, colon);
     if (name != "redis" && name != "valkey") return std::nullopt;
-    const redis::Release release{name, version};
-    return redis::rdb_version_of(release) ? std::optional(release) : std::nullopt;
+    if (version.empty()) return std::nullopt;
+    return redis::Release{name, version};
 }
 
 RollbackSafeguard::RollbackSafeguard(Context& context, std::string directory, bool is_waived)
@@ -50,8 +50,9 @@ changes::Check RollbackSafeguard::check(const InstanceState& state, const redis:
     changes::Check result = backup_gate(state, directory_.empty() ? "." : directory_, newest,
                                         static_cast<int64_t>(std::time(nullptr)), rollback_backup_age);
     if (!catalog) result.value = catalog.error().message;
-    result.limit += fmt::format(", because the upgrade cannot be rolled back: {} {} cannot load the data of {} {}",
-                                from.server, from.version, to.server, to.version);
+    const char* verb = redis::can_load(from, to).has_value() ? "cannot load" : "is not known to load";
+    result.limit += fmt::format(", because the upgrade cannot be rolled back: {} {} {} the data of {} {}", from.server,
+                                from.version, verb, to.server, to.version);
     result.overridable = true;
     // The plan shows warnings, so the user also learns of it when there is a backup.
     if (result.is_ok()) result.verdict = changes::Verdict::warn;
@@ -63,7 +64,10 @@ std::optional<changes::Check> RollbackSafeguard::check_tag(const InstanceState& 
     const NodeState* master = state.node(state.masters.agreed);
     const std::optional<redis::Release> release = release_in_tag(image);
     if (master == nullptr || !master->view || !release) return std::nullopt;
-    if (redis::can_load(running_release(*master), *release) != false) return std::nullopt;
+    // A tag such as "7" may be the running version. The first replaced pod will show it.
+    const bool is_same_major =
+        release->server == master->view->server && release->version == split(master->view->version, '.').front();
+    if (is_same_major || redis::can_load(running_release(*master), *release) == true) return std::nullopt;
     return check(state, running_release(*master), *release);
 }
 

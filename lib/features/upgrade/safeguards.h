@@ -19,7 +19,7 @@ namespace redisctl {
 inline constexpr const char* backup_check = "backup";
 
 // The release that an image's name suggests: {"valkey", "8.1.3"} for "valkey/valkey:8.1.3-alpine". nullopt if its tag
-// has no minor version. The result points into `image`.
+// has no version. The result points into `image`.
 std::optional<redis::Release> release_in_tag(std::string_view image);
 
 class RollbackSafeguard {
@@ -27,7 +27,7 @@ class RollbackSafeguard {
     // `directory`: where the backups are; empty: the current one. `is_waived`: --override backup.
     RollbackSafeguard(Context& context, std::string directory, bool is_waived);
 
-    // If the image's tag suggests a version whose files the master cannot load: the check for a recent backup.
+    // If the image's tag suggests a version whose files the master may not load: the check for a recent backup.
     std::optional<changes::Check> check_tag(const InstanceState& state, const std::string& image) const;
 
     // A tag may say nothing, or be wrong. So each task that replaces a pod or moves the master first makes the same
