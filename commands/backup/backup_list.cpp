@@ -1,3 +1,4 @@
+#include "backup/recording/flush_bursts.h"
 #include "backup_store/catalog.h"
 #include "base/json_values.h"
 #include "base/text.h"
@@ -41,7 +42,9 @@ Hint with_recorded_target(const Hint& hint, const backup::Manifest& manifest, co
     return in_cluster.with("-n", manifest.ns, "--instance", manifest.instance);
 }
 
-Finding flush_finding(const backup::Manifest& manifest, const backup::Flush& flush, const Globals& globals) {
+Finding flush_finding(const backup::Manifest& manifest, const std::vector<backup::Flush>& burst,
+                      const Globals& globals) {
+    const backup::Flush& flush = burst.front();
     Hint restore("restore aof", manifest.id, "--before-flush", flush.number, "--only-missing");
     std::string command = printable(flush.command);
     if (flush.command == "FLUSHDB") {
@@ -49,23 +52,24 @@ Finding flush_finding(const backup::Manifest& manifest, const backup::Flush& flu
         command += fmt::format(" of db{}", flush.database);
     }
     if (manifest.encrypted) restore = restore.with("--passphrase-file", "FILE");
-    const std::string message = fmt::format("{} was recorded at {}", command, printable(flush.time));
-    const Hint hint = with_recorded_target(restore, manifest, globals);
+    std::string message = fmt::format("{} was recorded at {}", command, printable(flush.time));
+    if (burst.size() > 1) {
+        const std::vector<backup::Flush>& listed = manifest.aof->flushes;
+        const char* bound = listed.back().number > std::ssize(listed) ? "at least " : "";
+        message =
+            fmt::format("{} was recorded {}{} times, from {} (flush {}) to {} (flush {})", command, bound, burst.size(),
+                        printable(flush.time), flush.number, printable(burst.back().time), burst.back().number);
+    }
+    std::string hint = with_recorded_target(restore, manifest, globals);
+    // A restore would mix the keys of both databases.
+    if (flush.command == "SWAPDB") hint = "no key was deleted; to undo a SWAPDB, send the same command again";
     return {"FLUSH_RECORDED", Severity::info, manifest.full_name(), "", message, hint};
 }
 
-// Some applications flush a database all the time, which must not hide another flush.
 void add_flush_findings(output::Document& document, const backup::Manifest& manifest, const Globals& globals) {
     if (!manifest.aof) return;
-    constexpr int most_alike = 10;
-    const std::vector<backup::Flush>& flushes = manifest.aof->flushes;
-    for (auto flush = flushes.begin(); flush != flushes.end(); ++flush) {
-        const auto is_alike = [&](const backup::Flush& other) {
-            return other.command == flush->command && other.database == flush->database;
-        };
-        if (std::count_if(flush, flushes.end(), is_alike) <= most_alike)
-            document.add_finding(flush_finding(manifest, *flush, globals));
-    }
+    for (const std::vector<backup::Flush>& burst : backup::flush_bursts(manifest.aof->flushes))
+        document.add_finding(flush_finding(manifest, burst, globals));
 }
 
 Result<ExitCode> run(Context& context, const BackupListOptions& options) {

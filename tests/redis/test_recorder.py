@@ -298,7 +298,7 @@ class Accident(Recorded):
                 return shlex.split(line.replace("db1:6379", self.source.address))[1:]
 
             shown = self.ask(*typed(listing))
-            self.assertIn(shlex.join(typed(restore)), shown.out + shown.err)
+            self.assertIn(shlex.join(typed(preview.removesuffix(" --dry-run"))), shown.out + shown.err)
             self.assertIn("TO-RESTORE", self.ask(*typed(preview)).out)
             self.assertIsNone(self.source.command("GET", 1))
             with Keyboard([REDISCTL, *typed(restore)], environment()) as terminal:
@@ -308,6 +308,39 @@ class Accident(Recorded):
                 self.assertEqual(terminal.end(), 0)
         expected = dict.fromkeys(range(5000), b"old") | {2 * i: b"new" for i in written}
         self.assertEqual(self.source.command("MGET", *expected), list(expected.values()))
+
+    def test_a_burst_is_offered_by_its_first_flush(self):
+        self.record()
+        self.source.command("SET", "customer", 1)
+        with self.source.client() as client:
+            for i in range(2100):
+                client.command("FLUSHDB")
+                client.command("SET", "fixture", i)
+            client.command("SWAPDB", 1, 2)
+        self.moment()
+        burst, swap = self.document("backup list", "BackupList", "--dir", self.dir)["findings"]
+        self.assertNotIn("restore", swap["hint"])
+        self.ask(*shlex.split(burst["hint"])[1:], "--confirm", self.source.address)
+        self.assertEqual(self.source.command("GET", "customer"), b"1")
+
+    def test_retention_deletes_the_old_partial_file_of_a_killed_recorder(self):
+        self.source.command("CONFIG", "SET", "repl-diskless-sync", "yes", "repl-diskless-sync-delay", 600)
+        target = "--host", self.source.address, "--dir", self.dir
+        with subprocess.Popen([REDISCTL, "backup", "aof", "--follow", "-q", *target], env=environment()) as recorder:
+            try:
+                [partial] = eventually("the base is begun", lambda: list(self.dir.rglob(".*.part")))
+            finally:
+                recorder.kill()
+        self.source.command("CONFIG", "SET", "repl-diskless-sync-delay", 0)
+        foreign = self.dir / ".other-20200101T000000Z-01234567.rdb.01234567.part"
+        foreign.touch()
+        self.ask("backup", "aof", *target, "--retain", 1)
+        for path in partial, foreign:
+            os.utime(path, (0, time.time() - 25 * 3600))
+        self.assertIn(partial.name, self.ask("backup", "aof", *target, "--retain", 1, "--dry-run").out)
+        self.assertTrue(partial.exists())
+        self.ask("backup", "aof", *target, "--retain", 1)
+        self.assertEqual((partial.parent.exists(), foreign.exists()), (False, True))
 
     def test_the_hint_keeps_a_named_system(self):
         config = self.home / "config.yaml"

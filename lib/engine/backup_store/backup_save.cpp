@@ -24,6 +24,10 @@ Result<void> prune_older(std::shared_ptr<storage::Storage> store, const std::str
         if (!dry_run) TRY(backup::remove(*catalog, old));
         done.deleted.push_back(old.path);
     }
+    for (const std::string& name : backup::abandoned_files(*catalog, done.manifest)) {
+        if (!dry_run) TRY(catalog->store->remove(catalog->directory, name));
+        done.deleted.push_back(storage::join(catalog->directory, name));
+    }
     return pruning.unread ? fail(*pruning.unread) : Result<void>{};
 }
 

@@ -46,7 +46,7 @@ struct Flush {
     int64_t database = 0;  // the selected one
 };
 bool is_flush(std::string_view command);       // FLUSHALL, FLUSHDB or SWAPDB
-inline constexpr size_t most_flushes = 1'000;  // a manifest lists the latest ones
+inline constexpr size_t most_flushes = 1'000;  // in a manifest
 
 // What a restarted recorder needs to continue a recording.
 struct Continuation {
@@ -81,7 +81,7 @@ struct Manifest {
     // hosts. A Sentinel also has the entry "sentinel:ADDRESS".
     std::set<std::string> identity;
     bool safety = false;  // made before a change discards data; retention and "latest" ignore it
-    std::string role;  // master | replica, of the node then
+    std::string role;     // master | replica, of the node then
     std::string server, server_version, run_id;
     std::string replid;  // the history, and the place in it
     int64_t offset = 0;
@@ -105,9 +105,9 @@ struct Manifest {
 
     bool has_rdb() const { return !file.empty(); }
     std::vector<Part> files() const;  // the RDB, as a part of the kind and name "rdb", then all parts
-    uint64_t total_bytes() const;  // of the RDB and all parts
-    uint64_t total_keys() const;   // 0 if they were not counted
-    std::string contents() const;  // "rdb", "config", "rdb+config+k8s", "rdb+aof"
+    uint64_t total_bytes() const;     // of the RDB and all parts
+    uint64_t total_keys() const;      // 0 if they were not counted
+    std::string contents() const;     // "rdb", "config", "rdb+config+k8s", "rdb+aof"
     const std::string& end_time() const { return aof ? aof->time : time; }  // of its newest data
     std::string full_name() const { return ns.empty() ? instance : ns + "/" + instance; }
 };

@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <filesystem>
 #include <functional>
 #include <map>
 #include <tuple>
@@ -160,6 +161,23 @@ Result<Pruning> plan_pruning(const Catalog& catalog, const Manifest& newest, con
                          counted(namesakes, "backup")),
              Hint("backup list")});
     return pruning;
+}
+
+std::vector<std::string> abandoned_files(const Catalog& catalog, const Manifest& newest) {
+    const auto cutoff = std::filesystem::file_time_type::clock::now() - std::chrono::hours(24);
+    std::vector<std::string> names;
+    Manifest killed = newest;
+    for (const auto& [name, file] : catalog.files) {
+        if (!storage::is_unfinished(name)) continue;
+        killed.id = id_in(name);
+        const std::string stem = file_stem(killed) + ".";
+        if (killed.id.empty() || (!name.starts_with(stem) && !name.starts_with("." + stem))) continue;
+        // Only a local directory has such files.
+        std::error_code failed;
+        const auto written = std::filesystem::last_write_time(storage::join(catalog.directory, name), failed);
+        if (!failed && written < cutoff) names.push_back(name);
+    }
+    return names;
 }
 
 }  // namespace redisctl::backup

@@ -39,4 +39,7 @@ inline constexpr std::chrono::minutes recording_abandoned_after{60};
 // whole; interrupted.
 Result<Pruning> plan_pruning(const Catalog& catalog, const Manifest& newest, const Retention& retention);
 
+// The partial files that killed backups of an instance with this name have left, and that were not written for a day.
+std::vector<std::string> abandoned_files(const Catalog& catalog, const Manifest& newest);
+
 }  // namespace redisctl::backup

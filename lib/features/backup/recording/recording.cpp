@@ -1,5 +1,6 @@
 #include "backup/recording/recording.h"
 
+#include "backup/recording/flush_bursts.h"
 #include "backup_store/catalog.h"
 #include "base/text.h"
 
@@ -76,7 +77,8 @@ void Recording::note_flushes() {
         flush.number = flushes_.empty() ? 1 : flushes_.back().number + 1;
         flushes_.push_back(std::move(flush));
     }
-    if (flushes_.size() > most_flushes) flushes_.erase(flushes_.begin(), flushes_.end() - most_flushes);
+    // Each commit applies the exact limit.
+    if (flushes_.size() > 2 * most_flushes) thin_out_flushes(flushes_, most_flushes);
 }
 
 bool Recording::has_uncommitted_flush() const {
@@ -175,6 +177,7 @@ void Recording::prepare_commit() {
         aof.offset = commands_->offset();
         aof.time = rfc3339(covered_until_);
         aof.delays = delays_;
+        thin_out_flushes(flushes_, most_flushes);
         aof.flushes = flushes_;
         if (aof.continuation) aof.continuation = Continuation{place_.writer, replid_, commands_->database()};
     }
