@@ -104,7 +104,7 @@ class Split(Healing):
                                                      ["SET", "binary", "\r\n*1\r\n"], ["DEL", "shared:0"]])
         self.assertEqual((change.result["lostBytes"], change.result["lostIsBound"]), (lost["bytes"], False))
         self.assertEqual(change.result["resyncs"], {one.address: "full", third.address: "full"})
-        self.assertEqual(change.result["lostReason"], f"5 writes that existed only on {one.address}, saved in {lost['file']}")
+        self.assertEqual(change.result["lostReason"], f"4 writes and 1 deletion or expiry that existed only on {one.address}, saved in {lost['file']}")
         self.assert_one_master(nodes, other)
         self.assertEqual((one.command("EXISTS", "a"), third.command("EXISTS", "kept"), third.command("EXISTS", "shared:0")), (0, 1, 1))
         self.assert_healthy(nodes, other)

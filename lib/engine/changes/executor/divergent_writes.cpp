@@ -6,12 +6,14 @@
 #include "changes/plan/journal.h"
 #include "redis/codec.h"
 #include "redis/history.h"
+#include "redis/info_fields.h"
 #include "redis/keyspace.h"
 #include "redis/node_view.h"
 #include "redis/replication_log.h"
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <filesystem>
 
@@ -27,6 +29,39 @@ constexpr Millis divergence_request_timeout{3'000};
 std::optional<int64_t> only_database(const redis::NodeView& view) {
     if (!view.data || view.data->databases.size() != 1) return std::nullopt;
     return parse_int(std::string_view(view.data->databases.begin()->first).substr(2));
+}
+
+// A master replicates an expiry as one of these commands.
+constexpr auto deleting_commands = {"DEL", "UNLINK"};
+
+int64_t deletions_in(const DivergentWrites& divergent) {
+    int64_t count = 0;
+    for (const char* name : deleting_commands)
+        if (divergent.commands.contains(name)) count += divergent.commands.at(name);
+    return count;
+}
+
+// An expiry is not a lost write. The stream does not mark it, so only the deletions that exceed all calls by clients
+// are known to be expiries. The others still count.
+void subtract_expiries(InstanceClient& client, DivergentWrites& divergent) {
+    int64_t expiries = deletions_in(divergent);
+    if (expiries == 0 || !divergent.whole) return;
+    const Answer answer = client.ask_one({divergent.node, {Words{"INFO", "all"}}}, divergence_request_timeout);
+    if (!answer) return;
+    const redis::InfoFields info = redis::parse_info(answer->front().text);
+    if (!info.contains("cmdstat_info")) return;
+    for (const char* name : {"del", "unlink", "getdel", "delex", "delifeq", "migrate"})
+        expiries -= redis::statistic_of(info, fmt::format("cmdstat_{}", name), "calls");
+    expiries = std::min(expiries, redis::count_of(info, "expired_keys").value_or(0));
+    for (const char* name : deleting_commands) {
+        const auto command = divergent.commands.find(name);
+        if (expiries <= 0 || command == divergent.commands.end()) continue;
+        const int64_t count = std::min(expiries, command->second);
+        expiries -= count;
+        *divergent.writes -= count;
+        command->second -= count;
+        if (command->second == 0) divergent.commands.erase(command);
+    }
 }
 
 struct BacklogWrites {
@@ -83,6 +118,7 @@ Result<BacklogWrites> read_backlog_writes(InstanceClient& client, const std::str
     divergent.commands = std::move(commands.by_name);
     divergent.prefixes = std::move(commands.by_prefix);
     divergent.whole = !part->cut && !commands.cut;
+    subtract_expiries(client, divergent);
     if (part->cut) divergent.reason = fmt::format("only the first {} bytes were read", limits.bytes);
     result.text = std::move(commands.text);
     std::optional<int64_t> database = redis::last_selected(part->before);
@@ -157,6 +193,10 @@ bool saved_all(const DivergentWrites& divergent) {
 }
 
 std::string amount_of(const DivergentWrites& divergent) {
+    if (const int64_t deletions = deletions_in(divergent); deletions > 0 && divergent.writes && divergent.whole) {
+        const char* noun = deletions == 1 ? "deletion or expiry" : "deletions or expiries";
+        return fmt::format("{} and {} {}", counted(*divergent.writes - deletions, "write"), deletions, noun);
+    }
     if (divergent.writes) return (divergent.whole ? "" : "more than ") + counted(*divergent.writes, "write");
     return divergent.bytes ? fmt::format("{} bytes", *divergent.bytes) : "an unknown number of writes";
 }
