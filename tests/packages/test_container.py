@@ -6,23 +6,12 @@ import re
 import subprocess
 import unittest
 
+from dockerfile import stages
 from packing import BUILD, SOURCE, folder, tool
 from program import REDISCTL, environment
 from roots import Root
 
-LINES = (SOURCE / "packaging" / "Dockerfile").read_text().replace("\\\n", "").splitlines()
 MANIFESTS = SOURCE / "docs" / "kubernetes"
-
-
-def stages() -> list:
-    found = []
-    for line in LINES:
-        word, _, rest = line.partition(" ")
-        if word == "FROM":
-            found.append([])
-        if found and word.isupper():
-            found[-1].append((word, rest))
-    return found
 
 
 class Container(unittest.TestCase):
