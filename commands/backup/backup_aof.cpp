@@ -9,6 +9,7 @@
 #include "commands/command.h"
 #include "commands/flags.h"
 #include "observe/observe.h"
+#include "restore/server_program.h"
 
 #include <fmt/core.h>
 
@@ -76,8 +77,14 @@ Result<ExitCode> print_aof_backups(Context& context, const SaveSettings& setting
     return is_partial ? ExitCode::partial : ExitCode::ok;
 }
 
+void warn_of_missing_server(Context& context, const redis::NodeView& source) {
+    if (const auto warning = missing_server_warning(context.environment(), "", {source.server, source.version}))
+        context.messages().warn(*warning);
+}
+
 Result<ExitCode> run(Context& context, const BackupAofOptions& options) {
-    TRY_ASSIGN(const RecorderSettings recorder, recorder_settings(options));
+    TRY_ASSIGN(RecorderSettings recorder, recorder_settings(options));
+    recorder.on_new_version = [&](const redis::NodeView& source) { warn_of_missing_server(context, source); };
     TRY_ASSIGN(const SaveSettings settings, save_settings(context, options.save));
     if (options.records() && !settings.dry_run) {
         TRY_ASSIGN(const RecorderResult recorded, record_writes(context, settings, recorder));
@@ -88,6 +95,7 @@ Result<ExitCode> run(Context& context, const BackupAofOptions& options) {
     const InstanceState& state = seen.state();
     TRY_ASSIGN(const BackupSource source,
                choose_source(state, wanted, !context.globals().nodes.empty(), backup_from(options.save.from)));
+    if (options.records()) warn_of_missing_server(context, *source.state->view);
     TRY_ASSIGN(backup::BackupWriter writer, begin_backup(context, state, settings));
     TRY_ASSIGN(const std::optional<Error> broke, add_aof(context, state, source, settings.waiting, writer));
     // A backup that ended early must not replace an older one.

@@ -10,10 +10,13 @@
 #include "commands/flags.h"
 #include "report/fields.h"
 #include "restore/backup_file.h"
+#include "restore/server_program.h"
 #include "session/context.h"
 
 #include <memory>
 #include <optional>
+#include <set>
+#include <utility>
 
 namespace redisctl {
 
@@ -83,6 +86,22 @@ Result<backup::Checked> check(Context& context, const Named& target, const std::
     return checked;
 }
 
+// An undamaged AOF can still not be restored on a machine without a suitable server.
+void add_server_findings(Context& context, const std::vector<Named>& targets, const std::string& server,
+                         output::Document& document) {
+    std::set<std::pair<std::string, std::string>> releases;
+    for (const Named& target : targets) {
+        if (!target.manifest || !target.manifest->aof) continue;
+        const backup::Manifest& manifest = *target.manifest;
+        if (!releases.emplace(manifest.server, manifest.server_version).second) continue;
+        const auto warning =
+            missing_server_warning(context.environment(), server, {manifest.server, manifest.server_version});
+        if (warning)
+            document.add_finding({"NO_LOCAL_SERVER", Severity::warning, manifest.full_name(), "",
+                                  warning->message + ": " + warning->cause, warning->hint});
+    }
+}
+
 void backup_check_fields(Fields& out, const backup::Check& check) {
     const bool is_known = check.verdict != changes::Verdict::unknown;
     output::Cell verdict("no", output::Tone::bad);
@@ -133,6 +152,7 @@ Result<ExitCode> run(Context& context, const BackupVerifyOptions& options) {
         document.add_name(target.path);
         document.add_table(tabulate(target.path, backup_check_fields, checked.checks));
     }
+    add_server_findings(context, targets, options.server, document);
     TRY(context.output().print(document));
     if (any_damaged) return ExitCode::bad_answer;
     return any_unread ? ExitCode::partial : ExitCode::ok;

@@ -32,7 +32,7 @@ struct RestoreAofOptions {
     std::vector<std::string> what;
     std::string work_dir, load_wait, until;
     std::optional<int64_t> before_flush;
-    bool truncated = false, replay = false;
+    bool truncated = false, replay = false, skip_deletes = false;
 };
 
 class RestoreAof {
@@ -43,6 +43,10 @@ class RestoreAof {
     Result<ExitCode> run() {
         TRY(check_restore_options(restore_));
         if (options_.replay) return replay_writes();
+        if (options_.skip_deletes)
+            return fail(ErrorCode::usage, "--skip-deletes needs --replay",
+                        "it filters the writes that `heal` has saved",
+                        "to bring back deleted keys, use --until or --before-flush");
         TRY(read_duration(options_.load_wait, loading_.load_wait));
         if (options_.before_flush && !options_.until.empty())
             return fail(ErrorCode::usage, "--until and --before-flush cannot be used together");
@@ -64,12 +68,15 @@ class RestoreAof {
         if (restore_.merge || restore_.replace_all || options_.truncated || !options_.until.empty())
             return fail(ErrorCode::usage, "--replay cannot be used with --merge, --replace-all, --truncated or --until",
                         "--replay sends the commands in the file unchanged");
-        if (restore_.only_missing || restore_.selection.is_partial() || options_.before_flush)
+        if (restore_.only_missing || !restore_.selection.flags().empty() || options_.before_flush)
             return fail(ErrorCode::usage,
-                        "--replay cannot be used with --only-missing, --pattern, --db or --before-flush",
+                        "--replay cannot be used with --only-missing, --pattern, --db, --prefix or --before-flush",
                         "--replay sends the commands in the file unchanged");
         Console console(context_);
-        return console.ended(replay_saved_writes(context_, options_.what.front(), console));
+        const bool overrides_memory = std::ranges::count(restore_.overrides, "memory") > 0;
+        const ReplayOptions replay{options_.what.front(), restore_.dir, restore_.no_safety_backup,
+                                   options_.skip_deletes, overrides_memory};
+        return console.ended(replay_saved_writes(context_, replay, console));
     }
 
     Result<void> read_until() {
@@ -105,11 +112,9 @@ class RestoreAof {
         TRY_ASSIGN(const backup::Named named, choose(place.state));
         restore_.words = words_again(named);
         TRY_ASSIGN(AofSet set, backup::aof_set(named));
-        const bool of_valkey = set.manifest && set.manifest->server == "valkey";
-        TRY_ASSIGN(loading_.program,
-                   find_server_program(context_.environment(), restore_.server, of_valkey ? "valkey" : "redis"));
         context_.output().progress(fmt::format("reading {}", printable(set.path)));
         TRY(backup::verify(set));
+        TRY_ASSIGN(loading_.program, find_server_program(context_.environment(), restore_.server, set.notes));
         TRY(new_enough(loading_.program, set.notes));
         TRY(make_room(set));
         context_.output().progress(fmt::format("copying {}", printable(set.path)));
@@ -171,6 +176,11 @@ class RestoreAof {
                             delay->to),
                 "to include all of them: " + Hint::again("--until", std::max(rfc3339(*copied_.stopped_at), delay->to)));
         if (copied_.is_truncated) warn("AOF_TRUNCATED", "the AOF's incomplete last command or transaction is missing");
+        if (const auto writer = writer_of(set.notes); writer && writer->server != loading_.program.product)
+            warn("OTHER_PRODUCT",
+                 fmt::format("{} loaded an AOF of {}, and silently skips writes with options that it does not know",
+                             loading_.program.full_name(), writer->server),
+                 fmt::format("use {}-server: --server PATH", writer->server));
         if (relative_times(set))
             warn("TTLS_RESTARTED",
                  "the AOF was written by a Redis version before 7.0: TTLs set since the last AOF rewrite start over "
@@ -255,7 +265,8 @@ void bind_restore_aof(Spec& spec) {
         {"--work-dir", "DIR", "Temporary directory; needs twice the AOF size (default: $TMPDIR)", &options->work_dir},
         {"--load-wait", "DURATION", "Timeout for loading (default: 10m without progress)", &options->load_wait},
         {"--truncated", "", "Accept an AOF whose last command is truncated", &options->truncated},
-        {"--replay", "", "Replay the divergent writes saved by `heal`", &options->replay}};
+        {"--replay", "", "Replay the divergent writes saved by `heal`", &options->replay},
+        {"--skip-deletes", "", "With --replay: leave out deletions, expiries and pops", &options->skip_deletes}};
     spec.options.insert(spec.options.end(), own.begin(), own.end());
     spec.positionals = {
         {"BACKUP", "Backup ID, 'latest', an AOF file or directory, or - for stdin", &options->what, true}};

@@ -10,6 +10,8 @@ std::vector<Option> restore_options(RestoreOptions& options) {
             {"--replace-all", "", "Delete all current keys and functions first", &options.replace_all},
             {"--pattern", "PATTERN", "Restore only keys that match, such as user:*", &options.selection.patterns},
             {"--db", "N", "Restore only this database", DatabaseNumber{&options.selection.database}},
+            {"--prefix", "PREFIX", "Restore as PREFIX + name; with --only-missing, only keys that differ",
+             &options.selection.prefix},
             {"--dir", "DIR", "Backup directory or s3:// URL; the safety backup is also saved there", &options.dir},
             {"--no-safety-backup", "", "Do not back up the current data first", &options.no_safety_backup},
             {"--override", "CHECK", "Ignore this failed check (allowed: memory, stall)", &options.overrides},

@@ -13,6 +13,7 @@ from testbed.cache import kept
 APPS = Path(__file__).resolve().parent / "apps"
 VERSIONS = {"redis-py": "8.2.1", "celery": "5.7.0", "go-redis": "9.24.1", "lettuce": "7.9.0.RELEASE", "ioredis": "6.2.0"}
 KOMBU = "5.7.0"  # Celery's Redis transport
+RQ = "3.1.0"
 JEDIS = "8.0.2"
 POM = f"""<project>
   <modelVersion>4.0.0</modelVersion>
@@ -56,7 +57,7 @@ def with_settings(source: str, settings: str, directory: Path) -> Path:
 
 def python(source: str, settings: str, directory: Path) -> Path:
     """Copies a Python application into the directory. Returns the interpreter that has its libraries."""
-    packages = [f"redis=={VERSIONS['redis-py']}", f"celery[redis]=={VERSIONS['celery']}", f"kombu=={KOMBU}"]
+    packages = [f"redis=={VERSIONS['redis-py']}", f"celery[redis]=={VERSIONS['celery']}", f"kombu=={KOMBU}", f"rq=={RQ}"]
 
     def install(target: Path) -> None:
         run(target, sys.executable, "-m", "venv", ".")

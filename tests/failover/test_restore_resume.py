@@ -1,4 +1,5 @@
 """restore rdb --resume: what was stopped goes on from its place, and is the same in the end as if nothing had been."""
+import re
 import shlex
 import shutil
 import signal
@@ -190,7 +191,39 @@ class GoesOn(Stopped):
         self.stopped()
         self.nodes[0].command("FLUSHALL")
         change = self.resume(code=9, outcome="incomplete")
-        self.assert_says(change, "KEYS_MISSING", "does not have all", hint="restore rdb .* --merge")
+        self.assert_says(change, "KEYS_MISSING", "does not have all", hint="restore rdb .* --dry-run --only-missing")
+
+
+class WithoutReplicas(Stopped):
+    def test_it_resumes_after_its_own_safety_backup(self):
+        [master] = self.nodes = [self.server()]
+        master.command("SET", "before", 1)
+        self.stopped(signal.SIGINT, "--merge")
+        master.command("SET", self.early, "newer")
+        self.assertTrue(self.resume().result["proof"]["resumed"]["sameMaster"])
+        self.assertEqual((master.command("GET", self.early), self.keys(master)), (b"newer", KEYS + 1))
+
+    def stop_among_conflicts(self) -> set:
+        self.nodes = [self.server()]
+        names = {f"key:{i}" for i in range(100)}
+        for name in names:
+            self.nodes[0].command("SET", name, "live")
+        self.stopped(signal.SIGINT, "--only-missing")
+        return names
+
+    def conflicts_after_resuming(self) -> set:
+        return {one["key"] for one in self.resume().result["proof"]["conflicts"]["keys"]}
+
+    def test_it_names_the_keys_that_both_runs_have_skipped(self):
+        names = self.stop_among_conflicts()
+        self.nodes[0].command("SET", self.early, "changed after it was restored")
+        self.assertEqual(self.conflicts_after_resuming(), names)
+
+    def test_an_older_journal_does_not_say_which_keys_were_skipped(self):
+        names = self.stop_among_conflicts()
+        [journal] = self.state.rglob("ops/*.jsonl")
+        journal.write_text(re.sub(r'"(existingOffset|existingBits|evicted)":[^,]*,', "", journal.read_text()))
+        self.assertEqual(self.conflicts_after_resuming(), names)
 
 
 class Refused(Stopped):
@@ -203,7 +236,7 @@ class Refused(Stopped):
 
     def test_one_that_is_done(self):
         self.restore(self.path, nodes=self.nodes)
-        self.refuses("has already ended .outcome: done")
+        self.refuses("has already ended .outcome: done", hint="redisctl history")
 
     def test_another_file_of_the_same_name(self):
         self.stopped()

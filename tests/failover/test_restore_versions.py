@@ -3,6 +3,7 @@ from pathlib import Path
 
 import dying
 from datasets import fill
+from dockerfile import image_path
 from links import Relay
 from program import redisctl
 from resp import ReplyError
@@ -106,6 +107,33 @@ for each in (INSTALLED, *VERSIONS):
     setattr(RoundTrip, "test_" + each.replace(".", "_").replace("-", "_"), lambda self, version=each: self.round_trip(version))
 
 
+class LocalServers(Versions):
+    def test_the_servers_of_the_image_restore_a_recording_to_its_own_version(self):
+        env = {"PATH": image_path()}
+        for version in "7.4", "8.8", "valkey-8.1", "valkey-9":
+            with self.separate_case(version=version):
+                source, target = self.server(version=version), self.server(version=version)
+                fill(source)
+                aof = self.recorded(source, lambda _, source=source: source.command("XADD", "later", "*", "a", 1), version)
+                self.assertEqual(redisctl("backup", "verify", aof["manifest"], "--json", env=env).document["findings"], [])
+                self.change("restore aof", aof["manifest"], "--confirm", target.address, nodes=[target], env=env)
+                self.assert_same(target, contents(source))
+
+    def test_the_recorder_and_verify_warn_of_a_server_that_is_too_old(self):
+        source = self.server(version="8.8")
+        recorded = redisctl("backup", "aof", "--duration", "1s", "--dir", self.folder, "--host", source.address, "-o", "result")
+        self.assertIn("NO_LOCAL_SERVER", [warning["code"] for warning in recorded.document["warnings"]])
+        for version, codes in (INSTALLED, ["NO_LOCAL_SERVER"]), ("8.8", []):
+            verified = redisctl("backup", "verify", "--dir", self.folder, "--server", self.local_server(version), "--json")
+            self.assertEqual((verified.code, [finding["code"] for finding in verified.document["findings"]]), (0, codes))
+
+    def test_a_server_of_the_other_product_is_a_warning(self):
+        source, target = self.server(), self.server()
+        aof = self.recorded(source, lambda _: source.command("SET", "key", 1))
+        change = self.change("restore aof", aof["manifest"], "--server", self.local_server("valkey-8.1"), "--confirm", target.address, nodes=[target])
+        self.assertIn("OTHER_PRODUCT", [warning["code"] for warning in change.result["warnings"]])
+
+
 class Rewriting(Relay):
     """Turns the string `future` into a value of type 99 on its way from the server, as a future version would send it."""
 
@@ -132,6 +160,21 @@ class Contents(Versions):
         self.assertEqual(redisctl("backup", "verify", path).code, 0)
         self.restore(path, nodes=[target], env={"PATH": "/nonexistent"})
         self.assert_same(target, contents(source))
+
+    def test_newer_formats_are_refused_before_the_first_write(self):
+        """Edited files stand in for Redis 8.10 and Valkey 9.2, which cannot be installed."""
+        server = self.server()
+        server.command("MSET", "future", 1, "known", 2)
+        for header, code in (b"REDIS0015", 29), (b"REDIS0015", 32), (b"REDIS0015", 242), (b"VALKEY080", 23), (b"an envelope", 0):
+            path = self.edited(server, (b"REDIS0010", header), (b"\x00\x06future", bytes([code]) + b"\x06future"))
+            self.refused(path, "--replace-all", "--confirm", server.address, nodes=[server], error="NOT_WHOLE")
+
+    def test_module_data_outside_keys_is_a_warning(self):
+        server = self.server()
+        server.command("SET", "key", 1)
+        path = self.edited(server, (b"\xfe\x00\xfb", b"\xf7\x01\x02\x02\x02\x07\x00" + b"\xfe\x00\xfb"))
+        checks = self.plan("restore rdb", path, "--merge", nodes=[server])["checks"]
+        self.assertIn(("module-data", "warn"), [(check["name"], check["verdict"]) for check in checks])
 
     def test_an_older_server_takes_the_types_that_it_knows(self):
         source, target = self.server(version="8.8"), self.server(version="6.0")
@@ -179,6 +222,10 @@ class Contents(Versions):
         target.command("SET", "stays", 1)
         refused = self.refused(path, "--replace-all", "--confirm", target.address, nodes=[target], error="NOT_WHOLE", **how)
         self.assert_says(refused, "NOT_WHOLE", "cannot be restored", "unknown type 23.*RDB format version 14", "--server PATH")
+
+        older = self.server(version="7.4")
+        refused = self.refused(path, *server, "--pattern", "candidate", "--confirm", older.address, nodes=[older], error="CHECK_FAILED", **how)
+        self.assert_says(refused, "CHECK_FAILED", "data-types")
 
         self.assertEqual(redisctl("backup", "verify", path, *server, **how).code, 0)
         self.restore(path, *server, "--replace-all", nodes=[target], **how)

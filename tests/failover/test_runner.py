@@ -87,10 +87,10 @@ class Runner(Changing):
         other.command("INCRBY", "one", 5)
         master.command("INCRBY", "one", 10)
         healed = redisctl("heal", *self.hosts(nodes), "--apply", "--keep", master.address, "--confirm", master.address, env=self.environment())
-        line = healed.out.partition("To replay them: redisctl ")[2].splitlines()[0]
-        self.assertIn("redisctl backup rdb", redisctl(*shlex.split(line), "--dry-run", env=self.environment()).out)
+        line = healed.out.partition("without deletions and pops: redisctl ")[2].splitlines()[0]
         replayed = redisctl(*shlex.split(line), "--confirm", master.address, env=self.environment())
         self.assertEqual((replayed.code, master.command("GET", "one")), (0, b"16"), replayed)
+        self.assertIn("previous data: ", replayed.out)
 
     def test_a_file_of_writes_that_is_cut_off_is_not_replayed(self):
         nodes = self.written(replicas=0)

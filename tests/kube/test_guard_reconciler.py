@@ -279,6 +279,8 @@ class FailedWorker(Guarded):
         saved, = durable.iterdir()
         self.assertIn(b"far-side", saved.read_bytes())
         self.assertIn(str(saved), finding["message"])
+        self.change(*finding["hint"].splitlines()[0].split(": redisctl ")[1].split(), "--confirm", NAME, "--dir", self.state / "safety")
+        self.assertEqual(self.servers[master].command("EXISTS", "far-side"), 1)
 
     def test_without_one_a_master_that_returns_loses_nothing(self):
         guard = self.guard("--failover-after", "2s")

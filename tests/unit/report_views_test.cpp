@@ -90,7 +90,8 @@ TEST_CASE("Writes that only a loser had are lost, unless they were saved") {
     CHECK(cost_text(result).starts_with("Possibly discarded: 3 writes\n"));
     result["outcome"] = "done";
     CHECK(cost_text(result) ==
-          "Discarded: 3 writes\nTo replay them: redisctl restore aof /ops/lost.resp --replay --host db2:6379\n");
+          "Discarded: 3 writes\nTo replay them, without deletions and pops: redisctl restore aof /ops/lost.resp "
+          "--replay --skip-deletes --host db2:6379\n");
     result["unshared"][0]["file"] = "/ops/all.rdb";
     CHECK(cost_text(result) ==
           "Discarded: 3 writes\nTo restore those keys, overwriting newer values: redisctl restore rdb /ops/all.rdb "

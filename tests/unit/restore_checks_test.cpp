@@ -94,11 +94,13 @@ TEST_CASE("A partial restore needs only its share of the memory") {
     RestoreCase one;
     one.target.maxmemory = 6'000;
     one.file.databases[0] = {.live = 1, .unselected = 9};
-    one.file.all_bytes = 1'000;
-    one.file.live_bytes = 100;
+    one.file.all_bytes = 4'000;
+    one.file.live_bytes = 400;
     CHECK(one.check("memory", RestoreMode::merge) == "ok");
-    one.file.live_bytes = 900;
+    one.file.live_bytes = 3'600;
     CHECK(one.check("memory", RestoreMode::merge) == "block");
+    one.target.overlap.existing_bytes = 3'000;
+    CHECK(one.check("memory", RestoreMode::merge) == "ok");
 }
 
 TEST_CASE("A restore waits only for a replica that applies writes, and gives up on a stalled one once") {

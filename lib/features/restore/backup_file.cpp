@@ -25,6 +25,7 @@ class Survey final : public redis::RdbVisitor {
     Result<void> key(const redis::RdbKey& key) override {
         RestoreFile::Database& database = file_.databases[key.database];
         is_live_ = false;
+        type_ = key.type;
         file_.all_bytes += key.name.size();
         if (!file_.selection.has(key)) {
             database.unselected++;
@@ -42,20 +43,22 @@ class Survey final : public redis::RdbVisitor {
             file_.newest_type = key.type;
             file_.key_of_newest_type = key_text();
         }
-        type_ = key.type;
         meter_.begin(key.type);
         return {};
     }
     Result<void> value(std::string_view bytes) override {
-        file_.all_bytes += bytes.size();
         if (is_live_) meter_.add(bytes);
         return {};
+    }
+    void value_size(const redis::RdbValueSize& size) override {
+        const uint64_t memory = estimate_memory(type_, size);
+        file_.all_bytes += memory;
+        if (is_live_) file_.live_bytes += memory;
     }
     Result<void> value_ends() override {
         const uint64_t place = place_++;
         if (!is_live_) return {};
         const ValueCost cost = meter_.finish();
-        file_.live_bytes += cost.whole.bytes;
         if (cost.whole.bytes > held_at_most || cost.whole.stall > harmless_stall) {
             file_.large[place] = {key_text(), type_, cost};
         } else if (cost.whole.bytes + type_and_footer > file_.largest) {
@@ -65,6 +68,7 @@ class Survey final : public redis::RdbVisitor {
         return {};
     }
     Result<void> function(std::string_view) override { return {}; }
+    void module_data(uint64_t /*begin*/, uint64_t /*end*/) override { file_.has_module_data = true; }
 
   private:
     std::string key_text() const { return redisctl::key_text(name_, database_); }
@@ -155,7 +159,9 @@ Result<RestoreFile> read_restore_file(Context& context, const backup::Named& nam
     if (!checked.facts) return fail(not_whole(named.path, "it is encrypted, but its manifest marks it as unencrypted"));
     redis::RdbFacts& facts = *checked.facts;
     if (!facts.not_counted.empty()) {
+        const bool has_module_data = file.has_module_data;
         TRY_ASSIGN(file, read_by_server(context, named.path, checked_path, server, selection, facts));
+        file.has_module_data = has_module_data;
     }
     file.path = named.path;
     file.checked_path = checked_path;

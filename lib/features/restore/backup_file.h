@@ -46,7 +46,8 @@ struct RestoreFile {
     std::shared_ptr<const DumpedKeys> dumped;  // read instead of `checked_path` if redisctl cannot parse that
     std::map<uint64_t, Database> databases;
     KeySelection selection;
-    uint64_t all_bytes = 0;  // of names and values
+    bool has_module_data = false;  // outside of keys
+    uint64_t all_bytes = 0;        // the estimated memory of all keys
     // The rest describes the live keys only.
     uint64_t live_bytes = 0;
     std::string first_key;        // a name to ask for a permission with; empty: there is no key, or it has none

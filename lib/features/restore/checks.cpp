@@ -2,6 +2,8 @@
 
 #include "base/text.h"
 #include "redis/dump_payload.h"
+#include "redis/rdb_version.h"
+#include "restore/server_program.h"
 #include "restore/stall_limits.h"
 
 #include <fmt/core.h>
@@ -31,6 +33,7 @@ class RestoreJudge {
         commands();
         keys();
         command();
+        unknown_types();
         databases();
         selection();
         largest();
@@ -38,6 +41,7 @@ class RestoreJudge {
         memory();
         functions();
         modules();
+        module_data();
         flush();
         replicas();
         durability();
@@ -88,6 +92,7 @@ class RestoreJudge {
         const char* limit = "0 keys";
         if (mode_ == RestoreMode::merge) limit = "any: --merge";
         if (mode_ == RestoreMode::only_missing) limit = "any number (--only-missing keeps them)";
+        if (mode_ == RestoreMode::prefixed) limit = "any number (--prefix keeps them)";
         if (mode_ == RestoreMode::replace_all) limit = "any number (--replace-all deletes them)";
         if (resumed_at_) limit = "any number (resuming an interrupted restore)";
         add("target-keys", refused ? Verdict::block : Verdict::ok, fmt::format("{} keys", there), limit,
@@ -107,7 +112,7 @@ class RestoreJudge {
     std::map<uint64_t, std::pair<std::string, CommandCost>> large_commands() const {
         std::map<uint64_t, std::pair<std::string, CommandCost>> commands;
         for (const auto& [place, value] : file_.large) {
-            if (target_.overlap.existing_large.contains(place)) continue;
+            if (target_.overlap.existing_large.contains(place) && !copies_conflicts()) continue;
             const bool is_split = target_.stages && value.cost.piece;
             commands[place] = {value.key, is_split ? *value.cost.piece : value.cost.whole};
         }
@@ -172,6 +177,18 @@ class RestoreJudge {
             "restore to a server that is not older than the one that saved the file" + saved_by());
     }
 
+    // A release can add a type without a new format number, so the trial RESTORE proves nothing about it.
+    void unknown_types() {
+        if (!file_.dumped || file_.newest_type <= redis::last_common_type) return;
+        const redis::NodeView* master = state_.view_of(state_.masters.agreed);
+        const std::optional<redis::Release> writer = writer_of(file_.facts.notes);
+        if (master == nullptr || !writer || is_same_or_later({master->server, master->version}, *writer)) return;
+        add("data-types", Verdict::block,
+            fmt::format("{} may not support the type of key {}", target_.version, file_.key_of_newest_type),
+            "a server that is not older than the one that saved the file" + saved_by(),
+            "restore to such a server, or select other keys with --pattern");
+    }
+
     static std::string with_cause(const Error& error) {
         return error.message + (error.cause.empty() ? "" : ": " + error.cause);
     }
@@ -217,15 +234,23 @@ class RestoreJudge {
             fits ? "" : Hint("config set", name, bytes + bytes / 4 + 2 * around).text());
     }
 
-    // The RDB records the memory usage of the server that saved it. Without that, the file size is a lower bound.
+    // The RDB records the memory usage of the server that saved it. That includes buffers, which the target's own usage
+    // already has. The estimate cannot look into the values of modules or of unknown types.
+    int64_t memory_of_all_keys() const {
+        const auto estimate = static_cast<int64_t>(file_.all_bytes);
+        const auto note = file_.facts.notes.find("used-mem");
+        int64_t memory = note == file_.facts.notes.end() ? estimate : parse_int(note->second).value_or(estimate);
+        const bool is_estimate_reliable = estimate > 0 && file_.of_modules == 0 && !file_.dumped;
+        if (is_estimate_reliable && !empties()) memory = std::min(memory, estimate + estimate / 4);
+        return std::max(memory, static_cast<int64_t>(file_.bytes));
+    }
+
     void memory() {
         if (!target_.maxmemory || !target_.used_memory)
             return add("memory", Verdict::unknown, "unknown", "enough memory for the data", Hint("memory"), true);
-        if (*target_.maxmemory == 0) return add("memory", Verdict::ok, "no maxmemory", "enough memory for the data");
-        const auto note = file_.facts.notes.find("used-mem");
-        const std::optional<int64_t> reported =
-            note == file_.facts.notes.end() ? std::nullopt : parse_int(note->second);
-        const int64_t whole = std::max<int64_t>(reported.value_or(0), static_cast<int64_t>(file_.bytes));
+        if (*target_.maxmemory == 0)
+            return add("memory", Verdict::ok, "no maxmemory", "enough memory for the data", "", true);
+        const int64_t whole = memory_of_all_keys();
         const auto needed =
             static_cast<int64_t>(static_cast<double>(whole) * std::min(share_to_write(), still_to_come()));
         const int64_t used = empties() ? 0 : *target_.used_memory;
@@ -245,29 +270,27 @@ class RestoreJudge {
 
     bool empties() const { return mode_ == RestoreMode::replace_all && !resumed_at_; }
 
-    // By bytes or by keys, whichever is more, because each key has an overhead in memory.
+    bool copies_conflicts() const { return mode_ == RestoreMode::only_missing && !file_.selection.prefix.empty(); }
+
     double share_to_write() const {
-        const RestoreFile::Database total = file_.total();
         if (file_.all_bytes == 0) return 1;
-        uint64_t keys = total.live;
-        for (const auto& [number, existing] : target_.overlap.existing) keys -= existing;
-        const uint64_t bytes = file_.live_bytes - target_.overlap.existing_bytes;
-        return std::max(static_cast<double>(bytes) / static_cast<double>(file_.all_bytes),
-                        static_cast<double>(keys) / static_cast<double>(total.keys()));
+        uint64_t bytes = file_.live_bytes - target_.overlap.existing_bytes;
+        if (copies_conflicts() && target_.conflicts) bytes += target_.conflicts->memory;
+        return static_cast<double>(bytes) / static_cast<double>(file_.all_bytes);
     }
 
     // The fraction of the file that remains to be restored, by the resume position. Unless merging, the target's key
     // count is used too, because a new master has most of the keys sent to its predecessor.
     double still_to_come() const {
         const auto all = static_cast<double>(file_.facts.keys());
-        if (!resumed_at_ || all == 0 || mode_ == RestoreMode::only_missing) return 1;
+        if (!resumed_at_ || all == 0 || keeps_live_keys(mode_)) return 1;
         auto there = static_cast<double>(*resumed_at_);
         if (mode_ != RestoreMode::merge) there = std::max(there, static_cast<double>(sum_of(target_.keys)));
         return std::clamp(1 - there / all, 0.0, 1.0);
     }
 
     void functions() {
-        if (file_.selected_functions() == 0) return;
+        if (file_.selected_functions() == 0 || mode_ == RestoreMode::prefixed) return;
         const std::string value = fmt::format("{} function libraries in the file", file_.facts.functions);
         if (!target_.has_functions)
             return add("functions", Verdict::block, value + ", but the server does not support FUNCTION", "FUNCTION",
@@ -286,6 +309,12 @@ class RestoreJudge {
         const bool none = target_.modules == size_t{0};
         add("modules", none ? Verdict::block : Verdict::warn, value + (none ? "; no module is loaded" : ""),
             "the same modules are loaded", Hint("exec", "--", "MODULE", "LIST"));
+    }
+
+    void module_data() {
+        if (!file_.has_module_data) return;
+        add("module-data", Verdict::warn, "module data outside of keys, such as search indexes, is not restored",
+            "all data is in keys", "create it again afterwards, or start a server from the RDB file");
     }
 
     void flush() {

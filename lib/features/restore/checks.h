@@ -20,7 +20,11 @@ enum class RestoreMode {
     merge,         // those that the file has are replaced, the others stay
     replace_all,   // what the file does not have is removed
     only_missing,  // all stay as they are
+    prefixed,      // all stay as they are, and each key of the file gets the prefix
 };
+inline bool keeps_live_keys(RestoreMode mode) {
+    return mode == RestoreMode::only_missing || mode == RestoreMode::prefixed;
+}
 // The modes that can be used with this selection.
 std::string restore_modes_hint(const KeySelection& selection);
 

@@ -95,8 +95,7 @@ Result<DumpedKeys> dump_keys(Context& context, const std::string& rdb, const red
                              const std::string& server) {
     AofLoading loading;
     loading.keeps_expired_keys = false;
-    TRY_ASSIGN(loading.program, find_server_program(context.environment(), server,
-                                                    facts.notes.contains("valkey-ver") ? "valkey" : "redis"));
+    TRY_ASSIGN(loading.program, find_server_program(context.environment(), server, facts.notes));
     TRY_ASSIGN(backup::PrivateFolder folder,
                backup::PrivateFolder::create(backup::work_directory(context.environment()), "redisctl-restore"));
     loading.folder = folder.path();

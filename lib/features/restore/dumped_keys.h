@@ -30,6 +30,7 @@ class DumpReader final : public redis::RdbVisitor {
 
     Result<void> key(const redis::RdbKey& key) override;
     Result<void> value(std::string_view bytes) override;
+    void value_size(const redis::RdbValueSize& size) override { next_.value_size(size); }
     Result<void> value_ends() override { return next_.value_ends(); }
     Result<void> function(std::string_view code) override { return next_.function(code); }
 

@@ -16,9 +16,10 @@ namespace redisctl {
 namespace {
 
 using ModeName = std::pair<RestoreMode, std::string_view>;
-constexpr std::array<ModeName, 4> mode_names{{{RestoreMode::into_empty, "into-empty"},
+constexpr std::array<ModeName, 5> mode_names{{{RestoreMode::into_empty, "into-empty"},
                                               {RestoreMode::merge, "merge"},
                                               {RestoreMode::only_missing, "only-missing"},
+                                              {RestoreMode::prefixed, "prefixed"},
                                               {RestoreMode::replace_all, "replace-all"}}};
 
 RestoreMode mode_of(const std::string& name) {
@@ -31,8 +32,15 @@ std::optional<int64_t> count_at(const Json& record, const char* key) {
     return found != record.end() && found->is_number() ? std::optional(found->get<int64_t>()) : std::nullopt;
 }
 
-Replayed replayed_of(const Json& record) {
-    Replayed replayed;
+// Earlier versions did not record which keys existed, so any key up to the place may have.
+KeyPlaces::Tail existing_places_in(const Json& record, const Replayed& replayed) {
+    const std::optional<int64_t> offset = count_at(record, "existingOffset");
+    const std::optional<std::string> bits = base64_decode(text_at(record, "existingBits"));
+    if (offset >= 0 && bits) return {static_cast<size_t>(*offset), *bits};
+    return {replayed.existing > 0 ? replayed.place / 8 + 1 : 0, {}};
+}
+
+void read_place(const Json& record, Replayed& replayed) {
     replayed.place = record.value("done", uint64_t{0});
     replayed.expired = record.value("expired", uint64_t{0});
     replayed.unselected = record.value("unselected", uint64_t{0});
@@ -43,7 +51,8 @@ Replayed replayed_of(const Json& record) {
     const Json restored = record.value("restored", Json::object());
     for (const auto& [number, keys] : restored.items())
         if (const auto database = parse_int(number)) replayed.restored[static_cast<uint64_t>(*database)] = keys;
-    return replayed;
+    replayed.evicted = integer_at(record, "evicted");
+    replayed.existing_places.apply(existing_places_in(record, replayed));
 }
 
 void read(const Json& record, StoppedRestore& stopped) {
@@ -57,7 +66,6 @@ void read(const Json& record, StoppedRestore& stopped) {
         stopped.run_id = record.value("runId", "");
         stopped.replid = record.value("replid", "");
         stopped.expired_keys = count_at(record, "expiredKeys");
-        stopped.evicted_keys = count_at(record, "evictedKeys");
         stopped.replayed = {};
     } else if (kind == "intent" && record.value("step", "") == "replay") {
         stopped.sending = true;
@@ -66,7 +74,7 @@ void read(const Json& record, StoppedRestore& stopped) {
     } else if (kind == "safety-backup") {
         stopped.safety_backup = record.value("path", "");
     } else if (kind == "place") {
-        stopped.replayed = replayed_of(record);
+        read_place(record, stopped.replayed);
     }
 }
 
@@ -77,11 +85,18 @@ bool is_of(const StoppedRestore& stopped, const changes::SystemId& system, const
 
 }  // namespace
 
+// A master also takes a new ID when it creates or frees its backlog, as for a backup without replicas. Unlike a
+// promotion, that leaves no second ID.
+bool StoppedRestore::goes_on_in(const RestoreTarget& target) const {
+    const bool has_no_second_id = target.replid2 == std::string(40, '0');
+    return run_id == target.run_id && (replid == target.replid || has_no_second_id);
+}
+
 Result<StoppedRestore> find_stopped(const Environment& environment, const changes::SystemId& system,
                                     const InstanceState& state, const RestoreFile& file, const RestoreTarget& target) {
-    const auto nothing = [&](const std::string& cause) {
+    const auto nothing = [&](const std::string& cause, const std::string& hint = {}) {
         return fail({ErrorCode::refused,
-                     fmt::format("found no interrupted restore of this file for {}", state.full_name()), cause, "",
+                     fmt::format("found no interrupted restore of this file for {}", state.full_name()), cause, hint,
                      "NOTHING_TO_RESUME"});
     };
     std::optional<StoppedRestore> other;
@@ -107,9 +122,12 @@ Result<StoppedRestore> find_stopped(const Environment& environment, const change
         if (other)
             return nothing(fmt::format("a later operation, {}, restored a different file: {}",
                                        other->recorded.operation, printable(other->file)));
-        if (!changes::is_left(recorded))
+        if (!changes::is_left(recorded)) {
+            const std::string hint = recorded.outcome == "done" ? Hint("history").text() : "";
             return nothing(
-                fmt::format("operation {} has already ended (outcome: {})", recorded.operation, recorded.outcome));
+                fmt::format("operation {} has already ended (outcome: {})", recorded.operation, recorded.outcome),
+                hint);
+        }
         return stopped;
     }
     if (!other) return nothing("this machine has no journal for a restore of this file");
@@ -128,8 +146,7 @@ Result<void> note_begin(changes::Journal& journal, const RestoreFile& file, cons
                          {"master", master},
                          {"runId", target.run_id},
                          {"replid", target.replid},
-                         {"expiredKeys", value_or_null(target.expired_keys)},
-                         {"evictedKeys", value_or_null(target.evicted_keys)}});
+                         {"expiredKeys", value_or_null(target.expired_keys)}});
 }
 
 Result<void> note_emptied(changes::Journal& journal) {
@@ -140,13 +157,19 @@ Result<void> note_safety_backup(changes::Journal& journal, const std::string& pa
     return journal.keep({{"record", "safety-backup"}, {"path", path}, {"undoneBy", undone_by}});
 }
 
-Result<void> note_place(changes::Journal& journal, const RestoreFile& file, const Replayed& replayed) {
+Result<void> note_place(changes::Journal& journal, const RestoreFile& file, Replayed& replayed) {
     Json record{{"record", "place"}, {"done", replayed.place}, {"of", places_in(file)}};
     record["restored"] = Json::object();
     for (const auto& [number, keys] : replayed.restored) record["restored"][std::to_string(number)] = keys;
     record["expired"] = replayed.expired;
     record["unselected"] = replayed.unselected;
     record["existing"] = replayed.existing;
+    if (!replayed.existing_places.empty()) {
+        const KeyPlaces::Tail changed = replayed.existing_places.take_changes();
+        record["existingOffset"] = changed.offset;
+        record["existingBits"] = base64_encode(changed.bytes);
+    }
+    record["evicted"] = replayed.evicted;
     record["functions"] = replayed.functions;
     if (replayed.refused > 0) {
         record["refused"] = replayed.refused;

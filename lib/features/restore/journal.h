@@ -18,20 +18,20 @@ namespace redisctl {
 
 struct StoppedRestore {
     changes::Recorded recorded;
-    std::string file, sha256;        // file: its path then; what it holds tells whether it is the same
+    std::string file, sha256;  // file: its path then; what it holds tells whether it is the same
     RestoreMode mode = RestoreMode::into_empty;
-    std::string selection;                               // KeySelection::id()
-    std::string master, run_id, replid;                  // the process that took the keys, and its history
-    std::optional<int64_t> expired_keys, evicted_keys;  // as the master counted them before the first key
-    bool emptied = false, sending = false;              // the keys of before were removed; the first key may be there
-    std::string safety_backup;                          // its path; empty: there is none
-    Replayed replayed;                                  // acknowledged, and on this disk
+    std::string selection;                  // KeySelection::id()
+    std::string master, run_id, replid;     // the process that took the keys, and its history
+    std::optional<int64_t> expired_keys;    // as the master counted them before the first key
+    bool emptied = false, sending = false;  // the keys of before were removed; the first key may be there
+    std::string safety_backup;              // its path; empty: there is none
+    Replayed replayed;                      // acknowledged, and on this disk
 
     // Has it a place to go on from? Otherwise nothing of it is there yet, and it begins as a new one does.
     bool has_begun() const { return sending && (mode != RestoreMode::replace_all || emptied); }
     // Only in the same process and the same history all is there that was acknowledged: another master may never have
     // had the last of it, and one that was a replica meanwhile may have lost it again.
-    bool goes_on_in(const RestoreTarget& target) const { return run_id == target.run_id && replid == target.replid; }
+    bool goes_on_in(const RestoreTarget& target) const;
 };
 
 // The last restore of this file to this instance, by this machine's journals. Errors: refused (NOTHING_TO_RESUME), and
@@ -45,7 +45,7 @@ Result<void> note_begin(changes::Journal& journal, const RestoreFile& file, cons
                         RestoreMode mode, const std::string& master);
 Result<void> note_emptied(changes::Journal& journal);
 Result<void> note_safety_backup(changes::Journal& journal, const std::string& path, const std::string& undone_by);
-Result<void> note_place(changes::Journal& journal, const RestoreFile& file, const Replayed& replayed);
+Result<void> note_place(changes::Journal& journal, const RestoreFile& file, Replayed& replayed);
 
 // Keys and libraries of functions, as Replayed::place counts them.
 uint64_t places_in(const RestoreFile& file);

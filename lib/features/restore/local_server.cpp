@@ -149,6 +149,8 @@ Error LocalServer::why_it_ended() const {
                 "use a server that is not older than the one that wrote the AOF, with the same modules: --server PATH",
                 "NOT_LOADED"};
     if (WIFSIGNALED(status_) && WTERMSIG(status_) == SIGKILL) error.hint = "check that there is enough memory: free -h";
+    if (error.cause.find("Unknown command") != std::string::npos)
+        error.hint += "\nif the command was renamed with rename-command, stop before it: --until TIME";
     if (error.cause.find("nexpected end of file") != std::string::npos)
         error.hint = "to load the AOF up to the point of truncation: --truncated";
     return error;

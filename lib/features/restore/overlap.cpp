@@ -6,6 +6,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <deque>
 #include <functional>
 #include <optional>
@@ -21,13 +22,16 @@ class KeyLookup final : public redis::RdbVisitor {
   public:
     struct Key {
         std::string name;
-        uint64_t database = 0, place = 0, bytes = 0;
+        uint64_t database = 0, place = 0, bytes = 0;  // bytes: estimated memory
+        uint8_t type = 0;
     };
     using Take = std::function<Result<void>(const Key&, const redis::Value&)>;
 
-    KeyLookup(Context& context, const fleet::Node& master, const RestoreFile& file, redis::Request command, Take take)
+    KeyLookup(Context& context, const fleet::Node& master, const RestoreFile& file, std::string prefix,
+              redis::Request command, Take take)
         : context_(context),
           file_(file),
+          prefix_(std::move(prefix)),
           command_(std::move(command)),
           take_(std::move(take)),
           window_(context.pipeline(master, {Deadline::never(), Millis(60'000)}),
@@ -43,13 +47,11 @@ class KeyLookup final : public redis::RdbVisitor {
 
     Result<void> key(const redis::RdbKey& key) override {
         is_live_ = file_.selection.has(key) && !has_expired(key);
-        key_ = {key.name, key.database, place_++, key.name.size()};
+        key_ = {prefix_ + key.name, key.database, place_++, key.name.size(), key.type};
         return {};
     }
-    Result<void> value(std::string_view bytes) override {
-        key_.bytes += bytes.size();
-        return {};
-    }
+    Result<void> value(std::string_view /*bytes*/) override { return {}; }
+    void value_size(const redis::RdbValueSize& size) override { key_.bytes += estimate_memory(key_.type, size); }
     Result<void> value_ends() override {
         if (!is_live_) return {};
         if (std::exchange(selected_, key_.database) != key_.database) {
@@ -78,6 +80,7 @@ class KeyLookup final : public redis::RdbVisitor {
 
     Context& context_;
     const RestoreFile& file_;
+    std::string prefix_;
     redis::Request command_;
     Take take_;
     RequestWindow window_;
@@ -87,35 +90,51 @@ class KeyLookup final : public redis::RdbVisitor {
     bool is_live_ = false;
 };
 
+// A difference within the error of the estimate counts as none, so that a nearly full server accepts its own backup.
+// A larger live value earns no credit, because it may be the last one to be replaced.
+uint64_t reused_memory(uint64_t estimate, uint64_t live) {
+    constexpr uint64_t error_per_key = 32;
+    return estimate <= live + live / 3 + error_per_key ? estimate : live;
+}
+
 }  // namespace
 
-Result<KeyOverlap> find_existing_keys(Context& context, const fleet::Node& master, const RestoreFile& file) {
+Result<KeyOverlap> find_existing_keys(Context& context, const fleet::Node& master, const RestoreFile& file,
+                                      const std::string& prefix) {
     KeyOverlap overlap;
     const auto take = [&](const KeyLookup::Key& key, const redis::Value& reply) -> Result<void> {
         if (reply.is_error()) return fail(redis::reply_error(reply, "EXISTS"));
         if (reply.integer == 0) return {};
         overlap.existing[key.database]++;
+        overlap.existing_places.insert(key.place);
         overlap.existing_bytes += key.bytes;
         if (file.large.contains(key.place)) overlap.existing_large.insert(key.place);
         return {};
     };
-    TRY(KeyLookup(context, master, file, {"EXISTS"}, take).run());
+    TRY(KeyLookup(context, master, file, prefix, {"EXISTS"}, take).run());
     return overlap;
 }
 
-Result<KeyOverlap> find_large_replaced_keys(Context& context, const fleet::Node& master, const RestoreFile& file) {
+Result<KeyOverlap> find_replaced_keys(Context& context, const fleet::Node& master, const RestoreFile& file) {
     KeyOverlap overlap;
+    uint64_t largest_staged = 0;  // such a value exists twice until it gets its name
     const auto take = [&](const KeyLookup::Key& key, const redis::Value& reply) -> Result<void> {
         if (reply.is_error()) {
             overlap.why_unknown = redis::reply_error(reply, "MEMORY").message;
             return fail(ErrorCode::refused, overlap.why_unknown);  // only ends the lookup
         }
+        if (reply.is_nil()) return {};
         const Millis stall = stall_of_freeing(reply.integer);
         if (stall > harmless_stall) overlap.replaced[key.place] = {key_text(key.name, key.database), stall};
+        const uint64_t reused = reused_memory(key.bytes, static_cast<uint64_t>(reply.integer));
+        overlap.existing_bytes += reused;
+        const bool is_split = file.large.contains(key.place) && file.large.at(key.place).cost.piece;
+        if (is_split || stall > harmless_stall) largest_staged = std::max(largest_staged, reused);
         return {};
     };
-    const Result<void> done = KeyLookup(context, master, file, {"MEMORY", "USAGE"}, take).run();
+    const Result<void> done = KeyLookup(context, master, file, "", {"MEMORY", "USAGE"}, take).run();
     if (overlap.why_unknown.empty()) TRY(done);
+    overlap.existing_bytes -= largest_staged;
     return overlap;
 }
 

@@ -45,10 +45,16 @@ Result<void> ReplaySender::key(const redis::RdbKey& key) {
     const uint64_t place = place_in_file_++;
     route_ = Route::dropped;
     if (++seen_ <= replayed_.place) return {};
+    if (task_.only != nullptr && !task_.only->contains(place)) return leave_out(&LeftOut::unselected);
     if (!task_.file->selection.has(key)) return leave_out(&LeftOut::unselected);
     if (has_expired(key, task_.target->clock_ahead_ms)) return leave_out(&LeftOut::expired);
-    if (task_.target->overlap.existing_large.contains(place)) return leave_out(&LeftOut::existing);
+    if (task_.only == nullptr && task_.target->overlap.existing_large.contains(place)) {
+        replayed_.existing_places.insert(place);
+        return leave_out(&LeftOut::existing);
+    }
+    TRY(check_evictions());
     key_ = key;
+    if (!task_.prefix.empty()) key_.name.insert(0, task_.prefix);
     if (selected_ != key.database) {
         selected_ = key.database;
         redis::append_request(window_.out(), {"SELECT", std::to_string(key.database)});
@@ -94,6 +100,11 @@ Result<void> ReplaySender::value(std::string_view bytes) {
     to_come_ -= bytes.size();
     payload_->add(bytes);
     return window_.write(bytes);
+}
+
+void ReplaySender::value_size(const redis::RdbValueSize& size) {
+    if (route_ == Route::dropped || task_.evictions == nullptr) return;
+    task_.evictions->add_sent(key_.name.size() + estimate_memory(key_.type, size));
 }
 
 Result<void> ReplaySender::value_ends() {
@@ -157,7 +168,7 @@ Result<void> ReplaySender::publish(const StagedLength& length) {
 
 Result<void> ReplaySender::function(std::string_view code) {
     if (++seen_ <= replayed_.place) return {};
-    if (task_.file->selected_functions() == 0) return leave_out(&LeftOut::functions);
+    if (task_.file->selected_functions() == 0 || !task_.prefix.empty()) return leave_out(&LeftOut::functions);
     if (task_.replaces)
         redis::append_request(window_.out(), {"FUNCTION", "LOAD", "REPLACE", code});
     else
@@ -167,7 +178,7 @@ Result<void> ReplaySender::function(std::string_view code) {
 }
 
 Result<void> ReplaySender::end_request(Pending::What what, std::string_view name) {
-    pending_.push_back({what, key_.database, std::string(name.substr(0, longest_reported_name))});
+    pending_.push_back({what, key_.database, std::string(name.substr(0, longest_reported_name)), place_in_file_ - 1});
     TRY(window_.end_request());
     return window_.sent_bytes() - paced_at_ < pace_every_bytes ? Result<void>{} : keep_pace();
 }
@@ -189,6 +200,11 @@ void ReplaySender::count(const LeftOut& left_out) {
     replayed_.unselected += left_out.unselected;
     replayed_.existing += left_out.existing;
     replayed_.place += uint64_t{left_out.expired} + left_out.unselected + left_out.existing + left_out.functions;
+}
+
+void ReplaySender::count_existing(const Pending& pending) {
+    replayed_.existing++;
+    replayed_.existing_places.insert(pending.place);
 }
 
 void ReplaySender::settle() {
@@ -213,9 +229,11 @@ Result<void> ReplaySender::take_replies(const std::vector<redis::Value>& replies
 
 Result<void> ReplaySender::take_reply(const Pending& pending, const redis::Value& reply) {
     using What = Pending::What;
-    if (pending.what == What::replicas) {
-        awaits_replicas_ = false;
-        must_wait_ = pace_.must_wait(redis::parse_info(reply.text), SteadyClock::now());
+    if (pending.what == What::info) {
+        awaits_info_ = false;
+        const redis::InfoFields info = redis::parse_info(reply.text);
+        must_wait_ = pace_.must_wait(info, SteadyClock::now());
+        if (task_.evictions != nullptr && !reply.is_error()) task_.evictions->update(info);
         return {};
     }
     if (reply.is_error())
@@ -234,7 +252,7 @@ Result<void> ReplaySender::take_published(const Pending& pending, Published publ
     if (published == Published::restored)
         replayed_.restored[pending.database]++;
     else if (published == Published::exists)
-        replayed_.existing++;
+        count_existing(pending);
     else if (published == Published::expired)
         replayed_.expired++;
     else
@@ -246,7 +264,7 @@ Result<void> ReplaySender::take_published(const Pending& pending, Published publ
 Result<void> ReplaySender::take_error(const Pending& pending, const redis::Value& reply) {
     using What = Pending::What;
     if (!task_.replaces && reply.text.find("already exists") != std::string::npos) {
-        if (pending.what == What::key) replayed_.existing++;
+        if (pending.what == What::key) count_existing(pending);
         return {};
     }
     std::string_view command = "RESTORE";
@@ -265,29 +283,41 @@ Result<void> ReplaySender::take_error(const Pending& pending, const redis::Value
     return {};
 }
 
-Result<void> ReplaySender::ask_replicas() {
-    redis::append_request(window_.out(), {"INFO", "replication"});
-    pending_.push_back({Pending::What::replicas});
-    awaits_replicas_ = true;
+Result<void> ReplaySender::ask_info() {
+    redis::append_request(window_.out(), {"INFO"});
+    pending_.push_back({Pending::What::info});
+    awaits_info_ = true;
     return window_.end_request();
+}
+
+// All replies are taken before it stops, so that a resumed restore sends no key twice.
+Result<void> ReplaySender::check_evictions() {
+    EvictionWatch* watch = task_.evictions;
+    if (watch == nullptr || (watch->evicted() == 0 && !watch->needs_update())) return {};
+    TRY(ask_info());
+    TRY(finish());
+    watch->reset_sent();
+    if (watch->evicted() == 0) return {};
+    return fail(eviction_error(task_.master->name, watch->evicted()));
 }
 
 // A reply is only awaited when the next request is due, so that the master always has something to do.
 Result<void> ReplaySender::keep_pace() {
     paced_at_ = window_.sent_bytes();
-    while (awaits_replicas_) TRY(window_.receive(1));
+    while (awaits_info_) TRY(window_.receive(1));
     if (must_wait_) {
         const TimePoint begin = SteadyClock::now();
         const auto poll_replicas = [&]() -> Result<std::string> {
-            TRY(ask_replicas());
+            TRY(ask_info());
             TRY(finish());
             return must_wait_ ? "waiting for a replica that is far behind" : "";
         };
         TRY(changes::wait_until(context_, {"a replica is behind", std::chrono::hours(24)}, poll_replicas));
         replayed_.held_back_ms += static_cast<uint64_t>((SteadyClock::now() - begin) / Millis(1));
     }
+    if (route_ == Route::split) TRY(check_evictions());
     if (task_.keep_going) TRY(task_.keep_going());
-    return ask_replicas();
+    return ask_info();
 }
 
 }  // namespace redisctl

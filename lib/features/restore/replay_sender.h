@@ -27,6 +27,7 @@ class ReplaySender final : public redis::RdbVisitor {
 
     Result<void> key(const redis::RdbKey& key) override;
     Result<void> value(std::string_view bytes) override;
+    void value_size(const redis::RdbValueSize& size) override;
     Result<void> value_ends() override;
     Result<void> function(std::string_view code) override;
 
@@ -41,9 +42,10 @@ class ReplaySender final : public redis::RdbVisitor {
         uint32_t expired = 0, unselected = 0, existing = 0, functions = 0;
     };
     struct Pending {
-        enum class What : uint8_t { preparation, key, publish, function, replicas } what;
+        enum class What : uint8_t { preparation, key, publish, function, info } what;
         uint64_t database = 0;
         std::string name = {};  // of the key, the library, or the command of a preparation
+        uint64_t place = 0;     // of the key in the file
         LeftOut after = {};
     };
     // What happens to the bytes of the current value.
@@ -51,6 +53,7 @@ class ReplaySender final : public redis::RdbVisitor {
 
     Result<void> leave_out(uint32_t LeftOut::*reason);
     void count(const LeftOut& left_out);
+    void count_existing(const Pending& pending);
     Result<void> end_request(Pending::What what, std::string_view name);
     Result<void> end_preparation(std::string_view command);
     Result<void> begin_value(uint64_t place);
@@ -61,7 +64,8 @@ class ReplaySender final : public redis::RdbVisitor {
     Result<void> take_reply(const Pending& pending, const redis::Value& reply);
     Result<void> take_error(const Pending& pending, const redis::Value& reply);
     Result<void> take_published(const Pending& pending, Published published);
-    Result<void> ask_replicas();
+    Result<void> ask_info();
+    Result<void> check_evictions();
     Result<void> keep_pace();
     Error changed() const;
 
@@ -86,7 +90,7 @@ class ReplaySender final : public redis::RdbVisitor {
 
     ReplicaPace pace_;
     uint64_t paced_at_ = 0;  // sent bytes
-    bool awaits_replicas_ = false, must_wait_ = false;
+    bool awaits_info_ = false, must_wait_ = false;
 };
 
 }  // namespace redisctl

@@ -1,12 +1,16 @@
 #include "restore/replay_writes.h"
 
+#include "base/json_values.h"
 #include "base/text.h"
 #include "model/system.h"
 #include "observe/observe.h"
-#include "redis/codec.h"
 #include "redis/replication_log.h"
+#include "restore/journal.h"
+#include "restore/replay_filter.h"
+#include "restore/safety_backup.h"
 
 #include <fmt/core.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -20,12 +24,7 @@ namespace {
 constexpr uintmax_t largest_file_of_writes = 1U << 30U;
 constexpr size_t piece_of_writes = 1U << 20U;
 
-struct SavedWrites {
-    redis::Commands commands;
-    size_t requests = 0;  // with SELECT, MULTI and EXEC
-};
-
-Result<SavedWrites> read_saved_writes(const std::string& path) {
+Result<redis::Commands> read_saved_writes(const std::string& path) {
     const auto unusable = [&](const std::string& why) {
         return fail(ErrorCode::usage, fmt::format("{} cannot be replayed", printable(path)), why,
                     "--replay takes a file named OPERATION-lost-NODE.resp; to restore an AOF, omit --replay");
@@ -39,78 +38,195 @@ Result<SavedWrites> read_saved_writes(const std::string& path) {
     if (!commands) return unusable(commands.error().message);
     if (commands->cut) return unusable("it ends in the middle of a command or a transaction");
     if (commands->writes == 0) return unusable("it contains no writes");
-    SavedWrites saved{std::move(*commands)};
-    redis::Decoder decoder;
-    for (size_t at = 0; at < saved.commands.text.size(); at += piece_of_writes) {
-        decoder.feed(std::string_view(saved.commands.text).substr(at, piece_of_writes));
-        for (auto request = decoder.next(); !request || *request; request = decoder.next()) {
-            if (!request) return unusable(request.error().message);
-            saved.requests++;
-        }
-    }
-    return saved;
+    return commands;
 }
 
-Result<void> send_saved_writes(Context& context, const fleet::Node& master, const SavedWrites& saved,
-                               changes::TaskRun& run) {
-    const auto pipeline = context.pipeline(master, {Deadline::never(), Millis(60'000)});
-    size_t answered = 0, rejected = 0;
-    std::string first_rejection;
-    const auto take = [&](size_t at_least) -> Result<void> {
-        TRY_ASSIGN(const std::vector<redis::Value> replies, pipeline->take(at_least));
-        answered += replies.size();
-        for (const redis::Value& reply : replies) {
-            const auto inner = std::ranges::find_if(reply.elements, &redis::Value::is_error);
-            const redis::Value& result = inner == reply.elements.end() ? reply : *inner;
-            if (result.is_error() && rejected++ == 0) first_rejection = printable(result.text);
+class WriteReplay {
+  public:
+    WriteReplay(Context& context, const ReplayOptions& options, redis::Commands saved)
+        : context_(context), options_(options), saved_(std::move(saved)) {}
+
+    Result<changes::Ended> run(changes::ChangeObserver& observer) {
+        TRY(select_writes());
+        changes::Change change(context_, "restore aof --replay", observer);
+        TRY_ASSIGN(const Observation seen, observe::observe(context_, {observe::Depth::members, observe::Scope::one}));
+        const InstanceState& state = seen.state();
+        change.examined(state);
+        if (const std::optional<Error> unread = no_node_read(state)) return change.refuse(*unread);
+        master_ = state.node(state.masters.agreed);
+        if (master_ == nullptr)
+            return change.refuse({ErrorCode::refused, fmt::format("the master of {} is unknown", state.full_name()), "",
+                                  model::way_to_one_master(state.system), "NO_MASTER"});
+
+        changes::Plan plan = change.empty_plan();
+        describe_deletions(plan);
+        TRY(check_memory(plan));
+        std::vector<changes::Task> tasks;
+        if (!options_.no_safety_backup && commands().writes > 0) {
+            plan.checks.push_back(check_safety_directory(context_, safety_directory()));
+            tasks.push_back(safety_backup_task(safety_directory()));
+            tasks.back().run = [&](changes::TaskRun& run) { return save_current_data(state, run); };
         }
-        return {};
-    };
-    run.mark_changed();
-    for (size_t at = 0; at < saved.commands.text.size(); at += piece_of_writes) {
-        TRY(pipeline->put(std::string_view(saved.commands.text).substr(at, piece_of_writes)));
-        TRY(take(0));
+        tasks.push_back(write_task());
+        return change.run(std::move(plan), proposal(change.id()), tasks);
     }
-    TRY(take(saved.requests - std::min(answered, saved.requests)));
-    if (rejected == 0) return {};
-    return fail(Error{ErrorCode::server, fmt::format("{} rejected {} commands", master.name, rejected), first_rejection,
-                      "the other commands were applied: replaying again would repeat increments and pushes",
-                      "REFUSED_WRITES"});
-}
+
+  private:
+    const redis::Commands& commands() const { return options_.skip_deletes ? remaining_ : saved_; }
+
+    std::string safety_directory() const {
+        return options_.dir.empty() ? storage::directory_of(options_.path) : options_.dir;
+    }
+
+    Result<void> select_writes() {
+        TRY_ASSIGN(FilteredWrites filtered, filter_deletions(saved_.text, clock_ms()));
+        deletions_ = std::move(filtered.deletions);
+        if (!options_.skip_deletes) return {};
+        obsolete_ = filtered.obsolete;
+        TRY_ASSIGN(remaining_, redis::read_commands(filtered.text));
+        return {};
+    }
+
+    std::string deletions_text() const {
+        std::vector<std::string> parts;
+        parts.reserve(deletions_.size());
+        for (const auto& [name, count] : deletions_) parts.push_back(fmt::format("{} {}", count, printable(name)));
+        std::string text = fmt::format("deletions and pops ({})", fmt::join(parts, ", "));
+        if (obsolete_ > 0) text += fmt::format(", and {} to those deleted keys", counted(obsolete_, "write"));
+        return text;
+    }
+
+    void describe_deletions(changes::Plan& plan) const {
+        if (deletions_.empty()) return;
+        if (options_.skip_deletes)
+            plan.notes.push_back("left out: " + deletions_text());
+        else
+            plan.checks.push_back({.name = "deletions",
+                                   .verdict = changes::Verdict::warn,
+                                   .value = deletions_text() + " will be applied to the live data",
+                                   .limit = "no live data is removed",
+                                   .hint = "to leave them out: " + Hint::again("--skip-deletes")});
+    }
+
+    // A replay cannot be resumed, so it is refused beforehand, rather than stopped when evictions begin.
+    Result<void> check_memory(changes::Plan& plan) const {
+        EvictionWatch watch;
+        TRY(update(watch));
+        watch.add_sent(commands().text.size());
+        if (!watch.needs_update()) return {};
+        changes::Check check{.name = "memory",
+                             .verdict = options_.overrides_memory ? changes::Verdict::warn : changes::Verdict::block,
+                             .value = human_bytes(commands().text.size()) + " of writes may make the master evict keys",
+                             .limit = "enough free memory",
+                             .hint = "raise maxmemory",
+                             .overridable = true};
+        check.overridden = options_.overrides_memory;
+        plan.checks.push_back(std::move(check));
+        return {};
+    }
+
+    Json counts() const {
+        return {
+            {"writes", commands().writes}, {"deletions", deletions_}, {"skipped", saved_.writes - commands().writes}};
+    }
+
+    changes::Proposal proposal(const std::string& operation) const {
+        std::string warning = "The replayed writes will overwrite any newer values of the same keys. ";
+        if (!options_.skip_deletes && !deletions_.empty()) warning += "They will also DELETE live data. ";
+        return {
+            .consent = {warning},
+            .about = fmt::format("{} -> {}", printable(options_.path), master_->name),
+            .baseline = counts(),
+            // A second replay would repeat increments and pushes, so an interrupted one can only be closed or undone.
+            .continue_with = Hint("abort", operation, "--forget"),
+            .describe = [this](changes::OperationResult& result) { describe(result); }};
+    }
+
+    void describe(changes::OperationResult& result) const {
+        if (result.report.errors.empty()) result.achieved = {"replayed " + counted(commands().writes, "write")};
+        if (options_.skip_deletes && !deletions_.empty()) result.achieved.push_back("left out: " + deletions_text());
+        if (!safety_backup_.empty()) result.achieved.push_back("previous data: " + printable(safety_backup_));
+        result.own_proof = counts();
+        result.own_proof["safetyBackup"] = text_or_null(safety_backup_);
+    }
+
+    Result<void> save_current_data(const InstanceState& state, changes::TaskRun& run) {
+        TRY_ASSIGN(safety_backup_, save_safety_backup(context_, state, {.dir = safety_directory()}, run));
+        if (run.journal() == nullptr) return {};
+        const Hint undo("restore rdb", storage::absolute(safety_backup_), "--replace-all");
+        return note_safety_backup(*run.journal(), safety_backup_, undo);
+    }
+
+    changes::Task write_task() {
+        changes::Task task{.id = "write",
+                           .why = fmt::format("Send {} to the master.", counted(commands().writes, "write")),
+                           .node = master_->name,
+                           .no_return = true,
+                           .run = [this](changes::TaskRun& run) { return write(run); }};
+        for (const auto& [name, count] : commands().by_name) task.lines.push_back(fmt::format("{} {}", count, name));
+        return task;
+    }
+
+    Result<void> write(changes::TaskRun& run) {
+        // More expiry times may have passed during the prompt and the backup.
+        TRY(select_writes());
+        if (commands().writes == 0) return {};
+        EvictionWatch watch;
+        TRY(update(watch));
+        run.mark_changed();
+        Result<void> sent = send(commands().text);
+        if (update(watch) && watch.evicted() > 0) run.add_warning(eviction_error(master_->name, watch.evicted()));
+        return sent;
+    }
+
+    Result<void> update(EvictionWatch& watch) const {
+        TRY_ASSIGN(const Holding now, ask_holdings(context_, {master_}).front());
+        watch.update(now.info);
+        return {};
+    }
+
+    Result<void> send(std::string_view text) {
+        size_t requests = 0, answered = 0, rejected = 0;
+        TRY(redis::for_each_command(text, [&](const std::string&, const redis::CommandWords&) { requests++; }));
+        const auto pipeline = context_.pipeline(*master_, {Deadline::never(), Millis(60'000)});
+        std::string first_rejection;
+        const auto take = [&](size_t at_least) -> Result<void> {
+            TRY_ASSIGN(const std::vector<redis::Value> replies, pipeline->take(at_least));
+            answered += replies.size();
+            for (const redis::Value& reply : replies) {
+                const auto inner = std::ranges::find_if(reply.elements, &redis::Value::is_error);
+                const redis::Value& result = inner == reply.elements.end() ? reply : *inner;
+                if (result.is_error() && rejected++ == 0) first_rejection = printable(result.text);
+            }
+            return {};
+        };
+        for (size_t at = 0; at < text.size(); at += piece_of_writes) {
+            TRY(pipeline->put(text.substr(at, piece_of_writes)));
+            TRY(take(0));
+        }
+        TRY(take(requests - std::min(answered, requests)));
+        if (rejected == 0) return {};
+        return fail(Error{
+            ErrorCode::server, fmt::format("{} rejected {} commands", master_->name, rejected), first_rejection,
+            "the other commands were applied: replaying again would repeat increments and pushes", "REFUSED_WRITES"});
+    }
+
+    Context& context_;
+    const ReplayOptions& options_;
+    const redis::Commands saved_;
+    redis::Commands remaining_;  // with --skip-deletes
+    std::map<std::string, int64_t> deletions_;
+    int64_t obsolete_ = 0;
+    const fleet::Node* master_ = nullptr;
+    std::string safety_backup_;
+};
 
 }  // namespace
 
-Result<changes::Ended> replay_saved_writes(Context& context, const std::string& path,
+Result<changes::Ended> replay_saved_writes(Context& context, const ReplayOptions& options,
                                            changes::ChangeObserver& observer) {
-    TRY_ASSIGN(const SavedWrites saved, read_saved_writes(path));
-    changes::Change change(context, "restore aof --replay", observer);
-    TRY_ASSIGN(const Observation seen, observe::observe(context, {observe::Depth::members, observe::Scope::one}));
-    const InstanceState& state = seen.state();
-    change.examined(state);
-    if (const std::optional<Error> unread = no_node_read(state)) return change.refuse(*unread);
-    const auto master = std::ranges::find(state.nodes, state.masters.agreed, &fleet::Node::name);
-    if (master == state.nodes.end())
-        return change.refuse({ErrorCode::refused, fmt::format("the master of {} is unknown", state.full_name()), "",
-                              model::way_to_one_master(state.system), "NO_MASTER"});
-
-    const std::string writes = counted(saved.commands.writes, "write");
-    changes::Task task{.id = "write",
-                       .why = fmt::format("Send {} to the master.", writes),
-                       .node = master->name,
-                       .no_return = true,
-                       .run = [&](changes::TaskRun& run) { return send_saved_writes(context, *master, saved, run); }};
-    for (const auto& [name, count] : saved.commands.by_name) task.lines.push_back(fmt::format("{} {}", count, name));
-    const changes::Proposal proposal{
-        .consent = {"The replayed writes will overwrite any newer values of the same keys. "},
-        .about = fmt::format("{} -> {}", printable(path), master->name),
-        .describe = [&](changes::OperationResult& result) {
-            if (result.report.errors.empty()) result.achieved = {"replayed " + writes};
-        }};
-    // The prompt's warning is not shown in a dry run, or with --confirm.
-    changes::Plan plan = change.empty_plan();
-    plan.notes.push_back("values that these writes overwrite are not saved; to save them first: " +
-                         Hint("backup rdb", "--dir", "DIR"));
-    return change.run(std::move(plan), proposal, {task});
+    TRY_ASSIGN(redis::Commands saved, read_saved_writes(options.path));
+    return WriteReplay(context, options, std::move(saved)).run(observer);
 }
 
 }  // namespace redisctl

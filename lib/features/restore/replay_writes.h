@@ -8,9 +8,16 @@
 
 namespace redisctl {
 
+struct ReplayOptions {
+    std::string path;
+    std::string dir;  // for the safety backup; empty: the file's directory
+    bool no_safety_backup = false, skip_deletes = false;
+    bool overrides_memory = false;
+};
+
 // The whole file is validated before the first command is sent. Errors: not_found or usage for the file; those of the
 // observation; those of the output.
-Result<changes::Ended> replay_saved_writes(Context& context, const std::string& path,
+Result<changes::Ended> replay_saved_writes(Context& context, const ReplayOptions& options,
                                            changes::ChangeObserver& observer);
 
 }  // namespace redisctl

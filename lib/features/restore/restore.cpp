@@ -1,13 +1,14 @@
 #include "restore/restore.h"
 
-#include "backup_store/catalog.h"
 #include "backup_store/identity.h"
 #include "base/reasons.h"
 #include "base/text.h"
 #include "model/system.h"
 #include "observe/observe.h"
+#include "restore/conflict_report.h"
 #include "restore/journal.h"
 #include "restore/overlap.h"
+#include "restore/safety_backup.h"
 #include "restore/staged_key.h"
 #include "restore/stall_limits.h"
 #include "session/identity.h"
@@ -36,10 +37,24 @@ Error base_only_warning(const backup::Manifest& manifest, const Hint& restore_ao
     return {ErrorCode::conflict, message, {}, "to include them: " + restore_aof, "BASE_ONLY"};
 }
 
+// Only for a dry run: a real run names the keys that it has actually skipped.
+void add_conflict_notes(const KeyConflicts& conflicts, const KeySelection& selection, changes::Plan& plan) {
+    for (std::string& line : conflict_lines(conflicts)) plan.notes.push_back(std::move(line));
+    if (conflicts.count == 0 || !selection.prefix.empty()) return;
+    plan.checks.push_back(
+        {.name = "conflicts",
+         .verdict = changes::Verdict::warn,
+         .value = fmt::format("the backup's value of {} is not restored",
+                              counted(static_cast<int64_t>(conflicts.count), "existing key")),
+         .limit = "skipped keys equal the backup",
+         .hint = "to restore them beside the live keys: " + Hint::again("--prefix", suggested_prefix)});
+}
+
 }  // namespace
 
 RestoreMode RestoreOptions::mode() const {
     if (only_missing) return RestoreMode::only_missing;
+    if (!selection.prefix.empty()) return RestoreMode::prefixed;
     if (merge) return RestoreMode::merge;
     return replace_all ? RestoreMode::replace_all : RestoreMode::into_empty;
 }
@@ -59,26 +74,14 @@ Result<changes::Ended> Restore::run(const FetchBackup& fetch) {
     proposed.about = fmt::format("{} -> {} ({})", printable(result_.source), planned.to, target_->version);
     proposed.baseline = {
         {"file", file_->path}, {"functions", file_->facts.functions}, {"databases", keys_before(*file_, *target_)}};
+    if (target_->conflicts) proposed.baseline["conflicts"] = conflicts_json(*target_->conflicts);
+    if (target_->conflicts && change_.is_dry_run())
+        add_conflict_notes(*target_->conflicts, options_.selection, planned);
+    const bool has_data = sum_of(target_->keys) > 0 || (target_->functions && !target_->functions->empty());
     const std::string folder = backup::Named{file_->path, file_->manifest}.folder();
-    const std::vector<changes::Task> steps = tasks(sum_of(target_->keys) > 0, folder);
-    if (!safety_dir_.empty() && !resumed_at_) planned.checks.push_back(check_safety_backup());
+    const std::vector<changes::Task> steps = tasks(has_data, folder);
+    if (!safety_dir_.empty() && !resumed_at_) planned.checks.push_back(check_safety_directory(context_, safety_dir_));
     return change_.run(std::move(planned), proposed, steps);
-}
-
-changes::Check Restore::check_safety_backup() const {
-    const Result<void> writable = backup::open_storage(context_, safety_dir_).and_then([&](const auto& store) {
-        return store->check_writable(safety_dir_);
-    });
-    changes::Check check{.name = "safety-backup",
-                         .verdict = changes::verdict_if(writable.has_value()),
-                         .value = printable(safety_dir_),
-                         .limit = "a writable directory"};
-    if (writable) return check;
-    check.value = writable.error().message + ": " + writable.error().cause;
-    check.hint =
-        "name the backup by its path, and a writable directory with --dir; or keep no copy of the current data: " +
-        Hint::again("--no-safety-backup");
-    return check;
 }
 
 Result<RestorePlace> Restore::find_master(const Observation& seen) {
@@ -124,8 +127,9 @@ Result<void> Restore::load(const backup::Named& source) {
                                  "", "", "KEYS_EXPIRED"});
     } else if (has_recorded_writes(source)) {
         const std::string manifest = storage::join(source.folder(), backup::manifest_name(*source.manifest));
-        const char* mode = options_.selection.is_partial() ? "--merge" : "--replace-all";
-        if (options_.only_missing) mode = "--only-missing";
+        Hint::Words mode{options_.selection.is_partial() ? "--merge" : "--replace-all"};
+        if (mode_ == RestoreMode::only_missing) mode = {"--only-missing"};
+        if (mode_ == RestoreMode::prefixed) mode.clear();
         const Hint restore_aof =
             with_options(Hint("restore aof", storage::absolute(manifest), mode, options_.selection.flags()));
         warnings_.push_back(base_only_warning(*source.manifest, restore_aof));
@@ -144,10 +148,10 @@ Result<void> Restore::examine_keys() {
     if (target.select_said || target.restore_said) return {};  // a check refuses the restore
     const bool overwrites = mode_ == RestoreMode::merge || resumed_at_;
     const bool may_have_large_key = !target.used_memory || stall_of_freeing(*target.used_memory) > harmless_stall;
-    if (!target.keys.empty() && mode_ == RestoreMode::only_missing) {
-        TRY_ASSIGN(target.overlap, find_existing_keys(context_, *master_, *file_));
-    } else if (!target.keys.empty() && overwrites && may_have_large_key) {
-        TRY_ASSIGN(target.overlap, find_large_replaced_keys(context_, *master_, *file_));
+    if (keeps_live_keys(mode_)) {
+        TRY(examine_existing_keys());
+    } else if (!target.keys.empty() && overwrites && (may_have_large_key || target.maxmemory > 0)) {
+        TRY_ASSIGN(target.overlap, find_replaced_keys(context_, *master_, *file_));
     }
     if (file_->large.empty() && target.overlap.replaced.empty()) return {};
     target.liveness_limit = read_liveness_stall_limit(context_, seen_->state(), *master_);
@@ -158,22 +162,50 @@ Result<void> Restore::examine_keys() {
     return {};
 }
 
+Result<void> Restore::examine_existing_keys() {
+    RestoreTarget& target = *target_;
+    const std::string prefix = prefix_of_all_keys();
+    if (!target.keys.empty()) {
+        TRY_ASSIGN(target.overlap, find_existing_keys(context_, *master_, *file_, prefix));
+    }
+    const bool affects_memory_check = copies_conflicts() && target.maxmemory > 0;
+    if (!change_.is_dry_run() && !affects_memory_check) return {};
+    TRY_ASSIGN(target.conflicts, find_conflicts(context_, *master_, *file_, target.overlap.existing_places, prefix));
+    return {};
+}
+
+std::string Restore::prefix_of_all_keys() const {
+    return mode_ == RestoreMode::prefixed ? options_.selection.prefix : "";
+}
+
+bool Restore::copies_conflicts() const {
+    return mode_ == RestoreMode::only_missing && !options_.selection.prefix.empty();
+}
+
+bool Restore::accepts_evictions() const {
+    return std::ranges::count(options_.overrides, "memory") > 0;
+}
+
 Result<std::vector<changes::Check>> Restore::checks() const {
     return restore_checks(*file_, *target_, seen_->state(), mode_, resumed_at_, options_.overrides);
 }
 
-// Builds the command hints, which must work from any directory.
+// It must work from any directory.
+Hint Restore::command_for(const KeySelection& selection) const {
+    if (options_.words.empty()) return Hint(options_.command, storage::absolute(file_->path), selection.flags());
+    return Hint(options_.command, options_.words, selection.flags());
+}
+
 void Restore::set_lines() {
-    const Hint source = options_.words.empty() ? Hint(options_.command, storage::absolute(file_->path))
-                                               : Hint(options_.command, options_.words);
-    const Hint restore = source.with(options_.selection.flags());
+    const Hint restore = command_for(options_.selection);
     // The confirmation covers the rest of this restore, but not the command that undoes it.
     const std::string& confirmed = context_.globals().change.confirm;
     const auto continuing = [&](const Hint& hint) {
         return with_options(confirmed.empty() ? hint : hint.with("--confirm", confirmed));
     };
-    const bool keeps_keys = mode_ == RestoreMode::only_missing;
-    const Hint again = restore.with(keeps_keys ? "--only-missing" : "--merge");
+    const bool keeps_keys = keeps_live_keys(mode_);
+    Hint again = restore;
+    if (mode_ != RestoreMode::prefixed) again = restore.with(keeps_keys ? "--only-missing" : "--merge");
     again_ = continuing(again);
     const bool file_stays = options_.words.empty() && !file_->dumped;
     if (file_stays)
@@ -215,8 +247,8 @@ Result<void> Restore::find_stopped_one() {
     const bool would_overwrite = options_.only_missing && stopped.mode != RestoreMode::only_missing;
     if (would_overwrite || stopped.selection != options_.selection.id())
         return fail(Error{ErrorCode::refused, "the interrupted restore was for other keys",
-                          "it differs in --pattern, --db or --only-missing", stopped.recorded.continue_command,
-                          "NOTHING_TO_RESUME"});
+                          "it differs in --pattern, --db, --prefix or --only-missing",
+                          stopped.recorded.continue_command, "NOTHING_TO_RESUME"});
     change_.resume(stopped.recorded);
     mode_ = stopped.mode;
     set_lines();
@@ -226,7 +258,8 @@ Result<void> Restore::find_stopped_one() {
         result_.replayed = stopped.replayed;
         // Use the counters from before the first attempt, so that keys that expired since then are accounted for.
         target.expired_keys = stopped.expired_keys;
-        target.evicted_keys = stopped.evicted_keys;
+        evicted_before_resume_ = stopped.replayed.evicted;
+        has_lost_record_ = !target.record && target.spare_database && stopped.replayed.place < places_in(*file_);
     }
     result_.safety_backup = stopped.safety_backup;
     result_.resumed = {result_.replayed.place, same};
@@ -238,7 +271,7 @@ std::string Restore::going_on_text() const {
     if (result_.resumed->same_master)
         return fmt::format("the restore resumes after the first {} of {} keys and libraries; these are not sent again",
                            *resumed_at_, places_in(*file_));
-    const char* newer_values = mode_ == RestoreMode::only_missing ? "kept" : "overwritten";
+    const char* newer_values = keeps_live_keys(mode_) ? "kept" : "overwritten";
     return fmt::format(
         "{} received some of the keys, but is no longer the master. The restore starts again from the first key, "
         "without deleting anything and without a new safety backup; newer values of these keys are {}",
@@ -252,7 +285,7 @@ changes::Plan Restore::plan() const {
     plan.notes.emplace_back("No failover or restart is needed.");
     if (resumed_at_)
         plan.notes.push_back(fmt::format("operation {} on {}: {}", change_.id(), stopped_->master, going_on_text()));
-    if (mode_ == RestoreMode::only_missing)
+    if (keeps_live_keys(mode_))
         plan.notes.emplace_back("Clients can still write during the restore. No existing key is overwritten.");
     else if (mode_ != RestoreMode::into_empty || resumed_at_)
         plan.notes.emplace_back(
@@ -266,6 +299,7 @@ changes::Proposal Restore::proposal() {
     if (mode_ == RestoreMode::replace_all) warning = "All current keys will be DELETED. ";
     if (mode_ == RestoreMode::merge) warning = "Keys that are also in the backup will be overwritten. ";
     if (mode_ == RestoreMode::only_missing) warning = "The missing keys will be written to the master. ";
+    if (mode_ == RestoreMode::prefixed) warning = "The keys will be written to the master under the prefix. ";
     if (resumed_at_) warning = going_on_text() + ". ";
     return {.what = "the restore",
             .consent = {warning},
@@ -276,16 +310,27 @@ changes::Proposal Restore::proposal() {
 void Restore::describe(changes::OperationResult& operation) {
     if (!target_) return;
     operation.report.warnings.insert(operation.report.warnings.begin(), warnings_.begin(), warnings_.end());
-    const auto failed = std::ranges::find_if(operation.report.errors, [&](const Error& error) {
-        return error.reason != reasons::refused_keys && operation.new_findings.empty();
-    });
+    describe_evictions(operation.report);
+    const bool is_resumable = options_.words.empty() && !file_->dumped;
+    const bool has_written_all =
+        result_.begun && result_.replayed.place == places_in(*file_) && (!copies_conflicts() || result_.compared);
+    // Resuming cannot repair these errors, and starting over would bring back what clients have consumed since.
+    const auto can_continue = [&](const Error& error) {
+        if (has_written_all && !is_resumable && error.code == ErrorCode::interrupted) return false;
+        const bool is_loss = error.reason == reasons::keys_missing || error.reason == keys_evicted;
+        const bool is_final =
+            error.reason == reasons::refused_keys || error.reason == prefix_in_use || (is_loss && result_.compared);
+        return !is_final && operation.new_findings.empty();
+    };
+    const auto failed = std::ranges::find_if(operation.report.errors, can_continue);
     if (failed != operation.report.errors.end() && (operation.report.changed || resumed_at_) &&
         !operation.journal.empty()) {
-        // If keys are missing although all were sent, resuming cannot restore them.
-        const bool all_sent = result_.replayed.place == places_in(*file_) && failed->reason == reasons::keys_missing;
-        failed->hint += (failed->hint.empty() ? "" : "\n") + (all_sent ? again_ : continue_command_);
-        if (!all_sent) result_.continue_command = continue_command_;
+        failed->hint += (failed->hint.empty() ? "" : "\n") + continue_command_;
+        result_.continue_command = continue_command_;
     }
+    const bool replaces_all = mode_ == RestoreMode::replace_all || mode_ == RestoreMode::into_empty;
+    result_.is_complete_replacement = replaces_all && !options_.selection.is_partial() &&
+                                      operation.report.errors.empty() && result_.replayed.evicted == 0;
     describe_restore(result_, operation);
 }
 
@@ -295,6 +340,9 @@ Result<void> check_restore_options(const RestoreOptions& options) {
     if (options.only_missing && (options.merge || options.replace_all))
         return fail(ErrorCode::usage, "--only-missing cannot be used with --merge or --replace-all", {},
                     restore_modes_hint(options.selection));
+    if (!options.selection.prefix.empty() && (options.merge || options.replace_all))
+        return fail(ErrorCode::usage, "--prefix cannot be used with --merge or --replace-all",
+                    "it restores keys beside the live ones", "use it alone, or with --only-missing");
     if (options.replace_all && options.selection.is_partial())
         return fail(ErrorCode::usage, "--replace-all cannot be used with --pattern or --db",
                     "it would also delete the keys that are not selected", "use --only-missing or --merge instead");

@@ -84,7 +84,11 @@ class Restore {
     Result<void> find_stopped_one();
     // Asks the master about the keys that it already has, and how it can take large ones.
     Result<void> examine_keys();
-    changes::Check check_safety_backup() const;
+    Result<void> examine_existing_keys();
+    std::string prefix_of_all_keys() const;
+    bool copies_conflicts() const;
+    bool accepts_evictions() const;
+    Hint command_for(const KeySelection& selection) const;
     void set_lines();
     Hint with_options(Hint restore) const;
     std::string going_on_text() const;
@@ -102,7 +106,18 @@ class Restore {
     Result<void> delete_keys(changes::TaskRun& run);
     Result<void> delete_keys_one_by_one(changes::TaskRun& run);
     Result<void> send_keys(changes::TaskRun& run);
+    ReplayTask replay_task(changes::TaskRun& run);
+    Result<void> start_eviction_watch();
     Result<void> compare(changes::TaskRun& run);
+
+    // The verdicts on what was written, in restore/outcome.cpp.
+    Result<void> handle_conflicts(changes::TaskRun& run);
+    Result<void> copy_conflicts(changes::TaskRun& run);
+    Error conflict_error(const KeyConflicts& conflicts) const;
+    void report_refusals(const Replayed& replayed, changes::TaskRun& run) const;
+    void observe_losses();
+    void judge_losses(changes::TaskRun& run);
+    void describe_evictions(changes::Report& report) const;
 
     Context& context_;
     const RestoreOptions& options_;
@@ -120,6 +135,9 @@ class Restore {
     storage::Encoding safety_encoding_;
     std::set<uint64_t> recorded_in_;  // databases with a restore record
     bool has_begun_ = false, has_emptied_ = false;
+    EvictionWatch evictions_;
+    int64_t evicted_before_resume_ = 0;
+    bool has_lost_record_ = false;  // so the master was probably flushed
     RestoreResult result_;
     std::vector<Error> warnings_;  // how the restored data may differ from what was asked for
 };

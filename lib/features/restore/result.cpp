@@ -2,6 +2,7 @@
 
 #include "base/json_values.h"
 #include "base/text.h"
+#include "restore/conflict_report.h"
 
 #include <fmt/core.h>
 
@@ -35,6 +36,10 @@ Json proof_json(const RestoreResult& result) {
     json["expired"] = replayed.expired;
     json["skipped"] = replayed.unselected + replayed.existing;
     json["existing"] = replayed.existing;
+    json["conflicts"] = result.conflicts ? conflicts_json(*result.conflicts) : Json(nullptr);
+    json["prefix"] = text_or_null(valid_utf8(result.file->selection.prefix));
+    json["copied"] = result.copied;
+    json["evicted"] = replayed.evicted;
     json["refused"] = replayed.refused;
     json["refusals"] = replayed.refusals;
     json["functions"] = replayed.functions;
@@ -81,7 +86,8 @@ std::vector<std::string> sentences_of(const RestoreResult& result) {
     if (result.begun && !result.time.empty()) {
         const std::optional<backup::Manifest>& manifest = result.file->manifest;
         const bool has_id = manifest && !manifest->id.empty();
-        say(fmt::format("the data is that of {}, from {}", result.time,
+        const char* subject = result.is_complete_replacement ? "the data is that" : "the restored keys are those";
+        say(fmt::format("{} of {}, from {}", subject, result.time,
                         printable(has_id ? "backup " + manifest->id : result.source)));
     }
     if (result.begun && result.resumed && result.resumed->behind > 0)
@@ -97,6 +103,10 @@ std::vector<std::string> sentences_of(const RestoreResult& result) {
             say(fmt::format("the master has {} more keys than were restored, because other clients are writing",
                             result.compared->more));
     }
+    if (result.conflicts)
+        for (std::string& line : conflict_lines(*result.conflicts)) say(std::move(line));
+    if (result.copied > 0)
+        say(fmt::format("restored {} of these as {}KEY", result.copied, printable(result.file->selection.prefix)));
     for (const std::string& refusal : replayed.refusals) say("rejected: " + refusal);
     if (!result.safety_backup.empty()) say("previous data: " + printable(result.safety_backup));
     if (!result.continue_command.empty()) say("to continue: " + printable(result.continue_command));

@@ -19,9 +19,12 @@ struct RestoreResult {
     std::string source;  // the file that the user named
     std::string time;    // RFC 3339, that the data has reached; empty: unknown
     Replayed replayed;
+    std::optional<KeyConflicts> conflicts;
+    uint64_t copied = 0;  // conflicts that were restored under the prefix
     std::optional<Compared> compared;
-    std::string safety_backup;  // its path; empty: there is none
-    bool begun = false;         // keys were sent
+    bool is_complete_replacement = false;
+    std::string safety_backup;     // its path; empty: there is none
+    bool begun = false;            // keys were sent
     std::string continue_command;  // the line that goes on with what is not done; empty: none does
     struct Resumed {
         uint64_t behind = 0;       // so many keys and libraries of the file were there already; 0: from the first on

@@ -32,6 +32,7 @@ std::vector<std::string> KeySelection::flags() const {
     std::vector<std::string> words;
     for (const std::string& pattern : patterns) words.insert(words.end(), {"--pattern", pattern});
     if (database) words.insert(words.end(), {"--db", std::to_string(*database)});
+    if (!prefix.empty()) words.insert(words.end(), {"--prefix", prefix});
     return words;
 }
 

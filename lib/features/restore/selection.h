@@ -13,6 +13,7 @@ namespace redisctl {
 struct KeySelection {
     std::vector<std::string> patterns = {};  // a key must match one; empty: any name
     std::optional<int64_t> database = {};
+    std::string prefix = {};  // for the names of copies; the mode decides which keys get it
 
     bool is_partial() const { return !patterns.empty() || database; }
     // Never the keys that redisctl itself had on the server during the backup, such as its lock.

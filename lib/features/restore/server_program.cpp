@@ -48,34 +48,74 @@ Result<ServerProgram> ask(const std::string& path) {
     return ServerProgram{path, product, std::string(words[2].substr(2))};
 }
 
-}  // namespace
-
-Result<ServerProgram> find_server_program(const Environment& environment, const std::string& given,
-                                          std::string_view preferred) {
+std::vector<std::string> programs_in_path(const Environment& environment, const std::vector<std::string>& names) {
+    std::vector<std::string> paths;
     std::error_code error;
-    if (given.find('/') != std::string::npos) return ask(std::filesystem::absolute(given, error).string());
-    std::vector<std::string> names{"redis-server", "valkey-server"};
-    if (preferred == "valkey") std::swap(names[0], names[1]);
-    if (!given.empty()) names = {given};
     const std::string directories = environment("PATH").value_or("");
     for (const std::string& name : names)
         for (const std::string_view directory : split(directories, ':')) {
             const std::filesystem::path path = std::filesystem::path(directory.empty() ? "." : directory) / name;
             if (std::filesystem::is_regular_file(path, error) && ::access(path.c_str(), X_OK) == 0)
-                return ask(std::filesystem::absolute(path, error).string());
+                paths.push_back(std::filesystem::absolute(path, error).string());
         }
+    return paths;
+}
+
+bool loads_files_of(const ServerProgram& program, const redis::Release& writer) {
+    const redis::Release reader{program.product, program.version};
+    return reader.server == writer.server ? is_same_or_later(reader, writer) : redis::can_load(reader, writer) == true;
+}
+
+}  // namespace
+
+// Valkey also writes redis-ver, with the version that it is compatible with.
+std::optional<redis::Release> writer_of(const std::map<std::string, std::string>& notes) {
+    if (notes.contains("valkey-ver")) return redis::Release{"valkey", notes.at("valkey-ver")};
+    if (notes.contains("redis-ver")) return redis::Release{"redis", notes.at("redis-ver")};
+    return std::nullopt;
+}
+
+bool is_same_or_later(const redis::Release& release, const redis::Release& than) {
+    return release.server == than.server && major_and_minor(release.version) >= major_and_minor(than.version);
+}
+
+Result<ServerProgram> find_server_program(const Environment& environment, const std::string& given,
+                                          const std::map<std::string, std::string>& notes) {
+    std::error_code error;
+    if (given.find('/') != std::string::npos) return ask(std::filesystem::absolute(given, error).string());
+    const std::optional<redis::Release> writer = writer_of(notes);
+    std::vector<std::string> names{"redis-server", "valkey-server"};
+    if (writer && writer->server == "valkey") std::swap(names[0], names[1]);
+    if (!given.empty()) names = {given};
+    const std::vector<std::string> paths = programs_in_path(environment, names);
+    for (const std::string& path : paths) {
+        Result<ServerProgram> program = ask(path);
+        if (!writer || (program && loads_files_of(*program, *writer))) return program;
+    }
+    if (!paths.empty()) return ask(paths.front());
     return fail(no_server("this machine has no server that could load the AOF",
                           given.empty() ? "neither redis-server nor valkey-server is in PATH"
                                         : fmt::format("{} is not in PATH", printable(given))));
 }
 
+std::optional<Error> missing_server_warning(const Environment& environment, const std::string& given,
+                                            const redis::Release& writer) {
+    const std::map<std::string, std::string> notes{{fmt::format("{}-ver", writer.server), std::string(writer.version)}};
+    const Result<ServerProgram> program = find_server_program(environment, given, notes);
+    if (program && loads_files_of(*program, writer)) return std::nullopt;
+    const std::string release = printable(fmt::format("{} {}", writer.server, writer.version));
+    const std::string cause =
+        program ? printable(program->path) + " is " + program->full_name() : program.error().cause;
+    return Error{ErrorCode::conflict, fmt::format("no server on this machine could load an AOF of {}", release), cause,
+                 fmt::format("`restore aof` needs one: install {} where you would restore", release),
+                 "NO_LOCAL_SERVER"};
+}
+
 Result<void> new_enough(const ServerProgram& program, const std::map<std::string, std::string>& notes) {
-    // A Valkey writes both names, and of redis-ver the one that it is compatible with.
-    const auto valkey = notes.find("valkey-ver");
-    const auto saved = valkey != notes.end() ? valkey : notes.find("redis-ver");
-    if (saved == notes.end() || program.product != (valkey != notes.end() ? "valkey" : "redis")) return {};
-    if (major_and_minor(program.version) >= major_and_minor(saved->second)) return {};
-    const std::string by = (valkey != notes.end() ? "Valkey " : "Redis ") + printable(saved->second.substr(0, 40));
+    const std::optional<redis::Release> writer = writer_of(notes);
+    if (!writer || program.product != writer->server || loads_files_of(program, *writer)) return {};
+    const std::string by =
+        (writer->server == "valkey" ? "Valkey " : "Redis ") + printable(writer->version.substr(0, 40));
     return fail(Error{ErrorCode::refused,
                       fmt::format("{} is too old for this AOF: {}", printable(program.path), program.full_name()),
                       fmt::format("its base file was saved by {}", by),

@@ -3,10 +3,11 @@
 
 #include "base/environment.h"
 #include "base/result.h"
+#include "redis/rdb_version.h"
 
 #include <map>
+#include <optional>
 #include <string>
-#include <string_view>
 
 namespace redisctl {
 
@@ -17,11 +18,20 @@ struct ServerProgram {
     std::string full_name() const { return product + " " + version; }
 };
 
-// `given`: a path, or a name to look for in PATH; empty: redis-server or valkey-server, of which `preferred` ("valkey")
-// first. Asks it for its version. Errors: refused (NO_SERVER): there is none, or it does not say what a server says;
-// interrupted.
+// The release that saved an RDB with these notes. The result points into them.
+std::optional<redis::Release> writer_of(const std::map<std::string, std::string>& notes);
+// Of the same product, by the minor version.
+bool is_same_or_later(const redis::Release& release, const redis::Release& than);
+
+// `given`: a path, or a name to look for in PATH; empty: redis-server or valkey-server. Returns the first in PATH that
+// can load a base with these notes, preferably of the same product; otherwise the first at all.
+// Errors: refused (NO_SERVER): there is none, or it does not say what a server says; interrupted.
 Result<ServerProgram> find_server_program(const Environment& environment, const std::string& given,
-                                          std::string_view preferred);
+                                          const std::map<std::string, std::string>& notes);
+
+// A warning (NO_LOCAL_SERVER) if `restore aof` would find no server for a recording of this release.
+std::optional<Error> missing_server_warning(const Environment& environment, const std::string& given,
+                                            const redis::Release& writer);
 
 // Can it load a base with these notes, as far as versions tell? Those of the same product only: what
 // of one another's they load they say themselves. Errors: refused (SERVER_TOO_OLD).

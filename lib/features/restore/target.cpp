@@ -104,7 +104,6 @@ Result<RestoreTarget> ask_restore_target(Context& context, const fleet::Node& ma
     target.used_memory = redis::count_of(info, "used_memory");
     target.maxmemory = redis::count_of(info, "maxmemory");
     target.expired_keys = count_expired(info);
-    target.evicted_keys = redis::count_of(info, "evicted_keys");
     target.aof = redis::flag_of(info, "aof_enabled");
     if (replies[0].elements.size() == 2)
         if (const auto seconds = parse_int(replies[0].elements[0].text))

@@ -7,6 +7,7 @@
 #include "model/instance_state.h"
 #include "redis/info_fields.h"
 #include "restore/backup_file.h"
+#include "restore/conflicts.h"
 #include "restore/overlap.h"
 #include "session/context.h"
 #include "session/restore_record.h"
@@ -28,10 +29,9 @@ std::optional<int64_t> count_expired(const redis::InfoFields& info);
 
 struct RestoreTarget {
     std::string run_id, replid, replid2;  // its history, and the one that it went on with when it became the master
-    std::string version;  // "redis 7.0.15"
+    std::string version;                  // "redis 7.0.15"
     KeyCounts keys;
-    std::optional<int64_t> used_memory, maxmemory, expired_keys, evicted_keys, databases, max_bulk_bytes,
-        max_query_bytes;
+    std::optional<int64_t> used_memory, maxmemory, expired_keys, databases, max_bulk_bytes, max_query_bytes;
     std::string policy;  // maxmemory-policy
     std::optional<bool> aof;
     bool saves = false;                                 // it writes an RDB by itself
@@ -45,12 +45,13 @@ struct RestoreTarget {
     std::optional<Error> restore_said;
     std::optional<RestoreRecord> record;     // of an earlier restore
     std::optional<uint64_t> spare_database;  // for the record of this one; nullopt: all are in use
-    int64_t clock_ahead_ms = 0;  // of this machine's
+    int64_t clock_ahead_ms = 0;              // of this machine's
 
     // Set by Restore::examine_keys().
     KeyOverlap overlap;
-    bool stages = false;         // large keys are written under a temporary name
-    std::string why_no_staging;  // although some keys need it
+    std::optional<KeyConflicts> conflicts;  // only if the plan needs them
+    bool stages = false;                    // large keys are written under a temporary name
+    std::string why_no_staging;             // although some keys need it
     std::optional<Millis> liveness_limit;
 };
 

@@ -1,14 +1,13 @@
 // The steps of a restore: safety backup, deleting the keys, writing those of the backup, and comparing.
-#include "backup_store/backup_save.h"
-#include "backup_store/backup_source.h"
 #include "base/interrupt.h"
-#include "base/reasons.h"
 #include "base/text.h"
 #include "changes/lock/host_lock.h"
 #include "redis/reply_error.h"
 #include "restore/restore.h"
+#include "restore/safety_backup.h"
 #include "restore/unlink_keys.h"
 #include "runner/task_run.h"
+#include "runner/wait.h"
 #include "session/staging_keys.h"
 
 #include <fmt/core.h>
@@ -21,6 +20,23 @@
 #include <string>
 
 namespace redisctl {
+
+namespace {
+
+// `prefix`: of the copies; empty: none are made.
+changes::Task conflicts_task(const std::string& prefix) {
+    changes::Task task{.id = "conflicts",
+                       .why = "Compare the keys that already exist with the backup.",
+                       .lines = {"TYPE, MEMORY USAGE and DUMP, for each skipped key"},
+                       .kind = changes::Task::Kind::reads};
+    if (prefix.empty()) return task;
+    task.why = fmt::format("Restore the keys that already exist and differ as {}KEY.", printable(prefix));
+    task.lines.push_back(fmt::format("RESTORE {}key ttl value ABSTTL, for each that differs", prefix));
+    task.kind = changes::Task::Kind::changes;
+    return task;
+}
+
+}  // namespace
 
 // Before the first step, whichever that is.
 Result<void> Restore::begin(changes::TaskRun& run) {
@@ -76,13 +92,10 @@ void Restore::remove_temporary_keys(changes::TaskRun& run) {
 }
 
 Result<void> Restore::save_current_data(changes::TaskRun& run) {
-    const InstanceState& state = seen_->state();
-    TRY_ASSIGN(const BackupSource source, choose_source(state, NodeNames{}, false, BackupFrom::best));
-    const SaveSettings settings{.dir = safety_dir_, .encodings = {safety_encoding_}, .safety = true};
-    TRY_ASSIGN(const Saved saved, save_rdb(context_, state, source, settings));
-    result_.safety_backup = saved.path;
-    if (!saved.manifest.keys && saved.not_deleted) run.add_warning(*saved.not_deleted);
-    return run.journal() ? note_safety_backup(*run.journal(), saved.path, undo_command(saved.path)) : Result<void>{};
+    const SaveSettings settings{.dir = safety_dir_, .encodings = {safety_encoding_}};
+    TRY_ASSIGN(const std::string path, save_safety_backup(context_, seen_->state(), settings, run));
+    result_.safety_backup = path;
+    return run.journal() ? note_safety_backup(*run.journal(), path, undo_command(path)) : Result<void>{};
 }
 
 // The record comes first, so that the master never has only some of its keys without it.
@@ -125,13 +138,34 @@ Result<void> Restore::delete_keys(changes::TaskRun& run) {
     return run.journal() ? note_emptied(*run.journal()) : Result<void>{};
 }
 
+// Deleted keys are freed in the background, and count against maxmemory until then.
+Result<void> Restore::start_eviction_watch() {
+    const changes::WaitOptions wait{"the deleted keys are not freed yet", Millis(60'000)};
+    Result<void> freed = changes::wait_until(context_, wait, [&]() -> Result<std::string> {
+        TRY_ASSIGN(const Holding now, ask_holdings(context_, {master_}).front());
+        evictions_ = {};
+        evictions_.update(now.info);
+        const bool is_freeing = has_emptied_ && redis::count_of(now.info, "lazyfree_pending_objects") > 0;
+        return is_freeing && evictions_.can_evict() ? "waiting until the deleted keys are freed" : "";
+    });
+    if (!freed && freed.error().reason == wait.reason) return {};
+    return freed;
+}
+
+ReplayTask Restore::replay_task(changes::TaskRun& run) {
+    ReplayTask task{master_, &*target_, &*file_, !keeps_live_keys(mode_), prefix_of_all_keys()};
+    task.keep_going = [&run] { return run.lock().check(); };
+    if (!accepts_evictions()) task.evictions = &evictions_;
+    return task;
+}
+
 Result<void> Restore::send_keys(changes::TaskRun& run) {
+    TRY(start_eviction_watch());
     // If the position cannot be written, --resume only sends some keys again.
     const auto note = [&] {
         if (run.journal()) (void)note_place(*run.journal(), *file_, result_.replayed);
     };
-    ReplayTask task{master_, &*target_, &*file_, mode_ != RestoreMode::only_missing};
-    task.keep_going = [&] { return run.lock().check(); };
+    ReplayTask task = replay_task(run);
     constexpr Millis between_notes{1'000};
     Deadline note_at = Deadline::after(between_notes);
     task.acknowledged = [&] {
@@ -147,6 +181,8 @@ Result<void> Restore::send_keys(changes::TaskRun& run) {
     if (may_follow_interruption) remove_temporary_keys(run);
     const Result<void> done = replay(context_, task, result_.replayed);
     note();
+    if (done || evictions_.can_evict()) observe_losses();
+    if (evictions_.evicted() > 0) note();
     if (target_->stages) remove_temporary_keys(run);
     const bool unsure =
         !done && (done.error().code == ErrorCode::unreachable || done.error().code == ErrorCode::timeout);
@@ -160,11 +196,7 @@ Result<void> Restore::send_keys(changes::TaskRun& run) {
         error.cause += (error.cause.empty() ? "" : "; ") + so_far;
         return fail(std::move(error));
     }
-    if (replayed.refused > 0)
-        run.add_error(
-            Error{ErrorCode::server,
-                  fmt::format("{} rejected {} keys or libraries of the backup", master_->name, replayed.refused),
-                  replayed.refusals.front(), "", reasons::refused_keys});
+    report_refusals(replayed, run);
     return {};
 }
 
@@ -180,15 +212,18 @@ Result<void> Restore::compare(changes::TaskRun& run) {
         if (options_.wait.empty() && seen.view && seen.view->link_up != true) wait.unlinked.insert(seen.name);
     }
     result_.compared = compare_restored(context_, *master_, replicas, *target_, result_.replayed, mode_, wait);
+    judge_losses(run);
     for (const Error& warning : result_.compared->warnings) run.add_warning(warning);
     return result_.compared->error ? Result<void>(fail(*result_.compared->error)) : Result<void>{};
 }
 
 std::vector<std::string> Restore::replay_lines() const {
-    const char* replace = mode_ == RestoreMode::only_missing ? "" : " REPLACE";
+    const char* replace = keeps_live_keys(mode_) ? "" : " REPLACE";
     if (!file_) return {fmt::format("RESTORE key ttl value{} ABSTTL, for each key", replace)};
     std::vector<std::string> lines;
-    if (file_->selected_functions() > 0)
+    if (mode_ == RestoreMode::prefixed)
+        lines.push_back("each key gets the prefix " + options_.selection.prefix);
+    else if (file_->selected_functions() > 0)
         lines.push_back(fmt::format("FUNCTION LOAD{} code, for each library", replace));
     for (const auto& [number, database] : file_->databases)
         if (database.live > 0)
@@ -210,13 +245,10 @@ std::vector<changes::Task> Restore::tasks(bool has_keys, const std::string& fold
     };
     const bool empties = mode_ == RestoreMode::replace_all && !resumed_at_;
     std::vector<changes::Task> tasks;
-    if (!safety_dir_.empty() && !resumed_at_)
-        tasks.push_back({.id = "safety-backup",
-                         .why = "Back up the current data, so that it can be restored.",
-                         .lines = {"PSYNC ? -1, to " + safety_dir_},
-                         .kind = changes::Task::Kind::reads,
-                         .prompt = changes::Task::Prompt::always,
-                         .run = call(&Restore::save_current_data)});
+    if (!safety_dir_.empty() && !resumed_at_) {
+        tasks.push_back(safety_backup_task(safety_dir_));
+        tasks.back().run = call(&Restore::save_current_data);
+    }
     if (empties) {
         const bool flushes = !target_ || target_->has_flush;
         tasks.push_back({.id = "empty",
@@ -232,6 +264,10 @@ std::vector<changes::Task> Restore::tasks(bool has_keys, const std::string& fold
                      .lines = replay_lines(),
                      .no_return = !empties,
                      .run = call(&Restore::send_keys)});
+    if (keeps_live_keys(mode_)) {
+        tasks.push_back(conflicts_task(copies_conflicts() ? options_.selection.prefix : ""));
+        tasks.back().run = call(&Restore::handle_conflicts);
+    }
     tasks.push_back({.id = "compare",
                      .why = "Compare the number of keys on the master and its replicas.",
                      .lines = {"INFO keyspace, on each node"},

@@ -2,6 +2,7 @@
 
 #include "redis/rdb_front.h"
 #include "redis/rdb_shape.h"
+#include "restore/value_summary.h"
 
 #include <algorithm>
 
@@ -21,14 +22,23 @@ Millis from_nanoseconds(uint64_t nanoseconds) {
 }
 
 uint64_t uncompressed_length(std::string_view head, uint64_t length) {
-    constexpr uint8_t compressed = 0xc3;
-    redis::rdb::Front front(head);
-    if (head.size() < longest_string_head || front.byte() != compressed || !front.length()) return length;
-    const auto plain = front.length();
-    return plain ? plain->value : length;
+    if (head.size() < longest_string_head) return length;
+    return redis::rdb::Front(head).peek_uncompressed_length().value_or(length);
 }
 
 }  // namespace
+
+uint64_t estimate_memory(uint8_t type, const redis::RdbValueSize& size) {
+    constexpr uint64_t per_key = 40, per_sorted_member = 96, per_set_member = 48;
+    uint64_t per_string = 24;
+    if (const auto commands = redis::collection_commands(type)) {
+        if (commands->add == "ZADD") per_string = per_sorted_member;
+        if (commands->add == "SADD") per_string = per_set_member;
+    }
+    const uint64_t rounding = size.bytes / 8;  // to the allocator's size classes
+    const uint64_t radix_trees = value_type_name(type) == "stream" ? 256 : 0;
+    return per_key + radix_trees + size.bytes + rounding + size.strings * per_string;
+}
 
 Millis stall_of_freeing(int64_t bytes) {
     return from_nanoseconds(static_cast<uint64_t>(bytes) * per_freed_byte);

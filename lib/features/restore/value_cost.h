@@ -1,8 +1,9 @@
-// Estimates for how long a value blocks the server that takes it. The rates are those of a slow machine. Pure.
+// Estimates a value's memory, and for how long it blocks the server. The rates are those of a slow machine. Pure.
 #pragma once
 
 #include "base/time.h"
 #include "redis/rdb_elements.h"
+#include "redis/rdb_visitor.h"
 
 #include <cstdint>
 #include <optional>
@@ -23,6 +24,9 @@ struct ValueCost {
     CommandCost whole;                      // of one RESTORE
     std::optional<CommandCost> piece = {};  // of its largest piece; nullopt: it cannot be split, or need not be
 };
+
+// The bytes that a server needs for a key with this value, without its name.
+uint64_t estimate_memory(uint8_t type, const redis::RdbValueSize& size);
 
 // Of freeing a collection that takes this much memory.
 Millis stall_of_freeing(int64_t bytes);

@@ -1,6 +1,5 @@
 #include "restore/verify.h"
 
-#include "base/reasons.h"
 #include "model/data_difference.h"
 #include "runner/wait.h"
 
@@ -17,27 +16,14 @@ std::optional<int64_t> since(const std::optional<int64_t>& before, const std::op
     return before && after ? std::optional(*after - *before) : std::nullopt;
 }
 
-void count(const RestoreTarget& before, const Replayed& replayed, RestoreMode mode, Compared& compared) {
+void count(const Replayed& replayed, RestoreMode mode, Compared& compared) {
     for (const auto& [number, restored] : replayed.restored) {
         const int64_t after = compared.after.contains(number) ? compared.after.at(number) : 0;
-        auto least = static_cast<int64_t>(restored);
-        if (mode == RestoreMode::merge && before.keys.contains(number)) least = std::max(least, before.keys.at(number));
-        compared.missing += std::max<int64_t>(0, least - after);
+        compared.missing += std::max<int64_t>(0, static_cast<int64_t>(restored) - after);
     }
-    if (mode == RestoreMode::merge || mode == RestoreMode::only_missing) return;
+    if (mode == RestoreMode::merge || keeps_live_keys(mode)) return;
     compared.more =
         std::max<int64_t>(0, sum_of(compared.after) + compared.missing - static_cast<int64_t>(replayed.keys()));
-}
-
-std::optional<Error> judge(const fleet::Node& master, const Compared& compared) {
-    if (compared.missing <= compared.expired.value_or(0)) return std::nullopt;
-    std::string cause = fmt::format("it has {} fewer keys than were restored", compared.missing);
-    const int64_t evicted = compared.evicted.value_or(0);
-    cause += evicted > 0 ? fmt::format("; it evicted {} keys during the restore", evicted)
-                         : "; clients may have deleted them";
-    if (compared.expired.value_or(0) > 0) cause += fmt::format("; {} expired", *compared.expired);
-    return Error{ErrorCode::conflict, fmt::format("{} does not have all restored keys", master.name), std::move(cause),
-                 evicted > 0 ? "raise maxmemory" : "", reasons::keys_missing};
 }
 
 // `master` is its current state: a master changes its replication ID when the first replica attaches.
@@ -81,13 +67,9 @@ Compared compare_restored(Context& context, const fleet::Node& master, const std
         if (!when_done) {
             when_done = now.view;
             compared.after = now.keys;
-            compared.expired = since(before.expired_keys, count_expired(now.info));
-            compared.evicted = since(before.evicted_keys, redis::count_of(now.info, "evicted_keys"));
-            count(before, replayed, mode, compared);
-            compared.error = judge(master, compared);
-            // This mode is for a live application, which also deletes keys.
-            if (compared.error && mode == RestoreMode::only_missing && compared.evicted == 0)
-                compared.warnings.push_back(*std::exchange(compared.error, {}));
+            count(replayed, mode, compared);
+            const int64_t expired = since(before.expired_keys, count_expired(now.info)).value_or(0);
+            compared.missing -= std::clamp<int64_t>(expired, 0, compared.missing);
         }
         std::string pending;
         for (size_t i = 1; i < nodes.size(); i++) {

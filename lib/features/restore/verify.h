@@ -23,13 +23,12 @@ struct ReplicaCompared {
 };
 
 struct Compared {
-    KeyCounts after;                          // of the master
-    int64_t missing = 0;                      // keys less than there ought to be
-    int64_t more = 0;                         // others wrote them meanwhile; not known of a merge
-    std::optional<int64_t> expired, evicted;  // by the master since it was asked before
+    KeyCounts after;      // of the master
+    int64_t missing = 0;  // fewer keys than were restored, apart from expired ones
+    int64_t more = 0;     // others wrote them meanwhile; not known of a merge
     std::map<std::string, ReplicaCompared> replicas;
-    std::optional<Error> error;   // keys are missing, and it is not that they expired; or the master was changed
-    std::vector<Error> warnings;  // mostly about replicas
+    std::optional<Error> error;   // the master was changed, or does not respond
+    std::vector<Error> warnings;  // about replicas
 };
 
 struct ReplicaWait {

@@ -28,8 +28,14 @@ std::string saved_file_hint(const Findings& out, std::string_view place) {
         copy = fmt::format("copy it out of the pod: {}\n", out.kubectl("cp", file, local));
         file = "./" + local;
     }
-    if (file.ends_with(".resp"))
-        return fmt::format("{}to replay the writes: {}\n", copy, out.command("restore aof", file, "--replay"));
+    if (file.ends_with(".resp")) {
+        if (file.find("://") != std::string::npos) {
+            copy = fmt::format("download {}\n", file);
+            file = "." + file.substr(file.rfind('/'));
+        }
+        return fmt::format("{}to replay the writes, without deletions and pops: {}\n", copy,
+                           out.command("restore aof", file, "--replay", "--skip-deletes"));
+    }
     const char* command = file.ends_with(".rdb") ? "restore rdb" : "restore aof";
     return fmt::format("{}to add the missing keys, and list those that differ: {}\n", copy,
                        out.command(command, file, "--only-missing"));

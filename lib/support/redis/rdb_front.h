@@ -74,6 +74,15 @@ class Front {
         return compressed->value;
     }
 
+    // The uncompressed length of the next string, if it is compressed. Takes nothing.
+    std::optional<uint64_t> peek_uncompressed_length() const {
+        constexpr uint8_t compressed = 0xc3;
+        Front head = *this;
+        if (head.byte() != compressed || !head.length()) return std::nullopt;
+        const std::optional<Length> plain = head.length();
+        return plain ? std::optional(plain->value) : std::nullopt;
+    }
+
     // The whole of a string; nullopt: no such coding, or it is broken.
     std::optional<std::string> string() {
         const std::optional<Length> head = length();

@@ -21,12 +21,18 @@ struct RdbKey {
     std::optional<uint8_t> frequency;
 };
 
+struct RdbValueSize {
+    uint64_t bytes = 0;    // uncompressed
+    uint64_t strings = 0;  // a listpack is one string
+};
+
 // An error of any of these ends the reading, and is what the reader says.
 class RdbVisitor {
   public:
     virtual ~RdbVisitor() = default;
     virtual Result<void> key(const RdbKey& key) = 0;
     virtual Result<void> value(std::string_view bytes) = 0;  // of the last key, behind its type; piece by piece
+    virtual void value_size(const RdbValueSize& /*size*/) {}  // just before value_ends()
     virtual Result<void> value_ends() = 0;
     virtual Result<void> function(std::string_view code) = 0;  // of a library
     // What a module has saved outside its keys, by its offsets in the file.

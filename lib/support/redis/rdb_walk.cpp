@@ -90,7 +90,9 @@ Result<void> Walk::tell(std::string_view bytes) {
 Result<void> Walk::end_value() {
     in_ = In::between;
     key_ = {.database = key_.database, .name = {}, .type = 0, .expires_at_ms = {}, .idle_seconds = {}, .frequency = {}};
-    return visitor_ ? visitor_->value_ends() : Result<void>{};
+    if (visitor_ == nullptr) return {};
+    visitor_->value_size(size_);
+    return visitor_->value_ends();
 }
 
 Result<void> Walk::step(Front& front) {
@@ -175,6 +177,7 @@ Result<void> Walk::begin_value(uint8_t type) {
     database_->expiring += key_.expires_at_ms.has_value();
     counted_++;
     key_.type = type;
+    size_ = {};
     frames_.push_back({shape});
     if (!visitor_) frames_.push_back({"s"});  // the key's name
     in_ = visitor_ ? In::name : In::value;
@@ -228,9 +231,12 @@ Result<void> Walk::piece(Front& front) {
     }
     switch (frame.shape[frame.at]) {
         case 's': {
+            const auto uncompressed = front.peek_uncompressed_length();
             const auto size = front.string_head();
             if (!size) return fail(broken("invalid string length"));
             to_skip_ = *size;
+            size_.bytes += uncompressed.value_or(*size);
+            size_.strings++;
             break;
         }
         case 'l': {

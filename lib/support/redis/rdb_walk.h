@@ -63,6 +63,7 @@ class Walk {
     uint64_t to_skip_ = 0;  // bytes of a value
     std::optional<uint64_t> module_data_begin_;
     std::vector<Frame> frames_;
+    RdbValueSize size_;  // of the current value
     RdbDatabase* database_ = nullptr;
     RdbKey key_;  // what is known of the next one, or of the one whose value is walked over
     std::string metadata_;  // what modules have attached to the next key; only kept for a visitor

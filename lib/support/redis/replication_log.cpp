@@ -154,6 +154,21 @@ Result<Commands> read_commands(std::string_view bytes) {
     return commands;
 }
 
+Result<void> for_each_command(std::string_view bytes,
+                              const std::function<void(const std::string& name, const CommandWords& words)>& visit) {
+    Stream stream(bytes);
+    for (;;) {
+        TRY_ASSIGN(const std::optional<Args> words, stream.next());
+        if (!words) return {};
+        if (!words->empty()) visit(upper(words->front()), *words);
+    }
+}
+
+std::optional<std::string_view> first_key_of(const std::string& name, const CommandWords& words) {
+    const size_t at = first_key(name, words);
+    return at == 0 ? std::nullopt : std::optional(words[at]);
+}
+
 std::optional<int64_t> last_selected(std::string_view bytes) {
     constexpr std::string_view head = "*2\r\n$6\r\nSELECT\r\n$";
     size_t at = bytes.rfind(head);

@@ -6,10 +6,12 @@
 #include "base/result.h"
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace redisctl::redis {
 
@@ -24,6 +26,14 @@ struct Commands {
 
 // `bytes` begins with a command. Errors: protocol, when it is no stream of commands; what came before is lost too.
 Result<Commands> read_commands(std::string_view bytes);
+
+// Passes each complete command, with its name in upper case. `words` includes the name, and points into `bytes`.
+// Errors: protocol.
+using CommandWords = std::vector<std::string_view>;
+Result<void> for_each_command(std::string_view bytes,
+                              const std::function<void(const std::string& name, const CommandWords& words)>& visit);
+
+std::optional<std::string_view> first_key_of(const std::string& name, const CommandWords& words);
 
 // The database that is selected at the end of a stream whose beginning may be in the middle of a command; nullopt when
 // no SELECT is in it.

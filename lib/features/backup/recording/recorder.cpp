@@ -178,6 +178,9 @@ class Recorder {
             TRY(recording->append(bytes, std::time(nullptr)));
             return recording->received();
         };
+        const redis::NodeView& source = *link->source.state->view;
+        const bool is_new_version = std::exchange(source_version_, source.version) != source.version;
+        if (is_new_version && settings_.on_new_version) settings_.on_new_version(source);
         recording->fall_behind();
         TRY(link->snapshot->stream_commands(append, recording->received()));
         context_->messages().note(
@@ -430,7 +433,7 @@ class Recorder {
     Context* context_;
     const SaveSettings& save_;
     const RecorderSettings& settings_;
-    std::string instance_name_;
+    std::string instance_name_, source_version_;
     backup::RecordingPlace place_;
     std::shared_ptr<storage::Storage> slow_store_;  // for bases and retention, during which segments become due
     std::list<ActiveRecording> active_;             // the oldest first; all that are not completely stored

@@ -12,6 +12,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -23,6 +24,8 @@ struct RecorderSettings {
     Millis new_base = std::chrono::hours(6);
     size_t buffer_bytes = 1u << 30;  // of commands that are not stored yet
     BackupFrom from = BackupFrom::best;
+    // Called for the first source, and for each with another version than its predecessor.
+    std::function<void(const redis::NodeView&)> on_new_version = {};
 };
 
 struct RecorderResult {

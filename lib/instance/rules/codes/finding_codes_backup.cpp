@@ -26,6 +26,8 @@ std::vector<FindingCode> backup_finding_codes() {
          "restore the old backup, or delete its files if the data was removed on purpose"},
         {"BACKUP_UNFINISHED", info, "a temporary file exists for a backup that is still running or was killed",
          "delete the file if no backup is running"},
+        {"NO_LOCAL_SERVER", warning, "`restore aof` would find no server on this machine that can load a recording",
+         "install the recorded version of Redis or Valkey where you would restore"},
         {"FLUSH_RECORDED", info, "a recording contains a `FLUSHALL`, `FLUSHDB` or `SWAPDB`",
          "if it was a mistake, run the suggested restore, which overwrites no key"},
         {"SNAPSHOT_AS_AFTER_A_CRASH",
