@@ -415,8 +415,7 @@ class Broken(Aof):
 
 
 class Stopped(Aof):
-    def test_the_line_begins_it_again(self):
-        """The RDB that was sent is gone, and another one of the same set has its keys in another order: there is no place to go on from."""
+    def test_the_hint_resumes_from_the_rdb_that_was_sent(self):
         item = self.saved(keys=4000)
         node, = self.system(*debug(INSTALLED), replicas=0)
         with Relay(node.address).throttle(64 << 10, UP) as way:
@@ -424,11 +423,14 @@ class Stopped(Aof):
             eventually("some of it is there", lambda: self.keys(node) > 500, every=0.005)
             running.send(signal.SIGINT)
             hint = self.finished(running, 9, "incomplete").result["errors"][0]["hint"]
-            self.assert_nothing_left()
-            self.assertIn(f"restore aof {item['id']} --work-dir {self.work} --merge ", hint)
+            [kept] = self.work.iterdir()
+            self.assertEqual(kept.stat().st_mode & 0o777, 0o600)
+            self.assertIn(f"restore rdb {kept} --resume ", hint)
             way.throttle(None)
             pasted = subprocess.run([REDISCTL, *shlex.split(hint)[1:]], cwd="/", env=environment(XDG_STATE_HOME=str(self.state)), capture_output=True, text=True, timeout=60)
         self.assertEqual(pasted.returncode, 0, pasted)
+        self.assertRegex(pasted.stdout, r"resumes after the first [1-9]")
+        self.assert_nothing_left()
         self.assert_holds(node, self.digest)
         refused = redisctl("restore", "aof", item["id"], "--resume")
         self.assertEqual((refused.code, "--resume" in refused.err), (2, True), refused)

@@ -8,6 +8,7 @@
 #include "restore/conflict_report.h"
 #include "restore/journal.h"
 #include "restore/overlap.h"
+#include "restore/resume_file.h"
 #include "restore/safety_backup.h"
 #include "restore/staged_key.h"
 #include "restore/stall_limits.h"
@@ -70,6 +71,12 @@ Result<changes::Ended> Restore::run(const FetchBackup& fetch) {
     changes::Plan planned = plan();
     TRY_ASSIGN(planned.checks, checks());
     for (const Error& warning : warnings_) planned.notes.push_back(warning.message);
+    // The decrypted data of an encrypted recording must not outlive this process.
+    const bool is_from_plain_aof = options_.command == "restore aof" && !safety_encoding_.passphrase;
+    if (is_from_plain_aof && !file_->dumped && !change_.is_dry_run()) {
+        resume_file_ = keep_resume_file(file_->path, change_.id());
+        set_lines();
+    }
     changes::Proposal proposed = proposal();
     proposed.about = fmt::format("{} -> {} ({})", printable(result_.source), planned.to, target_->version);
     proposed.baseline = {
@@ -81,7 +88,13 @@ Result<changes::Ended> Restore::run(const FetchBackup& fetch) {
     const std::string folder = backup::Named{file_->path, file_->manifest}.folder();
     const std::vector<changes::Task> steps = tasks(has_data, folder);
     if (!safety_dir_.empty() && !resumed_at_) planned.checks.push_back(check_safety_directory(context_, safety_dir_));
-    return change_.run(std::move(planned), proposed, steps);
+    Result<changes::Ended> ended = change_.run(std::move(planned), proposed, steps);
+    if (result_.continue_command.empty()) remove_resume_file(resume_file_, change_.id());
+    const bool is_done = ended && *ended && (*ended)->report.outcome == changes::Outcome::done;
+    // The hint for the skipped keys names the same file.
+    const bool has_conflicts_left = result_.conflicts && result_.conflicts->count > 0 && !copies_conflicts();
+    if (is_done && !has_conflicts_left) remove_resume_file(file_->path, change_.id());
+    return ended;
 }
 
 Result<RestorePlace> Restore::find_master(const Observation& seen) {
@@ -196,8 +209,13 @@ Hint Restore::command_for(const KeySelection& selection) const {
     return Hint(options_.command, options_.words, selection.flags());
 }
 
+bool Restore::is_resumable() const {
+    return !resume_file_.empty() || (options_.words.empty() && !file_->dumped);
+}
+
 void Restore::set_lines() {
-    const Hint restore = command_for(options_.selection);
+    const Hint restore = resume_file_.empty() ? command_for(options_.selection)
+                                              : Hint("restore rdb", resume_file_, options_.selection.flags());
     // The confirmation covers the rest of this restore, but not the command that undoes it.
     const std::string& confirmed = context_.globals().change.confirm;
     const auto continuing = [&](const Hint& hint) {
@@ -207,8 +225,7 @@ void Restore::set_lines() {
     Hint again = restore;
     if (mode_ != RestoreMode::prefixed) again = restore.with(keeps_keys ? "--only-missing" : "--merge");
     again_ = continuing(again);
-    const bool file_stays = options_.words.empty() && !file_->dumped;
-    if (file_stays)
+    if (is_resumable())
         continue_command_ = continuing((keeps_keys ? again : restore).with("--resume"));
     else if (mode_ == RestoreMode::replace_all)
         continue_command_ = continuing(restore.with("--replace-all"));
@@ -311,12 +328,11 @@ void Restore::describe(changes::OperationResult& operation) {
     if (!target_) return;
     operation.report.warnings.insert(operation.report.warnings.begin(), warnings_.begin(), warnings_.end());
     describe_evictions(operation.report);
-    const bool is_resumable = options_.words.empty() && !file_->dumped;
     const bool has_written_all =
         result_.begun && result_.replayed.place == places_in(*file_) && (!copies_conflicts() || result_.compared);
     // Resuming cannot repair these errors, and starting over would bring back what clients have consumed since.
     const auto can_continue = [&](const Error& error) {
-        if (has_written_all && !is_resumable && error.code == ErrorCode::interrupted) return false;
+        if (has_written_all && !is_resumable() && error.code == ErrorCode::interrupted) return false;
         const bool is_loss = error.reason == reasons::keys_missing || error.reason == keys_evicted;
         const bool is_final =
             error.reason == reasons::refused_keys || error.reason == prefix_in_use || (is_loss && result_.compared);

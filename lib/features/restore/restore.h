@@ -89,6 +89,7 @@ class Restore {
     bool copies_conflicts() const;
     bool accepts_evictions() const;
     Hint command_for(const KeySelection& selection) const;
+    bool is_resumable() const;
     void set_lines();
     Hint with_options(Hint restore) const;
     std::string going_on_text() const;
@@ -131,6 +132,7 @@ class Restore {
     std::optional<StoppedRestore> stopped_;  // the restore that this one continues
     std::optional<uint64_t> resumed_at_;     // the place in the file; nullopt: it begins at its first step
     std::string continue_command_, again_;   // hints: continue this restore; send the whole file again
+    std::string resume_file_;                // of resume_file.h; empty: there is none
     std::string safety_dir_;                 // empty: no safety backup is made
     storage::Encoding safety_encoding_;
     std::set<uint64_t> recorded_in_;  // databases with a restore record
