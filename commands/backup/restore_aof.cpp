@@ -262,11 +262,11 @@ void bind_restore_aof(Spec& spec) {
         {"--until", "TIME", "Restore writes up to and including this second (RFC 3339 or Unix time)", &options->until},
         {"--before-flush", "N", "Stop before the Nth FLUSHALL, FLUSHDB or SWAPDB",
          AtLeast{1, &options->before_flush, 1}},
-        {"--work-dir", "DIR", "Temporary directory; needs twice the AOF size (default: $TMPDIR)", &options->work_dir},
+        {"--work-dir", "DIR", "Needs twice the AOF's size (default: $TMPDIR)", &options->work_dir},
         {"--load-wait", "DURATION", "Timeout for loading (default: 10m without progress)", &options->load_wait},
         {"--truncated", "", "Accept an AOF whose last command is truncated", &options->truncated},
         {"--replay", "", "Replay the divergent writes saved by `heal`", &options->replay},
-        {"--skip-deletes", "", "With --replay: leave out deletions, expiries and pops", &options->skip_deletes}};
+        {"--skip-deletes", "", "With --replay: omit deletions, expiries and pops", &options->skip_deletes}};
     spec.options.insert(spec.options.end(), own.begin(), own.end());
     spec.positionals = {
         {"BACKUP", "Backup ID, 'latest', an AOF file or directory, or - for stdin", &options->what, true}};

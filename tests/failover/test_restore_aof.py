@@ -427,7 +427,7 @@ class Stopped(Aof):
             self.assertEqual(kept.stat().st_mode & 0o777, 0o600)
             self.assertIn(f"restore rdb {kept} --resume ", hint)
             way.throttle(None)
-            pasted = subprocess.run([REDISCTL, *shlex.split(hint)[1:]], cwd="/", env=environment(XDG_STATE_HOME=str(self.state)), capture_output=True, text=True, timeout=60)
+            pasted = subprocess.run([REDISCTL, *shlex.split(hint)[1:], "--confirm", way.address], cwd="/", env=environment(XDG_STATE_HOME=str(self.state)), capture_output=True, text=True, timeout=60)
         self.assertEqual(pasted.returncode, 0, pasted)
         self.assertRegex(pasted.stdout, r"resumes after the first [1-9]")
         self.assert_nothing_left()

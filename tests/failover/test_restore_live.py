@@ -142,6 +142,7 @@ class Memory(Live):
         self.cache.command("CONFIG", "SET", "maxmemory", 0)
         resumed = self.change("restore rdb", *arguments_of(result["errors"][0]["hint"]), "--override", "memory")
         self.assertEqual(resumed.result["proof"]["restored"], 700)
+        self.assertIn(str(self.path), warnings(resumed)["KEYS_EVICTED"]["hint"])
 
     def test_a_replay_that_may_not_fit_is_refused(self):
         path = self.folder / "lost.resp"

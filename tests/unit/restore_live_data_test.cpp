@@ -43,16 +43,29 @@ TEST_CASE("A filtered replay leaves no key behind that was released or has expir
     CHECK(remaining("SET a 1; DEL a; SET a 2") == stream_of("SET a 2"));
     CHECK(remaining("SET 1 a; SELECT 1; DEL 1") == stream_of("SET 1 a; SELECT 1"));
     CHECK(remaining("SET a 1 PXAT 50; PEXPIREAT a 200") == stream_of("SET a 1; PEXPIREAT a 200"));
-    CHECK(remaining("SADD t 1; SUNIONSTORE s t; DEL t") == stream_of("SADD t 1; SUNIONSTORE s t"));
+    CHECK(remaining("SADD t 1; SUNIONSTORE s s t; DEL t") == stream_of("SADD t 1; SUNIONSTORE s s t"));
+}
+
+TEST_CASE("A filtered replay removes nothing as a side effect") {
+    CHECK(remaining("SINTERSTORE s a b; ZRANGESTORE z a 0 1; SORT a STORE l; PEXPIREAT session 200").empty());
+    CHECK(remaining("XADD s MAXLEN = 5 LIMIT 9 1-1 MINID 2 f v; XADD s NOMKSTREAM minid 1-0 1-2 f v") ==
+          stream_of("XADD s 1-1 MINID 2 f v; XADD s NOMKSTREAM 1-2 f v"));
+    const char* own_expiries = "HSET h f v; PEXPIREAT h 200; MSET a 1 b 2; PEXPIREAT b 200";
+    CHECK(remaining(own_expiries) == stream_of(own_expiries));
+}
+
+TEST_CASE("A filtered replay names the keys that get only a part of a change") {
+    const auto filtered = filter_deletions(stream_of("DEL l a; RPUSH l 1; SET a 1; SET tmp 1; RENAME tmp b"), 100);
+    CHECK(filtered->keys_to_check == std::set<std::string>{"l", "tmp"});
 }
 
 TEST_CASE("Evictions count from the first update, and free memory limits what is sent") {
     redis::InfoFields info{{"evicted_keys", "7"}, {"maxmemory", "9000000"}, {"used_memory", "6000000"}};
     EvictionWatch watch;
     watch.update(info);
-    watch.add_sent(900'000);
+    watch.add_sent(90'000);
     CHECK_FALSE(watch.needs_update());
-    watch.add_sent(900'000);
+    watch.add_sent(90'000);
     CHECK(watch.needs_update());
     for (const char* counter : {"9", "1"}) {
         info["evicted_keys"] = counter;

@@ -51,11 +51,10 @@ TEST_CASE("Every code that a finding can have is explained, and no other") {
             const std::string name = entry.path().filename(), above = entry.path().parent_path().filename();
             if (entry.path().extension() != ".cpp" || name.starts_with("finding_codes")) continue;
             const bool is_of_roles = above == "rules" && of_roles.contains(name), ours = others.contains(name);
-            codes.merge(words(
-                text_of(entry.path()),
-                is_of_roles ? "\"([A-Z]+(?:_[A-Z]+)*)\""
-                : ours      ? "\"([A-Z]+(?:_[A-Z]+)+)\""
-                       : "\"((?:HAPROXY|CLIENTS|BACKUP|DRILL|UPGRADE|SNAPSHOT_AS|DELETE|MANIFEST|FLUSH)_[A-Z_]+)\""));
+            codes.merge(words(text_of(entry.path()), is_of_roles ? "\"([A-Z]+(?:_[A-Z]+)*)\""
+                                                     : ours      ? "\"([A-Z]+(?:_[A-Z]+)+)\""
+                                                            : "\"((?:HAPROXY|CLIENTS|BACKUP|DRILL|UPGRADE|SNAPSHOT_AS|"
+                                                              "DELETE|MANIFEST|FLUSH|NO_LOCAL)_[A-Z_]+)\""));
         }
     for (const char* reason : {"NOT_RUNNING", "DIAGNOSTIC_MODE", "BACKUP_UNREADABLE", "CLIENTS_ON_REPLICA"})
         codes.erase(reason);

@@ -17,17 +17,20 @@ class EvictionWatch {
     void add_sent(uint64_t memory) { sent_ += memory; }
 
     // The keys that were sent may have filled the master, so the next one must wait for an update.
-    bool needs_update() const { return allowance_ && sent_ >= *allowance_; }
+    bool needs_update() const;
     // After an update that followed all sent keys.
     void reset_sent() { sent_ = 0; }
 
-    bool can_evict() const { return allowance_.has_value(); }
+    // For commands that are sent without further updates.
+    bool has_room_for(uint64_t bytes) const;
+
+    bool can_evict() const { return free_.has_value(); }
     int64_t evicted() const { return evicted_; }
 
   private:
     std::optional<int64_t> counter_;
     int64_t evicted_ = 0;
-    std::optional<uint64_t> allowance_;
+    std::optional<uint64_t> free_;
     uint64_t sent_ = 0;
 };
 

@@ -91,19 +91,28 @@ void Restore::judge_losses(changes::TaskRun& run) {
     }
     error.message = fmt::format("{} does not have all restored keys", master_->name);
     error.cause = evicted > 0 ? "it evicted " + counted(evicted, "key") : "it was flushed during the restore";
+    error.hint = hint_for_missing_keys();
+    run.add_error(std::move(error));
+}
+
+std::string Restore::hint_for_missing_keys() const {
     Hint preview = command_for(options_.selection).with("--dry-run");
     if (mode_ != RestoreMode::prefixed) preview = preview.with("--only-missing");
-    error.hint = "to see what is missing, including keys that clients have consumed: " + with_options(preview);
-    run.add_error(std::move(error));
+    return "to see what is missing, including keys that clients have consumed: " + with_options(preview);
 }
 
 // Evictions are reported however the restore has ended.
 void Restore::describe_evictions(changes::Report& report) const {
     if (result_.replayed.evicted == 0) return;
     Error evictions = eviction_error(master_->name, result_.replayed.evicted);
+    if (result_.compared) {
+        evictions.message += ", and restored keys may be among them";
+        evictions.hint += "\n" + hint_for_missing_keys();
+    }
     if (!result_.safety_backup.empty()) {
         const Hint preview("restore rdb", storage::absolute(result_.safety_backup), "--only-missing", "--dry-run");
-        evictions.hint += "\nthe safety backup has the keys from before the restore: " + with_options(preview);
+        evictions.hint += "\nonce this restore is complete or abandoned, the safety backup has the earlier keys: " +
+                          with_options(preview);
     }
     const auto error = std::ranges::find(report.errors, keys_evicted, &Error::reason);
     if (error == report.errors.end()) {
@@ -112,7 +121,7 @@ void Restore::describe_evictions(changes::Report& report) const {
     }
     error->message = evictions.message;
     error->hint = evictions.hint;
-    if (!result_.compared) error->hint += "\nthen continue, with --override memory if evictions are acceptable:";
+    if (!result_.compared) error->hint += "\nfirst continue, with --override memory if evictions are acceptable:";
 }
 
 }  // namespace redisctl

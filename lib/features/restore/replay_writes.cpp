@@ -83,6 +83,7 @@ class WriteReplay {
         deletions_ = std::move(filtered.deletions);
         if (!options_.skip_deletes) return {};
         obsolete_ = filtered.obsolete;
+        keys_to_check_ = std::move(filtered.keys_to_check);
         TRY_ASSIGN(remaining_, redis::read_commands(filtered.text));
         return {};
     }
@@ -93,7 +94,13 @@ class WriteReplay {
         for (const auto& [name, count] : deletions_) parts.push_back(fmt::format("{} {}", count, printable(name)));
         std::string text = fmt::format("deletions and pops ({})", fmt::join(parts, ", "));
         if (obsolete_ > 0) text += fmt::format(", and {} to those deleted keys", counted(obsolete_, "write"));
-        return text;
+        if (keys_to_check_.empty()) return text;
+        constexpr size_t most_names = 20;
+        std::vector<std::string> names;
+        for (const std::string& key : keys_to_check_)
+            if (names.size() < most_names) names.push_back(printable(key));
+        return text + fmt::format("; check {} that the file rebuilds or renames: {}",
+                                  counted(static_cast<int64_t>(keys_to_check_.size()), "key"), fmt::join(names, ", "));
     }
 
     void describe_deletions(changes::Plan& plan) const {
@@ -112,8 +119,7 @@ class WriteReplay {
     Result<void> check_memory(changes::Plan& plan) const {
         EvictionWatch watch;
         TRY(update(watch));
-        watch.add_sent(commands().text.size());
-        if (!watch.needs_update()) return {};
+        if (watch.has_room_for(commands().text.size())) return {};
         changes::Check check{.name = "memory",
                              .verdict = options_.overrides_memory ? changes::Verdict::warn : changes::Verdict::block,
                              .value = human_bytes(commands().text.size()) + " of writes may make the master evict keys",
@@ -217,6 +223,7 @@ class WriteReplay {
     redis::Commands remaining_;  // with --skip-deletes
     std::map<std::string, int64_t> deletions_;
     int64_t obsolete_ = 0;
+    std::set<std::string> keys_to_check_;
     const fleet::Node* master_ = nullptr;
     std::string safety_backup_;
 };

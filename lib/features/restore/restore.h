@@ -118,6 +118,7 @@ class Restore {
     void report_refusals(const Replayed& replayed, changes::TaskRun& run) const;
     void observe_losses();
     void judge_losses(changes::TaskRun& run);
+    std::string hint_for_missing_keys() const;
     void describe_evictions(changes::Report& report) const;
 
     Context& context_;

@@ -166,7 +166,7 @@ Result<void> Restore::send_keys(changes::TaskRun& run) {
         if (run.journal()) (void)note_place(*run.journal(), *file_, result_.replayed);
     };
     ReplayTask task = replay_task(run);
-    constexpr Millis between_notes{1'000};
+    constexpr Millis between_notes{200};
     Deadline note_at = Deadline::after(between_notes);
     task.acknowledged = [&] {
         if (!note_at.passed()) return;
