@@ -53,7 +53,12 @@ void record_replaced_nodes(model::GuardRecord& record, const NodeState& successo
     const bool is_planned = !record.outage_since && record.master != successor.name;
     if (is_planned || record.master_run_id == successor.view->run_id) return;
     const bool gives_up_writes = has_known_gap(record, successor);
+    const bool has_only_own_files =
+        successor.is_replica() && successor.view->link_up != true && successor.view->link_down_seconds.value_or(-1) < 0;
     for (auto& [name, entry] : record.nodes) {
+        // A replica that is away may have stopped later. Like an old master, it is saved before it is attached.
+        const bool may_have_more = (gives_up_writes || has_only_own_files) && !entry.has_gap;
+        if (may_have_more && name != successor.name) entry.was_master = true;
         const bool has_those_writes = gives_up_writes && !entry.has_gap;
         if (name != record.master && !has_those_writes) continue;
         if (!entry.replaced_at) entry.replaced_at = record.outage_since ? record.outage_since : record.observed_at;

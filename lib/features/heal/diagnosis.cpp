@@ -397,12 +397,16 @@ class Diagnoser {
 
     // For a fence whose earlier value is in another machine's journal. Too high a guess would refuse writes.
     int64_t usual_minimum() const {
-        std::vector<int64_t> values;
-        for (const NodeState& node : state_.nodes)
-            if (const int64_t value = node.number(minimum_setting).value_or(0);
-                node.view && value < redis::fencing_minimum)
-                values.push_back(value);
-        return values.empty() ? 0 : std::min<int64_t>(std::ranges::min(values), std::ssize(values));
+        std::vector<int64_t> values, of_others;
+        for (const NodeState& node : state_.nodes) {
+            const int64_t value = node.number(minimum_setting).value_or(0);
+            if (!node.view || value >= redis::fencing_minimum) continue;
+            values.push_back(value);
+            // A failover or a guard may have lowered the survivor's.
+            if (node.name != result_.survivor) of_others.push_back(value);
+        }
+        if (values.empty()) return 0;
+        return std::min<int64_t>(std::ranges::min(of_others.empty() ? values : of_others), std::ssize(values));
     }
 
     void check_leftovers() {
