@@ -198,17 +198,33 @@ class Hardened(ServiceFollowers):
         self.cluster.change("pods", FIRST, lambda pod: pod["status"].update(phase="Running"))
         self.assertEqual(self.await_promotion().command("GET", "kept"), b"1")
 
-    def test_a_replica_takes_over_from_a_master_that_loads_its_data(self):
+    def restart_master_with_a_long_load(self):
         master = self.server(FIRST)
         master.command("MSET", *(word for number in range(150) for word in (number, os.urandom(2000))))
         master.command("SAVE")
         master.command("SET", "replicated", 1)
-        self.guard()
+        guard = self.guard()
         master.dump = (master.folder / "dump.rdb").read_bytes()
         master.stop()
         master.options = [*master.options, f"replicaof {SERVICE} {self.proxy.port}", "key-load-delay 100000", "loading-process-events-interval-bytes 1024"]
         master.wait = False
         self.assertTrue(master.start())
+        return guard
+
+    def test_clients_leave_the_restarted_master_before_a_dataset_is_saved(self):
+        unrelated = self.server(THIRD)
+        unrelated.command("CONFIG", "SET", "masterauth", "wrong")
+        for _ in range(2):  # a server remembers one earlier replication ID
+            unrelated.command("REPLICAOF", "NO", "ONE")
+            unrelated.command("REPLICAOF", SERVICE, self.proxy.port)
+        guard = self.restart_master_with_a_long_load()
+        guard.until_event(f"save-{THIRD}", "done", seconds=SECONDS)
+        steps = steps_of(guard)
+        self.assertLess(steps.index(f"move-clients-{FIRST}"), steps.index(f"save-{THIRD}"))
+
+    def test_a_replica_takes_over_from_a_master_that_loads_its_data(self):
+        master = self.server(FIRST)
+        self.restart_master_with_a_long_load()
         promoted = self.await_promotion()
         self.assertEqual((master.info("persistence")["loading"], promoted.command("EXISTS", "replicated")), ("1", 1))
         eventually("the old master follows", lambda: master.info().get("master_link_status") == "up", 90, 0.5)

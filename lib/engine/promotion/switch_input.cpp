@@ -283,6 +283,8 @@ SwitchInput switch_input_for(const InstanceState& state, const std::string& targ
     if (target) input.services = services_to_move(state, input.target.pod, input.notes);
     if (old) input.pins = services_to_pin(state, state.nodes[*old], input);
     input.misrouted = model::replicas_behind_master_services(state);
+    // Its Service also routes to a pod that is not ready.
+    if (input.is_hardened && old && state.nodes[*old].is_replica()) input.misrouted.insert(state.nodes[*old].name);
     for (const kube::Service& service : state.services)
         if (const auto port = model::redis_port(service, state); port && service.cluster_ip != "None")
             input.service_addresses[service.meta.name] = net::to_string(net::HostPort{service.cluster_ip, *port});

@@ -38,6 +38,24 @@ std::vector<std::string> nodes_with_gap(const Situation& situation) {
     return names;
 }
 
+// A failover does not choose between histories, but the record has the master's. Empty if there is no such conflict.
+std::string best_replica_of_recorded_history(const Situation& situation) {
+    const GuardRecord& record = situation.record;
+    const NodeState* best = nullptr;
+    bool has_conflict = false;
+    for (const NodeState& node : situation.state.nodes) {
+        if (!node.is_replica() || node.name == record.master || !model::has_replication_history(*node.view)) continue;
+        const bool has_gap = has_known_gap(record, node);
+        if (node.view->replid != record.written_replid) {
+            if (!has_gap) return {};
+            has_conflict = true;
+        }
+        if (has_gap || node.terminating || node.view->priority == 0) continue;
+        if (best == nullptr || node.view->applied_offset > best->view->applied_offset) best = &node;
+    }
+    return has_conflict && best != nullptr ? best->name : "";
+}
+
 class OutageDecision {
   public:
     explicit OutageDecision(const Situation& situation)
@@ -349,6 +367,7 @@ failover::SwitchOptions failover_options(const Situation& situation, const actio
     options.failed = record.master;
     options.delete_old_pod = action.deletes_pod;
     options.promote = failover::best_restarted_replica(situation.state);  // no user is there to choose
+    if (options.promote.empty()) options.promote = best_replica_of_recorded_history(situation);
     options.avoid = nodes_with_gap(situation);
     options.linked_since = to_steady(record.outage_since.value_or(situation.now)) - link_margin;
     for (const auto& [name, node] : record.nodes)
