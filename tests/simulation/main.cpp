@@ -255,12 +255,15 @@ bool dispatch(const std::vector<std::string>& arguments, const Environment& envi
     constexpr unsigned long sampled_states = 1'000, sampled_guard_trials = 300;
     constexpr std::array states_that_found_faults{1070UL, 1250UL, 1277UL, 1347UL, 2310UL, 3473UL,
                                                   3552UL, 3977UL, 4649UL, 4935UL, 5000UL};
+    constexpr std::array guard_trials_that_found_faults{535UL, 1489UL, 1703UL};
     const auto number = [&](size_t i) { return std::stoul(arguments.at(i)); };
     if (arguments.empty()) {
         const bool schedules_pass = all_pass({}, environment) && promotions_during_resume_pass(environment);
         const auto state_passes = [&](unsigned long seed) { return states_pass(seed, 1, environment); };
         const bool known_states_pass = std::ranges::all_of(states_that_found_faults, state_passes);
-        const bool guard_passes = guard_trials_pass(1, sampled_guard_trials, environment);
+        const auto trial_passes = [&](unsigned long seed) { return guard_trials_pass(seed, 1, environment); };
+        const bool guard_passes = std::ranges::all_of(guard_trials_that_found_faults, trial_passes) &&
+                                  guard_trials_pass(1, sampled_guard_trials, environment);
         return states_pass(1, sampled_states, environment) && guard_passes && known_states_pass && schedules_pass;
     }
     const std::string& mode = arguments.front();

@@ -113,6 +113,28 @@ const NodeState* accepted_master(const InstanceState& state, const GuardRecord& 
     return may_accept_only_master(state, record, *only, now) ? only : nullptr;
 }
 
+void record_new_master(GuardRecord& record, const std::string& name, const std::string& run_id) {
+    if (!record.master.empty() && record.master != name) {
+        model::RecordedNode& deposed = record.nodes[record.master];
+        deposed.run_id.clear();
+        deposed.was_master = true;
+    }
+    record.master = name;
+    record.master_run_id = run_id;
+    record.outage_since.reset();
+}
+
+// A guard has died before it could record its promotion, and the promoted node is cut off. It may accept writes.
+void record_silent_successor(GuardRecord& record, const InstanceState& state) {
+    const std::string routed = routed_node(state);
+    if (routed == record.master || !record.nodes.contains(routed) || state.view_of(routed) != nullptr) return;
+    const auto saw_its_promotion = [&](const NodeState& node) {
+        return node.is_replica() && node.master_node == routed && node.view->replid2 == record.written_replid;
+    };
+    if (!record.written_replid.empty() && record.outage_since && std::ranges::any_of(state.nodes, saw_its_promotion))
+        record_new_master(record, routed, record.nodes[routed].run_id);
+}
+
 // The master has failed before any guard saw it in that role.
 void record_silent_master(GuardRecord& record, const InstanceState& state) {
     const NodeState* recorded = state.node(record.master);
@@ -203,6 +225,7 @@ void record_outage(GuardRecord& record, const InstanceState& state, WallTime now
 
 void update_record(GuardRecord& record, const InstanceState& state, WallTime now) {
     if (record.observed_at && now - *record.observed_at > record_lifetime + record.interval) record = {};
+    record_silent_successor(record, state);
     if (const NodeState* master = accepted_master(state, record, now))
         record_promotion(record, *master);
     else
@@ -216,14 +239,9 @@ void update_record(GuardRecord& record, const InstanceState& state, WallTime now
 void record_promotion(GuardRecord& record, const NodeState& node) {
     if (!node.view) return;  // the next observation finds the new master
     record_replaced_nodes(record, node);
-    if (!record.master.empty() && record.master != node.name) {
-        model::RecordedNode& deposed = record.nodes[record.master];
-        deposed.run_id.clear();
-        deposed.was_master = true;
-    }
-    record.master = node.name;
-    record.master_run_id = node.view->run_id;
-    record.outage_since.reset();
+    // So that the next poll attributes a lower min-replicas-to-write to this promotion.
+    if (node.is_replica()) record.nodes[node.name].was_master = false;
+    record_new_master(record, node.name, node.view->run_id);
 }
 
 const NodeState* live_master(const InstanceState& state, const GuardRecord& record) {
