@@ -4,7 +4,7 @@ import os
 import signal
 
 from world.charts import PODS, SERVICES, Chart, leading_to
-from world.kubectl import eventually, pods
+from world.kubectl import eventually, get, kubectl, pods
 
 
 class Emergency(Chart):
@@ -45,6 +45,11 @@ class Emergency(Chart):
     def test_the_old_pod_is_gone_before_the_promotion(self):
         """Then its process can never acknowledge another write; what takes its name is attached by a guard."""
         uid = pods(self.redis.namespace)["my-redis-0"]["metadata"]["uid"]
+        # The next pod starts as a master. If it did so before the failover ends, the result would be incomplete.
+        quota = "quota", "no-more-pods", "-n", self.redis.namespace
+        kubectl("create", *quota, "--hard=pods=2")
+        self.addCleanup(kubectl, "delete", *quota, "--ignore-not-found")
+        eventually("the quota is in force", lambda: get(*quota)["status"].get("used"))
         process = self.freeze("my-redis-0")
         self.let_replicas_notice()
         done = self.change("failover", "--accept-data-loss", "--delete-old-pod", "--confirm", "my-redis", "--promote", "my-redis-1")
@@ -54,6 +59,7 @@ class Emergency(Chart):
         self.assertLess(steps.index("old-pod-gone"), steps.index("promote"), done)
         self.assertFalse(os.path.exists(f"/proc/{process}"), "the frozen process lives")
         self.assertEqual(self.redis.selectors(*SERVICES), leading_to("my-redis-1"))
+        kubectl("delete", *quota)
         with self.redis.begin("guard") as guard:
             guard.until_event("attach", "done", "my-redis-0", 60)
         self.assertNotEqual(pods(self.redis.namespace)["my-redis-0"]["metadata"]["uid"], uid)
