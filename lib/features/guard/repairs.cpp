@@ -321,7 +321,7 @@ Result<void> Repairs::run(const Situation& situation, const action::MoveMaster& 
     log_.notify({"move-master", record_.master, StepStatus::started, {}, {}},
                 fmt::format("{} shares its Kubernetes node with a replica; moving the master", record_.master));
     Unattended observer(context_, log_, situation);
-    const Result<void> moved = take_result(state, switch_master(context_, "switchover", std::move(options), observer));
+    Result<void> moved = take_result(state, switch_master(context_, "switchover", std::move(options), observer));
     if (moved || is_outdated_decision(moved.error())) return moved;
     context_.messages().note(
         fmt::format("the master was not moved: {} ({})", moved.error().message, moved.error().cause));

@@ -59,7 +59,7 @@ struct Operations {
     std::vector<Operation> unfinished;
     std::vector<UnfinishedUpgrade> upgrades;
     bool is_abandoned_by_guard = false;  // the guard has closed a change, and not yet repaired what it left
-    std::optional<Error> lease_error;  // if set, those of other machines are unknown
+    std::optional<Error> lease_error;    // if set, those of other machines are unknown
     std::vector<TemporarySetting> temporary_settings;
     std::optional<UnannouncedMaster> unannounced_master;
 };
