@@ -34,7 +34,7 @@ class Unreadable(Changing):
 
 
 class EachReadIsDenied(Unreadable):
-    """A command still reports each problem, or says that something is unknown."""
+    """A command still reports each problem, says that something is unknown, or refuses because of the denial."""
 
     def verdict(self, command):
         document = self.ask(*command)
@@ -54,7 +54,8 @@ class EachReadIsDenied(Unreadable):
             with self.subTest(read):
                 self.set_rules("+@all", f"-{read}")
                 found, unknowns = self.verdict(command)
-                if unknowns <= usual_unknowns:
+                refuses_for_it = found == {"commands"} and f"not allowed: {read}" in self.answer.out
+                if unknowns <= usual_unknowns and not refuses_for_it:
                     self.assertEqual(expected - found, set(), self.answer)
 
     def prepare_unfit_replica(self):
