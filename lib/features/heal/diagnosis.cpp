@@ -454,7 +454,7 @@ std::optional<std::string> working_tls_replication(const InstanceState& state, c
 bool has_lasting_link_fault(const InstanceState& state, const std::string& replica, const std::string& master) {
     const bool may_await_resync = model::has_waiting_replica(*state.view_of(master));
     return std::ranges::any_of(rules::faulty_links(state), [&](const rules::FaultyLink& one) {
-        if (!one.link.is_replication() || !one.link.is_broken()) return false;
+        if (!one.link.is_replication() || !one.link.is_broken() || one.link.to.node == nullptr) return false;
         if (one.link.from.name() != replica || one.link.to.name() != master) return false;
         const rules::Layer layer = one.fault.layer;
         if (layer == rules::Layer::unknown) return !may_await_resync && state.node(master)->is_master();
