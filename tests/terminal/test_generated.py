@@ -14,7 +14,7 @@ from program import REDISCTL, environment
 
 ROOT = Path(__file__).resolve().parents[2]
 UPDATE = os.environ.get("UPDATE_GOLDEN") == "1"
-HAND_WRITTEN = ROOT / "docs/reference/compatibility.md"
+HAND_WRITTEN = {ROOT / "docs/reference/compatibility.md", ROOT / "docs/reference/acl-rules.md"}
 PATH = f"{REDISCTL.parent}:{os.environ['PATH']}"
 COMPLETIONS = {"bash": "redisctl.bash", "zsh": "_redisctl", "fish": "redisctl.fish"}
 
@@ -38,7 +38,7 @@ class Generated(unittest.TestCase):
 
         def generated() -> list:
             # The screens belong to kube/test_golden_screens.py.
-            return [path for path in place.iterdir() if path != HAND_WRITTEN and not path.name.startswith("screen-")]
+            return [path for path in place.iterdir() if path not in HAND_WRITTEN and not path.name.startswith("screen-")]
 
         if UPDATE:
             for old in generated():
