@@ -28,7 +28,10 @@ bool has_only_older_copy(const model::GuardRecord& record, const NodeState& node
     if (redis::compare(*node.view, *kept.view).only_first > 0 || model::has_more_keys(*node.view, *kept.view))
         return false;
     // A replica that outlived its master can have writes that never reached the master's disk.
-    const bool has_outlived_master = node.view->link_down_seconds >= 0 && !has_known_gap(record, node);
+    // Once that master is back, a detached replica's gap may be only the writes since its return.
+    const bool may_gap_be_new = kept.is_master() && redis::is_parked(*node.view);
+    const bool has_outlived_master =
+        node.view->link_down_seconds >= 0 && (may_gap_be_new || !has_known_gap(record, node));
     return !has_outlived_master;
 }
 
