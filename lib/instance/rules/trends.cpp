@@ -403,11 +403,17 @@ std::optional<Trend> dominating_client_buffers(const SampledNode& at) {
                  slow_reader_hint(at)};
 }
 
+// A client's query buffer keeps the size of a large value for seconds, so an empty cache can look full.
+bool is_mostly_empty(const SampledNode& at) {
+    return at.latest("used_memory") < at.latest("maxmemory") / 2 ||
+           redis::keys_by_database(at.samples.back().info).empty();
+}
+
 // A cache that evicts stays full, unless its keys expire or are flushed.
 bool is_cold_after_evictions(const SampledNode& at) {
     const bool was_flushed = command_calls(at, "flushall") + command_calls(at, "flushdb") > 0;
     const int64_t removed = at.latest("expired_keys") + command_calls(at, "del") + command_calls(at, "unlink");
-    return at.latest("used_memory") < at.latest("maxmemory") / 2 && at.latest("evicted_keys") > removed && !was_flushed;
+    return is_mostly_empty(at) && at.latest("evicted_keys") > removed && !was_flushed;
 }
 
 // A server evicts every key for a value that exceeds maxmemory. With an allkeys policy, it refuses a write only after
@@ -419,8 +425,7 @@ std::optional<Trend> emptied_cache(const SampledNode& at) {
     if (!at.node.is_master() || !evicts_any_key || limit == 0 || at.latest("evicted_keys") == 0) return std::nullopt;
     // Without the peak, the refusals may date from another policy.
     if (peak < limit + limit / 8) return std::nullopt;
-    const bool is_cold = is_cold_after_evictions(at);
-    if (refusals < 2 && !is_cold) return std::nullopt;
+    if (refusals < 2 && !is_cold_after_evictions(at)) return std::nullopt;
     const std::string effect = refusals > 0 ? fmt::format(", and refused {} with OOM", counted(refusals, "write")) : "";
     return Trend{"CACHE_EMPTIED",
                  fmt::format("{} has evicted most of its keys at once{}: a value or a client buffer is too large for "
@@ -430,7 +435,7 @@ std::optional<Trend> emptied_cache(const SampledNode& at) {
                              "once it is corrected: {}",
                              at.hints.command("clients", at.node.name),
                              at.hints.command("exec", "--node", at.node.name, "--", "CONFIG", "RESETSTAT")),
-                 is_cold || is_count_recent(at, refusals) ? Severity::warning : Severity::info};
+                 is_mostly_empty(at) || is_count_recent(at, refusals) ? Severity::warning : Severity::info};
 }
 
 std::optional<Trend> nearly_full_machine(const SampledNode& at) {
