@@ -53,6 +53,31 @@ bool ask_follow_up(const Call& call, const Outcome& outcome, Link& link) {
     return true;
 }
 
+// Port-forwards that open together share the API server and the kubelets, so each can take as long as all of them.
+// Those of a large batch that time out get another attempt, a few at a time. None has sent a request.
+void repeat_crowded_calls(std::span<const Call> calls, std::vector<Outcome>& outcomes, const Exec& exec,
+                          Deadline deadline) {
+    constexpr size_t few = 16;
+    if (calls.size() <= few) return;
+    std::vector<size_t> late;
+    for (size_t i = 0; i < calls.size(); i++) {
+        auto& replies = outcomes[i].replies;
+        const bool is_late = !replies && replies.error().in_tunnel && replies.error().code == ErrorCode::timeout;
+        if (!is_late || calls[i].node->worker.has_failed()) continue;
+        replies.error().hint = "raise --timeout";
+        late.push_back(i);
+    }
+    for (size_t first = 0; first < late.size() && !deadline.passed(); first += few) {
+        const auto group = std::span(late).subspan(first, std::min(few, late.size() - first));
+        std::vector<Call> again;
+        for (const size_t i : group) again.push_back(calls[i]);
+        std::vector<Outcome> later = exec(again, deadline);
+        const bool has_connected = std::ranges::any_of(later, &Outcome::sent);
+        for (size_t i = 0; i < group.size(); i++) outcomes[group[i]] = std::move(later[i]);
+        if (!has_connected) return;
+    }
+}
+
 // An open connection through a jump pod must not pass for a working port-forward.
 std::string route_key(const Node& node) {
     return node.jump ? node_key(node) + " via " + node.jump->pod : node_key(node);
@@ -183,6 +208,7 @@ std::vector<Outcome> Fleet::exec(std::span<const Call> calls, Deadline deadline)
     if (!pins_.empty())
         for (const Call& call : calls) follow_pinned_process(*call.node, deadline);
     std::vector<Outcome> outcomes = exec_once(calls, deadline);
+    repeat_crowded_calls(calls, outcomes, std::bind_front(&Fleet::exec_once, this), deadline);
     for (;;) {
         std::vector<Call> again;
         std::vector<size_t> places;

@@ -87,7 +87,8 @@ void about_error(Findings& out, const std::string& name, const Error& error, con
         hint = "wait for the script to finish; if it hangs and has not written anything, run: " +
                out.command("cli", "--node", name, "--", "SCRIPT", "KILL");
     // While the replicas' links are still up, no other finding reports that the master may be dead.
-    if (model::is_gone(error) && !is_out_of_reach && std::ranges::any_of(state.nodes, [&](const NodeState& other) {
+    const bool may_be_dead = model::is_gone(error) && !is_out_of_reach && !error.in_tunnel;
+    if (may_be_dead && std::ranges::any_of(state.nodes, [&](const NodeState& other) {
             return other.view && other.view->link_up == true && other.master_node == name;
         }))
         hint += fmt::format("{}if it still does not respond: {}", hint.empty() ? "" : "\n",
