@@ -153,7 +153,6 @@ Result<ExitCode> run(Context& context, const ReachOptions& options) {
     TRY_ASSIGN(const std::vector<std::string> said, ask_from(context, request, Deadline::after(options.wait)));
 
     output::Document document("Reach", context.kube_context());
-    add_node_errors(document, state);
     std::vector<ReachAttempt> attempts;
     for (size_t i = 0; i < request.targets.size(); i++) {
         const clients::ReachTarget& target = request.targets[i];

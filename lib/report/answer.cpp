@@ -10,6 +10,16 @@
 
 namespace redisctl {
 
+namespace {
+
+void add_process_errors(output::Document& document, const InstanceState& state) {
+    add_node_errors(document, state);
+    for (const SentinelState& sentinel : state.sentinels)
+        if (sentinel.error()) document.add_error({state.full_name(), sentinel.name, *sentinel.error()});
+}
+
+}  // namespace
+
 void add_node_errors(output::Document& document, const InstanceState& state) {
     for (const NodeState& node : state.nodes)
         if (node.error()) document.add_error({state.full_name(), node.name, *node.error()});
@@ -24,9 +34,7 @@ output::Document begin_document(std::string_view kind, const Context& context, c
     output::Document document(kind, context.kube_context());
     if (observation.instances.size() > 1) document.name_instances();
     for (const InstanceState& state : observation.instances) {
-        add_node_errors(document, state);
-        for (const SentinelState& sentinel : state.sentinels)
-            if (sentinel.error()) document.add_error({state.full_name(), sentinel.name, *sentinel.error()});
+        add_process_errors(document, state);
         document.add_findings(state.findings, summarize(state));
     }
     if (observation.instances.size() > 1) document.sort_summary();
@@ -84,6 +92,9 @@ Result<ExitCode> print_shown(Context& context, output::Document& document, const
 }
 
 Result<ExitCode> print_judged(Context& context, output::Document& document, const Observation& observation) {
+    // They decide the exit code, and only begin_document() has added them.
+    if (document.errors().empty())
+        for (const InstanceState& state : observation.instances) add_process_errors(document, state);
     TRY(context.output().print(document));
     return judged(count_answers(observation), document.findings(), context.globals());
 }

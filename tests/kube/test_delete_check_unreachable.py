@@ -10,3 +10,5 @@ class Unreachable(Looking):
         cluster.on("GET", "/portforward", refused(500, "InternalError"), for_ever=True)
         cluster.on("GET", "/redisfailovers", refused(404, "NotFound"), for_ever=True)
         self.assertIn("DELETE_WITHOUT_BACKUP", self.look(cluster, command="delete-check", code=4).out)
+        errors = self.look(cluster, "--json", command="delete-check", code=4).document["errors"]
+        self.assertEqual([error["node"] for error in errors], cluster.names)
