@@ -54,7 +54,14 @@ class System:
             fill = "redis.call('SELECT', 1) for i = 1, ARGV[1] do redis.call('SET', i, i) end"
             self.redis.ask(self.master, "EVAL", fill, 0, deployments.BALLAST_KEYS)
             if not self.redis.conditions.has_aof:
-                self.redis.ask(self.master, "BGSAVE")
+                eventually("a save of the new keys starts", self.start_save)
+
+    def start_save(self) -> bool:
+        """Fails while a replica's sync or a save point has started another."""
+        with contextlib.suppress(ReplyError):
+            self.redis.ask(self.master, "BGSAVE")
+            return True
+        return False
 
     def run_until_accepted(self, *words: str) -> None:
         """Repeats a command that is refused, as for a lock or for Sentinels in TILT mode.

@@ -64,7 +64,8 @@ def write_forever(target: Target, prefix: str) -> None:
         except OSError as error:
             failure = errno.errorcode.get(error.errno, type(error).__name__)
             client = None
-        print(json.dumps([time.monotonic(), key, server, failure]), flush=True)
+        # One write, because two clients share a log while a password changes.
+        print(json.dumps([time.monotonic(), key, server, failure]) + "\n", end="", flush=True)
         time.sleep(INTERVAL_SECONDS)
 
 
