@@ -4,6 +4,7 @@
 #include "changes/plan/steps.h"
 #include "guard/outage.h"
 #include "guard/poller.h"
+#include "guard/unfinished_change.h"
 #include "observation.h"
 #include "observe/guard_record_format.h"
 #include "redis/history.h"
@@ -48,7 +49,7 @@ bool SimulatedGuard::poll() {
     guard::update_record(record, state, virtual_wall_time());
     stored_record_ = observe::guard_record_text(record);
     if (session_.has_open_operation()) {
-        end_unfinished(record);
+        end_unfinished(state, record);
         return true;
     }
 
@@ -75,8 +76,9 @@ bool SimulatedGuard::poll() {
     return false;
 }
 
-void SimulatedGuard::end_unfinished(guard::GuardRecord& record) {
-    if (may_resume_) session_.continue_operation(changes::Continue::forward);
+void SimulatedGuard::end_unfinished(const InstanceState& state, guard::GuardRecord& record) {
+    if (const auto direction = guard::direction_for(state, session_.open_plan()))
+        session_.continue_operation(*direction);
     if (!session_.has_open_operation()) return;
     session_.close_operation();
     record.has_abandoned_change = true;
@@ -133,7 +135,6 @@ bool SimulatedGuard::run_change(const Result<Proposed>& proposed, Deadline fence
         return false;
     }
     client_.model.advance(fenced_at.left());
-    may_resume_ = proposed->plan.kind() != changes::PlanKind::emergency_switch;
     session_.run(*proposed);
     if (session_.has_committed()) guard::record_promotion(record, *proposed->state.node(proposed->plan.to));
     return session_.last_outcome() == changes::Outcome::done;

@@ -23,7 +23,7 @@ class SimulatedGuard {
 
   private:
     bool poll();
-    void end_unfinished(guard::GuardRecord& record);
+    void end_unfinished(const InstanceState& state, guard::GuardRecord& record);
     bool run(const guard::Situation& situation, const guard::Action& next, guard::GuardRecord& record);
     bool run_change(const Result<Proposed>& proposed, Deadline fenced_at, guard::GuardRecord& record);
     bool attach(const guard::GuardRecord& record, const guard::Attachment& target);
@@ -32,7 +32,6 @@ class SimulatedGuard {
     Session session_;
     std::string stored_record_;
     std::optional<TimePoint> detached_at_;
-    bool may_resume_ = false;
     guard::AlarmLog alarms_;
     std::map<size_t, TimePoint> retry_at_;  // by the kind of action
 };

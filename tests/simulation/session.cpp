@@ -275,7 +275,12 @@ std::string Session::false_claim(const Plan& plan, Outcome outcome, bool claims_
             return "acknowledged writes are missing";
     }
     if (!is_switch) return {};
-    if (model.masters().size() > (master.responds() ? 1 : 0)) return "another node is a master";
+    for (const size_t other : model.masters()) {
+        // The same check, or the guard's next poll, reports a node that was down during the planning.
+        const bool is_planned = plan.addresses.contains(name_of(model.platform, other));
+        const bool has_started_since = model.nodes.at(other).started > open_->began;
+        if (other != index && (is_planned || !has_started_since)) return "another node is a master";
+    }
     if (model.sentinels && model.sentinels->master != index) return "the Sentinels report another node";
     for (const auto& [service, stored] : model.services)
         if (stored.pod != name) return "a Service selects another pod";

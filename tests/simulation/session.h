@@ -42,6 +42,7 @@ class Session {
     std::string status();
 
     bool has_open_operation() const { return open_.has_value(); }
+    const changes::Plan& open_plan() const { return open_.value().plan; }
     changes::Outcome last_outcome() const { return last_outcome_; }
     bool has_committed() const { return has_committed_; }
     bool claimed_no_loss() const { return claimed_no_loss_; }
@@ -54,6 +55,7 @@ class Session {
         changes::Journal journal;
         Writes writes_before;  // of the master at the start
         size_t acknowledged_before = 0;
+        TimePoint began = SteadyClock::now();
     };
 
     std::string saved_directory() const;

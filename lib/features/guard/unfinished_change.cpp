@@ -27,13 +27,6 @@ bool is_run_by_guards(const changes::Plan& plan) {
     return commands.contains(plan.command);
 }
 
-// A planned switch that has promoted no node is undone. nullopt: the change is only closed.
-std::optional<changes::Continue> direction_for(const InstanceState& state, const changes::Plan& plan) {
-    if (plan.command == own_command) return std::nullopt;
-    const bool has_promoted = std::ranges::count(state.masters.claimed, plan.to) > 0;
-    return !plan.is_switch() || has_promoted ? changes::Continue::forward : changes::Continue::backward;
-}
-
 struct LeftChange {
     std::string operation;
     std::optional<changes::Continue> direction;
@@ -76,6 +69,21 @@ Result<void> abandon(Context& context, const InstanceState& state, const std::st
 }
 
 }  // namespace
+
+std::optional<changes::Continue> direction_for(const InstanceState& state, const changes::Plan& plan) {
+    if (plan.command == own_command || plan.kind() == changes::PlanKind::emergency_switch) return std::nullopt;
+    if (plan.is_switch()) {
+        const bool has_promoted = std::ranges::count(state.masters.claimed, plan.to) > 0;
+        return has_promoted ? changes::Continue::forward : changes::Continue::backward;
+    }
+    // The steps for such a node would fail again, but only after the others had been saved again.
+    const auto has_left_plan = [&](const auto& planned) {
+        const redis::NodeView* view = state.view_of(planned.first);
+        return view == nullptr || view->run_id != planned.second;
+    };
+    if (std::ranges::any_of(plan.baseline.run_ids, has_left_plan)) return std::nullopt;
+    return changes::Continue::forward;
+}
 
 Result<Unfinished> end_unfinished_change(Context& context, const InstanceState& state, const std::string& holder,
                                          changes::ChangeObserver& observer) {

@@ -511,6 +511,7 @@ class PlanExecution {
             const Error unmet = unmet_condition_error(step, linked, "after");
             if (!client_.pause(Millis(1)) || has_lost_master(silent_since)) return fail(unmet);
             TRY(watch_syncs(step, replicas, began, watch));
+            if (awaits_second_master(client_, plan_, replicas)) return fail(unmet);
 
             if (interrupt::count() > 0) give_up_at = give_up_at.earlier(Deadline::after(wait_after_signal));
             const bool has_expired = watch.has_expired() || give_up_at.passed();

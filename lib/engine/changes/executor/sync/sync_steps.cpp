@@ -76,6 +76,12 @@ void sample_syncs(InstanceClient& client, std::vector<std::string> nodes, const 
     }
 }
 
+bool awaits_second_master(InstanceClient& client, const Plan& plan, const std::vector<std::string>& replicas) {
+    if (!plan.sentinels.empty()) return false;
+    const auto is_master = [](const auto& entry) { return entry.second && entry.second->role == redis::Role::master; };
+    return std::ranges::any_of(look_at(client, replicas, Deadline::after(sync_sample_timeout)), is_master);
+}
+
 std::optional<Error> find_running_syncs(InstanceClient& client, const Plan& plan,
                                         const std::vector<std::string>& replicas, const SyncWatch& watch) {
     if (!watch.is_syncing()) return std::nullopt;

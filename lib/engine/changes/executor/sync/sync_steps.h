@@ -34,4 +34,7 @@ void sample_syncs(InstanceClient& client, std::vector<std::string> nodes, const 
 std::optional<Error> find_running_syncs(InstanceClient& client, const Plan& plan,
                                         const std::vector<std::string>& replicas, const SyncWatch& watch);
 
+// Whether one of `replicas` is a master that no Sentinel will demote. Waiting would only delay its repair.
+bool awaits_second_master(InstanceClient& client, const Plan& plan, const std::vector<std::string>& replicas);
+
 }  // namespace redisctl::changes
