@@ -4,6 +4,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <map>
 
 namespace redisctl::cli {
@@ -54,6 +55,14 @@ Result<void> check_instance_label(const std::string& argument, const std::vector
     const bool may_be_directory = option_named(spec.options, "--dir") != nullptr && !has_destination;
     const bool is_path_or_variable = argument.find_first_of("/=") != std::string::npos || argument.starts_with('.');
     const bool may_be_node = is_address && command.group == Group::change;
+    // "failover status --host …" must not fail over an instance that it calls "status".
+    constexpr std::string_view verbs =
+        "abort,cancel,check,describe,dry-run,explain,get,help,history,info,list,pause,plan,preview,resume,revert,"
+        "rollback,show,state,status,stop,undo,verify";
+    if (command.group == Group::change && std::ranges::count(split(verbs, ','), lower(argument)) > 0)
+        return fail(ErrorCode::usage, fmt::format("{} has no subcommand '{}'", command.name, argument),
+                    "if that is the instance's name, put --instance before it",
+                    fmt::format("redisctl {} --help", command.name));
     if (!may_be_node && !is_path_or_variable) return {};
 
     // A URL or a variable may contain a password.

@@ -86,6 +86,7 @@ std::string corrected_line(const std::string& name, std::vector<std::string> arg
 tl::unexpected<Error> unknown_command(const std::string& word, const Commands& commands, const Result<Words>& typed,
                                       const Environment& environment) {
     auto meant = nearest_command(word, commands);
+    if (meant && has_other_verb(word, *meant)) meant.reset();
     std::string hint = word.starts_with("redis-") ? "redisctl make-targets" : help_hint(nullptr);
     if (meant) {
         std::string line = corrected_line(*meant, {}, commands);

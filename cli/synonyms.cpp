@@ -23,7 +23,7 @@ struct Synonym {
 };
 
 constexpr auto command_synonyms = std::to_array<Synonym>({
-    {"abort", "undo,cancel,failover abort,switchover abort"},
+    {"abort", "undo,cancel,failover abort,failover cancel,failover --abort,switchover abort"},
     {"aof-rewrite", "bgrewriteaof"},
     {"backup list --dir DIR", "backups,backup ls,undelete,undo flush,undo flushall"},
     {"backup rdb --dir DIR", "dump,export,cp,create backup,--rdb"},
@@ -37,7 +37,7 @@ constexpr auto command_synonyms = std::to_array<Synonym>({
     {"config set PARAMETER VALUE --rewrite", "config rewrite"},
     {"data diff", "diff"},
     {"doctor", "check,diagnose,lint,preflight,test,validate"},
-    {"drill kill --dry-run", "chaos,crash,kill,stop"},
+    {"drill kill --dry-run", "chaos,crash,kill"},
     {"evacuate K8S-NODE", "cordon,drain"},
     {"failover", "demote,stepdown,step-down", "--from"},
     {"failover", "elect,make-master,set-master,set-primary,switch", "--promote"},
@@ -62,7 +62,7 @@ constexpr auto command_synonyms = std::to_array<Synonym>({
     {"restart POD", "delete pod"},
     {"restore rdb FILE", "import,backup restore,--pipe"},
     {"resync-replica NODE", "reinit"},
-    {"scale replicas N", "remove"},
+    {"scale replicas N", "add-replica,remove,remove-replica"},
     {"shell", "attach,debug,exec -it,exec -ti"},
     {"slowlog", "slowlog get"},
     {"snapshot list", "snapshot ls"},
@@ -179,6 +179,13 @@ Result<void> check_not_a_synonym(const std::vector<Word>& words, const KnownFlag
         return fail(ErrorCode::usage, fmt::format("unknown command '{}'; did you mean '{}'?", guess, *meant), {}, hint);
     }
     return {};
+}
+
+bool has_other_verb(std::string_view word, std::string_view command) {
+    if (word == fmt::format("un{}", command)) return true;
+    const std::vector<std::string_view> typed = split(word, '-'), known = split(command, '-');
+    const bool has_same_object = typed.size() == 2 && known.size() == 2 && typed.back() == known.back();
+    return has_same_object && !nearest(typed.front(), {std::string(known.front())});
 }
 
 std::optional<std::string> flag_for_synonym(std::string_view flag, const KnownFlags& known) {

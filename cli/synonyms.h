@@ -18,6 +18,9 @@ namespace redisctl::cli {
 Result<void> check_not_a_synonym(const std::vector<Word>& words, const KnownFlags& shared, const Commands& commands,
                                  const Environment& environment);
 
+// Whether a word that is spelled much like a command means something else, as "unharden" and "demote-replica" do.
+bool has_other_verb(std::string_view word, std::string_view command);
+
 // The one of the command's flags that stands for `flag`.
 std::optional<std::string> flag_for_synonym(std::string_view flag, const KnownFlags& known);
 

@@ -38,6 +38,10 @@ GUESSES = {
     # Another word, and not a typo.
     "auth can-i": "redisctl failover --dry-run\n", "version --short": "redisctl version --client\n", "status --wide": "'--output'",
     "login": "redisctl help systems\n", "primary": "redisctl replication-info\n", "doctor --fix": "redisctl heal\n", "status --pod redis-0": "'--node'",
+    "remove-replica redis-2": "redisctl scale replicas N\n", "failover --abort": "redisctl abort\n",
+    "unharden": "unknown command 'unharden'\n", "demote-replica": "unknown command 'demote-replica'\n",
+    # Beside --host, any other argument would only name the instance.
+    "failover status --host 127.0.0.1:1 --yes": "no subcommand", "flush Help --host 127.0.0.1:1 --yes": "no subcommand",
     "prometheus": "metrics, metrics rules",
 }
 
