@@ -68,7 +68,7 @@ Result<ExitCode> run_version(Context& context, bool client_only) {
         Result<observe::Asked> servers =
             observe::ask_each(context, {}, {{"INFO", "server"}}, observe::Sentinels::asked);
         // It is what people type first, on a machine that has no kubeconfig yet.
-        const bool is_one_of_several = AllTargets::current() != nullptr && !context.globals().system_name.empty();
+        const bool is_one_of_several = AllTargets::current() != nullptr && AllTargets::current()->has_named_systems();
         client_only = !servers && servers.error().reason == reasons::no_kubeconfig && !is_one_of_several;
         if (!servers && !client_only) return fail(servers.error());
         if (servers)

@@ -66,6 +66,11 @@ class AllNamespaces(SeveralInstances):
                 self.assertEqual(re.findall(r"(?m)^INSTANCE .*\n(\S+)", answer.out), [TWIN], answer)
                 self.assertRegex(answer.out, r"\n4 instances: 1 .*\n\Z")
 
+    def test_a_shared_finding_appears_once_whatever_the_names(self):
+        self.name_systems(**{name: {"host": self.enterContext(Server()).address} for name in ("a", "replica")})
+        answer = self.report("status")
+        self.assertEqual((answer.out + answer.err).count("NO_REPLICAS"), 1, answer)
+
     def test_pods_that_are_not_ready_come_first(self):
         pod = self.cluster.get("pods", f"{NAME}-1")
         pod["metadata"]["deletionTimestamp"] = "2027-01-01T00:00:00Z"
