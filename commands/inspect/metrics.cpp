@@ -8,6 +8,7 @@
 #include "commands/command.h"
 #include "commands/flags.h"
 #include "health/assessment.h"
+#include "kube/read_cache.h"
 #include "net/http_server.h"
 #include "observe/ask_each.h"
 #include "observe/info_fields.h"
@@ -221,7 +222,13 @@ Result<redis::Metrics> scrape(Context& context, const MetricsOptions& options, s
     return all;
 }
 
-// Each scrape observes again, so the metrics are current and an idle exporter sends nothing.
+Result<redis::Metrics> scrape_from_watches(Context& context, const MetricsOptions& options, kube::ReadCache& cache) {
+    cache.begin_poll();
+    const kube::ReadCache::Scope cached(cache);
+    return scrape(context, options, scrape_in);
+}
+
+// Each scrape observes again, so the metrics are current and an idle exporter asks no server.
 Result<ExitCode> serve(Context& context, const MetricsOptions& options) {
     if (output::is_document(context.output().settings().format))
         return fail(ErrorCode::usage, "--serve cannot be used with -o",
@@ -233,6 +240,9 @@ Result<ExitCode> serve(Context& context, const MetricsOptions& options) {
     TRY_ASSIGN(const std::unique_ptr<net::HttpServer> server, net::HttpServer::listen(loop, address));
     TRY(context.output().write(
         fmt::format("http://{}{}\n", net::to_string({address.host, server->port()}), metrics_path)));
+    // Under --instances, many exporters would list the same namespace at every scrape.
+    std::optional<kube::ReadCache> cache;
+    if (net::is_socket_path(address.host) && context.in_kubernetes()) cache.emplace(*context.client());
     while (interrupt::count() == 0 && !context.output().closed()) {
         if (!loop.run([&] { return server->asked(); }, Deadline::never())) break;
         for (const std::string& path : server->paths()) {
@@ -240,7 +250,8 @@ Result<ExitCode> serve(Context& context, const MetricsOptions& options) {
                 server->answer(path, path == "/" ? 200 : 404, "text/plain", "metrics are at /metrics\n");
                 continue;
             }
-            const Result<redis::Metrics> collected = scrape(context, options, scrape_in);
+            const Result<redis::Metrics> collected =
+                cache ? scrape_from_watches(context, options, *cache) : scrape(context, options, scrape_in);
             if (collected)
                 server->answer(path, 200, text_type, collected->text());
             else

@@ -109,6 +109,18 @@ class Listed(Guarded):
         self.assertEqual(families, sorted(set(families)))
         self.assertEqual(text.count("\nredis_up{"), 6)
 
+    def test_a_scrape_lists_no_namespace_and_still_sees_a_change(self):
+        def asks_nothing():
+            known = len(self.cluster.asked)
+            return self.get("/metrics").count("\nredis_up{") == 3 and not self.cluster.asked[known:]
+
+        self.list(TARGET)
+        self.supervise("metrics")
+        self.await_gauge("redisctl_up", {TARGET: True})
+        eventually("a scrape needs no request", asks_nothing)
+        self.cluster.remove("pods", self.cluster.names[2])
+        eventually("the pod is no longer exported", lambda: self.get("/metrics").count("\nredis_up{") == 2)
+
     def test_usage_errors_start_nothing(self):
         for lines, flags in (([TARGET], []), (["redis"], ["--yes"]), ([TARGET, TARGET], ["--yes"]), ([TARGET], ["--yes", "--dry-run"]),
                              ([TARGET], ["--yes", "--instance=redis"]), ([TARGET], ["--yes", "--password-secret=a:b"])):

@@ -19,6 +19,14 @@
 {{- end }}
 {{- end }}
 
+{{- define "redisctl.watchRules" }}
+- {apiGroups: [""], resources: [pods, services, configmaps], verbs: [watch]}
+- {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [watch]}
+- {apiGroups: [apps], resources: [statefulsets], verbs: [watch]}
+- {apiGroups: [databases.spotahome.com], resources: [redisfailovers], verbs: [watch]}
+- {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [watch]}
+{{- end }}
+
 {{/* A rule that redisPods limits to named objects. Takes (list INSTANCE GROUP RESOURCE VERBS NAMES). */}}
 {{- define "redisctl.namedRule" }}
 {{- $rule := dict "apiGroups" (list (index . 1)) "resources" (list (index . 2)) "verbs" (splitList " " (index . 3)) }}
@@ -36,13 +44,11 @@
 {{- $name := regexReplaceAll "[^a-z0-9]" (base $entry.instance | lower) "-" }}
 {{- $own := print "redisctl-guard-" $name }}
 {{- $services := append ($entry.redisServices | default list) $entry.masterService | compact }}
-- {apiGroups: [""], resources: [pods, services, configmaps], verbs: [get, watch]}
+{{- include "redisctl.watchRules" . }}
+- {apiGroups: [""], resources: [services], verbs: [get]}
 - {apiGroups: [""], resources: [events], verbs: [create]}
-- {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [watch]}
-- {apiGroups: [apps], resources: [statefulsets], verbs: [watch]}
-- {apiGroups: [databases.spotahome.com], resources: [redisfailovers], verbs: [watch]}
 - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [list, watch]}
-- {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create, watch]}
+- {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
 {{- include "redisctl.namedRule" (list $entry "coordination.k8s.io" "leases" "update" (list (print "redisctl-" $name) $own)) }}
 {{- include "redisctl.namedRule" (list $entry "" "pods" "patch" $entry.redisPods) }}
 {{- include "redisctl.namedRule" (list $entry "" "services" "patch" $services) }}

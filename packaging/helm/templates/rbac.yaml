@@ -7,6 +7,8 @@
 {{- include "redisctl.readRules" $role }}
 {{- if eq $name "guard" }}
 {{- include "redisctl.guardRules" $role }}
+{{- else if and (eq $name "exporter") $.Values.instances }}
+{{- include "redisctl.watchRules" $role }}
 {{- end }}
 {{- end }}
 {{- end }}
