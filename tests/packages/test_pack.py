@@ -4,6 +4,7 @@ import platform
 import unittest
 
 import yaml
+from dockerfile import stages
 from packing import BUILD, SOURCE, committed, files_below, folder, tool
 from program import VERSION
 
@@ -53,6 +54,12 @@ class Files(unittest.TestCase):
             self.assertEqual(component["version"], tool("dpkg-query", "--show", "--showformat=${Version}", component["name"]))
             shipped |= {path.rpartition("/")[2] for path in tool("dpkg-query", "--listfiles", component["name"]).splitlines()}
         self.assertLessEqual({*files_below(tarball / "lib/redisctl"), "libcurl.so.4", "json.hpp", "CLI.hpp", "expected.hpp"}, shipped)
+
+    def test_the_dockerfile_needs_only_the_package(self):
+        first, *others = stages(*files.glob("*.Dockerfile"))
+        package, = files.glob("*.deb")
+        self.assertEqual(first, [("FROM", "scratch AS build"), ("COPY", f"{package.name} /packages/")])
+        self.assertEqual(others, stages()[1:])
 
     def test_the_archive_of_the_chart(self):
         tool("tar", "-xf", files / f"redisctl-{VERSION}.tgz", cwd=unpacked)

@@ -17,7 +17,7 @@ class Release(unittest.TestCase):
         subprocess.run([place / "clone/packaging/release", "files"], cwd=place, check=True, stdout=subprocess.DEVNULL)
         commit = tool("git", "rev-parse", "--short", "HEAD", cwd=place / "clone").strip()
         (place / "clone").rename(place / "moved")
-        self.assertEqual(tool("sha256sum", "--check", "SHA256SUMS", cwd=place / "files").count(": OK"), 4)
+        self.assertEqual(tool("sha256sum", "--check", "SHA256SUMS", cwd=place / "files").count(": OK"), 5)
         (package,), (archive,) = (place / "files").glob("*.deb"), (place / "files").glob("*.tar.gz")
         with Root(this_suite()) as root:
             root.run("tar", "-xf", root.put(archive, "/tmp/redisctl.tar.gz"), "--strip-components=1", "-C", "/usr/local")

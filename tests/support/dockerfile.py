@@ -7,12 +7,12 @@ from pathlib import Path
 
 from roots import kept
 
-LINES = (Path(__file__).parents[2] / "packaging/Dockerfile").read_text().replace("\\\n", "").splitlines()
+DOCKERFILE = Path(__file__).parents[2] / "packaging/Dockerfile"
 
 
-def stages() -> list:
+def stages(file: Path = DOCKERFILE) -> list:
     found = []
-    for line in LINES:
+    for line in file.read_text().replace("\\\n", "").splitlines():
         word, _, rest = line.partition(" ")
         if word == "FROM":
             found.append([])
