@@ -123,7 +123,7 @@ std::string check_summary(const output::Output& output, const changes::Plan& pla
         }
         const char* label = check.overridden ? "overridden: " : "warning: ";
         add_once(warnings, screen_lines(output, label, sentence, output::Tone::warn));
-        if (!is_refused && !is_brief && !check.hint.empty())
+        if (!is_refused && !is_brief && !check.overridden && !check.hint.empty())
             add_once(warnings, screen_lines(output, "  hint: ", check.hint));
     }
     return check_count(plan) + warnings + failures;

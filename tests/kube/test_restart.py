@@ -31,6 +31,7 @@ class Restart(Switching):
         away, home, result = (document for document in map(json.loads, answer.out.splitlines()) if document["kind"] == "OperationResult")
         self.assertEqual([(one["command"], one["from"], one["to"], one["lostBytes"]) for one in (away, home)],
                          [("switchover", FIRST, away["to"], 0), ("switchover", away["to"], FIRST, 0)])
+        self.assertNotRegex(str(away["achieved"]), "redisctl (harden|return-home)")
         self.assertEqual(self.cluster.deleted, [THIRD, SECOND, FIRST])
         self.check_state(FIRST)
         self.assertEqual(self.cluster.get("statefulsets", NAME)["spec"], before, "nothing of the StatefulSet was changed")

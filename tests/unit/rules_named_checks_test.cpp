@@ -27,6 +27,11 @@ TEST_CASE("every check that a command can override is explained and completed fo
     expect_named("rebuild", rebuild::overridable_rebuild_checks());
 }
 
+TEST_CASE("the warning about a chart's fixed roles has the name of its finding") {
+    CHECK(rules::problem_name("system") == "HOME_DRIFT");
+    CHECK(rules::finding_code_for("system") == "HOME_DRIFT");
+}
+
 TEST_CASE("a check and its finding stand for each other") {
     for (const rules::NamedCheck& check : rules::named_checks()) {
         CAPTURE(check.name);

@@ -309,7 +309,7 @@ SwitchInput switch_input_for(const InstanceState& state, const std::string& targ
             "this chart assigns roles at every start, so a restart of {} creates a second master", input.home));
     // If a Service moves, the result names the next step, so the plan need not.
     if (leaves_home && input.services.empty()) input.notes.push_back(rules::drift_remedy(input.can_be_hardened));
-    if (!input.services.empty())
+    if (leaves_home && !input.services.empty())
         input.notes.emplace_back(state.traits().home == model::Home::master_component
                                      ? "helm upgrade merges the chart's selector with the one set by redisctl: the "
                                        "Services then have no endpoints"

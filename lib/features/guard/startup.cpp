@@ -77,7 +77,7 @@ std::vector<changes::Task> describe_duties(const GuardOptions& options, const In
         steps.push_back({"route", "If a Service or a role label no longer leads to the master, repair it."});
     }
     if (!options.ignores_drains)
-        steps.push_back({"evacuate", "Switch over before the master is evicted from a drained Kubernetes node."});
+        steps.push_back({"evacuate", "Fail over before the master is evicted from a drained Kubernetes node."});
     if (!options.master_service.empty())
         steps.push_back({"service", fmt::format("Point Service {} at the master.", options.master_service)});
     if (!options.failover_after) return steps;

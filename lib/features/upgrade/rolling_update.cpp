@@ -497,7 +497,7 @@ std::vector<changes::Task> roll_tasks(Context& context, const InstanceState& sta
     for (const std::string& node : job.nodes) {
         if (node == master)
             tasks.push_back({.id = "switch",
-                             .why = fmt::format("Switch over from {} to a replica{}.", node,
+                             .why = fmt::format("Fail over from {} to a replica{}.", node,
                                                 restarts ? "" : " that has the new image"),
                              .lines = {"redisctl failover (run automatically)"},
                              .node = node,

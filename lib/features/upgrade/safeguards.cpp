@@ -51,13 +51,15 @@ changes::Check RollbackSafeguard::check(const InstanceState& state, const redis:
                                         static_cast<int64_t>(std::time(nullptr)), rollback_backup_age);
     if (!catalog) result.value = catalog.error().message;
     const char* verb = redis::can_load(from, to).has_value() ? "cannot load" : "is not known to load";
-    result.limit += fmt::format(", because the upgrade cannot be rolled back: {} {} {} the data of {} {}", from.server,
-                                from.version, verb, to.server, to.version);
+    const std::string why = fmt::format(", because the upgrade cannot be rolled back: {} {} {} the data of {} {}",
+                                        from.server, from.version, verb, to.server, to.version);
+    result.limit += why;
     result.overridable = true;
     // The plan shows warnings, so the user also learns of it when there is a backup.
     if (result.is_ok()) {
         result.verdict = changes::Verdict::warn;
-        result.value += "; restoring it is the only way back";
+        result.value += "; restoring it is the only way back" + why;
+        result.limit.clear();
     }
     if (result.verdict == changes::Verdict::warn) result.hint.clear();
     return result;

@@ -87,7 +87,7 @@ class Scale {
         if (leaves(master))
             all.push_back(
                 {.id = "switch",
-                 .why = fmt::format("Switch over from {}, whose pod will be removed, to a remaining replica.", master),
+                 .why = fmt::format("Fail over from {}, whose pod will be removed, to a remaining replica.", master),
                  .lines = {"redisctl failover (run automatically)"},
                  .node = master,
                  .prompt = changes::Task::Prompt::by_part,

@@ -17,8 +17,10 @@ namespace redisctl::failover {
 namespace {
 
 // What the chart does with a switch that it did not make.
-void check_system(const InstanceState& state, Checks& out) {
-    const bool is_undone = state.traits().home == model::Home::master_component && !model::is_hardened(state);
+void check_system(const Pair& pair, Checks& out) {
+    const InstanceState& state = pair.state;
+    const bool leaves_home = !model::is_hardened(state) && pair.target_name != model::home_pod(state, state.system);
+    const bool is_undone = state.traits().home == model::Home::master_component && leaves_home;
     // HOME_DRIFT warns of the other charts with fixed roles.
     const bool lasts_until_restart = !is_undone && model::assigns_fixed_roles(state);
     const std::string setup = model::setup_title(state.system);
@@ -135,7 +137,7 @@ void check_surroundings(const Pair& pair, Checks& out) {
     check_other_operations(pair.state, out);
     check_sentinels(pair, out);
     check_cluster_mode(pair.state, out);
-    check_system(pair.state, out);
+    check_system(pair, out);
 }
 
 }  // namespace redisctl::failover
