@@ -6,6 +6,7 @@ import time
 import unittest
 
 from hooked_pods import AOF, HOOK, PORT, RDB, SERVICE, Release
+from program import redisctl
 from resp import ReplyError
 from servers import Authority, Server, eventually
 
@@ -339,6 +340,19 @@ class StaleService(Hooked):
         self.check_master(self.first, self.first.keys(), self.master)
         with Server(dump=(self.master.folder / "redisctl" / "saved" / "dump.rdb").read_bytes()) as saved:
             self.assertEqual(saved.command("GET", "unreplicated"), b"kept")
+
+    def test_the_kept_aof_brings_back_an_unreplicated_write(self):
+        self.started(*AOF, "repl-diskless-sync-delay 2")
+        self.master.save()
+        self.fail_over_behind_the_service()
+        self.master.command("SET", "unreplicated", "kept")
+        self.master.stop()
+        self.release.route_to(self.first)
+        self.master.run().wait_for_log("stay in")
+        with Server() as target:
+            saved = str(self.master.folder / "redisctl" / "saved")
+            answer = redisctl("restore", "aof", saved, "--only-missing", "--host", target.address, "--confirm", target.address)
+            self.assertEqual((answer.code, target.command("GET", "unreplicated")), (0, b"kept"), answer)
 
     def test_the_hook_leaves_a_server_that_redisctl_has_detached(self):
         self.started(*RDB)
