@@ -4,6 +4,7 @@
 #include "guard/decision.h"
 #include "guard/mode.h"
 #include "guard/older_copies.h"
+#include "model/hardening.h"
 #include "observe/guard_record_format.h"
 #include "tests/support/world.h"
 
@@ -13,6 +14,7 @@
 
 #include <chrono>
 #include <string>
+#include <utility>
 #include <vector>
 
 using namespace redisctl;
@@ -41,7 +43,7 @@ std::string describe_action(const guard::Action& next) {
 
 // The chart's three pods after a switch to redis-1. Each poll is made by a new guard, which has only the stored record.
 struct Guarded {
-    Guarded() {
+    explicit Guarded(fleet::Listed chart = sb_replica()) : world(std::move(chart)) {
         world.view("redis-1") = master_view("run-1");
         world.follow("redis-0", "redis-1");
         world.follow("redis-2", "redis-1");
@@ -117,7 +119,7 @@ struct Guarded {
         return lines;
     }
 
-    World world{sb_replica()};
+    World world;
     GuardRecord record;
     WallTime now{std::chrono::hours(1'000)};
     std::optional<Millis> failover_after, detached_for;
@@ -386,6 +388,32 @@ TEST_CASE("A replica that was away while the master accepted writes is promoted 
     CHECK(it.poll(seconds(10)) == Lines{"REPLICAS_STALE redis-1"});
     it.world.view("redis-2").applied_offset = offset;
     CHECK(it.poll().front() == "delete and promote");
+}
+
+TEST_CASE("A replica that was deleted with its master takes over only if it was seen to outlive it") {
+    fleet::Listed chart = sb_replica();
+    for (kube::Pod& pod : chart.pods)
+        pod.containers.front().post_start = model::PodHook().command("", model::start_hook_name);
+    for (const bool has_outlived_master : {false, true}) {
+        CAPTURE(has_outlived_master);
+        Guarded it(chart);
+        it.failover_after = seconds(10);
+        it.lose_links(0);
+        it.world.instance().nodes.at(it.world.index("redis-1")).terminating = true;
+        for (const char* name : {"redis-0", "redis-1"}) it.world.silence(name);
+        if (!has_outlived_master) it.world.silence("redis-2");
+        it.poll();
+
+        it.world.answers().nodes.at(it.world.index("redis-2")) = master_view("again");
+        redis::NodeView& restarted = it.world.view("redis-2");
+        restarted.role = redis::Role::replica;
+        restarted.replid = std::string(40, '2');
+        restarted.master_host = it.world.node("redis-1").address.host;
+        restarted.master_port = 6379;
+        restarted.link_up = false;
+        const bool waits = it.poll(seconds(10)) == Lines{"REPLICAS_STALE redis-1"};
+        CHECK(waits != has_outlived_master);
+    }
 }
 
 TEST_CASE("A replica misses nothing while the self-fence refuses writes") {

@@ -1,5 +1,6 @@
 #include "attachment/known_gaps.h"
 
+#include "model/hardening.h"
 #include "model/replication.h"
 #include "redis/history.h"
 
@@ -38,6 +39,22 @@ void record_gaps(model::GuardRecord& record, const InstanceState& state, const N
     if (!accepts_writes) return;
     record.written_replid = master.view->replid;
     record.written_offset = master.view->master_offset.value_or(0);
+}
+
+void record_unordered_stops(model::GuardRecord& record, const InstanceState& state) {
+    const auto recorded = record.nodes.find(record.master);
+    // Without the hooks, a replica that waits may never become Ready, and so hold back the master's pod.
+    const bool lacks_hooks = !state.pods.empty() && !model::is_hardened(state);
+    if (recorded == record.nodes.end() || lacks_hooks) return;
+    if (const NodeState* master = state.node(record.master)) {
+        const bool is_deleted = master->terminating || master->uid != recorded->second.pod_uid;
+        if (!is_deleted || master->worker.has_failed()) return;
+    }
+    for (auto& [name, entry] : record.nodes) {
+        const redis::NodeView* view = state.view_of(name);
+        const bool has_outlived_master = view != nullptr && view->run_id == entry.run_id;
+        if (name != record.master && !has_outlived_master) entry.has_gap = true;
+    }
 }
 
 bool has_known_gap(const model::GuardRecord& record, const NodeState& node) {

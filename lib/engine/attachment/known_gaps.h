@@ -10,6 +10,10 @@ namespace redisctl::guard {
 // Takes in an observation in which this node is the accepted master. Its nodes must have entries in the record.
 void record_gaps(model::GuardRecord& record, const InstanceState& state, const NodeState& master);
 
+// A deleted master accepts writes until its hook ends, and keeps them on its volume. A replica that has stopped too
+// since the last poll may have stopped first. Call it at the first poll of an outage, before the entries are updated.
+void record_unordered_stops(model::GuardRecord& record, const InstanceState& state);
+
 // Whether the node was away while the master was seen to accept writes.
 bool has_known_gap(const model::GuardRecord& record, const NodeState& node);
 

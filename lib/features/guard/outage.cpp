@@ -237,8 +237,8 @@ class OutageDecision {
 
     Error gap_error() const {
         return {ErrorCode::conflict,
-                fmt::format("{} is not replaced, because {} was not linked when it last accepted writes",
-                            record_.master, fmt::join(nodes_with_gap(situation_), " and ")),
+                fmt::format("{} is not replaced, because it may have accepted writes after {} had left", record_.master,
+                            fmt::join(nodes_with_gap(situation_), " and ")),
                 "the guard waits for a node that has those writes",
                 fmt::format("if no such node can return, make sure that {} has stopped, then give them up: {}",
                             record_.master, Hint("failover", "--accept-data-loss", "--failed", record_.master)),
