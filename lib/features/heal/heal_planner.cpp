@@ -24,6 +24,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <utility>
 
 namespace redisctl::heal {
 
@@ -67,6 +68,8 @@ class HealPlanner {
         // These would copy the replica that they follow while it is saved.
         if (!repointed_early_.empty()) add_repointing("repoint-replicas", repointed_early_);
         stop_local_writes();
+        std::set<std::string> misrouted = model::replicas_behind_master_services(state_);
+        if (moves_clients_before_saves()) add_misrouted_clients(plan_, std::exchange(misrouted, {}), {});
         save();
         demote();
         move_labels();
@@ -77,8 +80,7 @@ class HealPlanner {
         add_script_updates(plan_, scripts);
         // The kube-proxy of a worker that was cut off can still route to a demoted master that no Service selects.
         const bool has_master_service = !model::master_services(state_).empty();
-        add_misrouted_clients(plan_, model::replicas_behind_master_services(state_),
-                              has_master_service ? diagnosis_.losers : std::vector<std::string>());
+        add_misrouted_clients(plan_, misrouted, has_master_service ? diagnosis_.losers : std::vector<std::string>());
         await_links();
         probe();
         annotate_drift();
@@ -110,6 +112,12 @@ class HealPlanner {
 
     // A replica copies its master at any moment, and Sentinels demote a master that they do not report.
     bool is_survivor_at_risk() const { return diagnosis_.promote || diagnosis_.notify_sentinels; }
+
+    // A save takes as long as the data needs, and the clients of a replica cannot write meanwhile.
+    bool moves_clients_before_saves() const {
+        const bool has_moved_service = std::ranges::any_of(plan_.steps, is_route_patch, &Step::action);
+        return diagnosis_.promote && has_moved_service && !saved_replicas_.empty() && state_.sentinels.empty();
+    }
 
     void secure_survivor() {
         fence();
