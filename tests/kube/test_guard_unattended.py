@@ -207,16 +207,40 @@ class Hardened(ServiceFollowers):
         guard.until_event("alarm", "failed", seconds=SECONDS)
         self.assertEqual(master.command("CONFIG", "GET", "min-replicas-to-write")[1], b"1")
 
-    def test_a_replica_takes_over_from_a_master_that_restarts_empty(self):
+    def restart_master(self, *options):
         guard = self.guard()
         master = self.server(FIRST)
         master.stop()
         self.cluster.change("pods", FIRST, lambda pod: pod["status"].update(phase="Pending"))
         guard.until_event("detach", seconds=SECONDS)
-        master.options = [*master.options, f"replicaof {SERVICE} {self.proxy.port}"]
+        master.options = [*master.options, f"replicaof {SERVICE} {self.proxy.port}", *options]
         self.assertTrue(master.start())
+        eventually("it has loaded its data", lambda: master.info("persistence")["loading"] == "0")
         self.cluster.change("pods", FIRST, lambda pod: pod["status"].update(phase="Running"))
+        return guard
+
+    def test_a_replica_takes_over_from_a_master_that_restarts_empty(self):
+        self.restart_master()
         self.assertEqual(self.await_promotion().command("GET", "kept"), b"1")
+
+    def is_restarted_aof_offered(self, stop):
+        master = self.server(FIRST)
+        master.command("CONFIG", "SET", "appendonly", "yes")
+        eventually("the AOF is written", lambda: master.info("persistence")["aof_rewrite_in_progress"] == "0")
+        log = Answer(200, f"redisctl start hook: the server's previous stop: {stop}\n")
+        self.cluster.on("GET", f"/pods/{FIRST}/log", lambda request: self.cluster.say(request, log) or True, for_ever=True)
+        guard = self.restart_master("appendonly yes")
+        guard.until_event(f"save-{FIRST}", "done", seconds=SECONDS)
+        steps = steps_of(guard)
+        self.assertIn(f"move-clients-{FIRST}", steps[:steps.index(f"save-{FIRST}")])
+        eventually("the guard has handled the file", lambda: list(self.state.rglob("*.kept")), SECONDS)
+        return "redisctl.io/saved-writes" in self.cluster.get("services", NAME)["metadata"].get("annotations", {})
+
+    def test_the_data_of_a_crashed_master_is_offered(self):
+        self.assertTrue(self.is_restarted_aof_offered("crash"))
+
+    def test_that_of_a_master_that_shut_down_beside_its_replica_is_not(self):
+        self.assertFalse(self.is_restarted_aof_offered("clean"))
 
     def restart_master_with_a_long_load(self):
         master = self.server(FIRST)

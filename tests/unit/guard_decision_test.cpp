@@ -374,6 +374,26 @@ TEST_CASE("Only a replica that shows no sign of newer writes has a mere older co
     CHECK_FALSE(is_older("redis-2", "redis-1"));
 }
 
+TEST_CASE("A clean shutdown counts as replicated only beside a replica that outlived it with as many keys") {
+    FailingOver it;
+    const auto has_sent_all_to = [&](const char* kept) {
+        const InstanceState state = it.world.look();
+        return has_sent_all_writes(it.record, *state.node("redis-1"), *state.node(kept));
+    };
+    it.lose_links(1);
+    for (const char* name : {"redis-1", "redis-2"}) {
+        it.restart(name);
+        it.set_keys(name, 1'000);
+    }
+    CHECK(has_sent_all_to("redis-0"));
+    CHECK_FALSE(has_sent_all_to("redis-2"));
+    it.set_keys("redis-1", 1'001);
+    CHECK_FALSE(has_sent_all_to("redis-0"));
+    it.set_keys("redis-1", 1'000);
+    it.record.nodes.at("redis-1").was_cut_off = true;
+    CHECK_FALSE(has_sent_all_to("redis-0"));
+}
+
 TEST_CASE("A replica that was away while the master accepted writes is promoted only once it has caught up") {
     FailingOver it;
     it.lose_links(1);

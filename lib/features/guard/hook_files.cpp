@@ -75,10 +75,18 @@ HookOutcome judge_hook_log(const std::vector<std::string>& lines, bool was_cut_o
         outcome.is_running = !message.starts_with("this pod is") && !message.starts_with("promoted") &&
                              !message.starts_with("the server ");
     }
+    outcome.was_stop_clean = stop == "clean";
     // A master that shuts down sends its last writes to the replicas.
-    const bool has_unknown_tail = was_cut_off || (stop != "clean" && stop != "as-replica");
+    const bool has_unknown_tail = was_cut_off || (!outcome.was_stop_clean && stop != "as-replica");
     if (!was_ahead_of(master, request).value_or(has_unknown_tail)) outcome.directory.clear();
     return outcome;
+}
+
+bool has_master_stopped_cleanly(Context& context, const InstanceState& state, const model::GuardRecord& record) {
+    const NodeState* node = state.node(record.master);
+    if (node == nullptr || !node->is_replica() || !record.outage_since || !model::is_hardened(state)) return false;
+    const auto lines = read_log_since(context, state, *node, *record.outage_since);
+    return lines && judge_hook_log(*lines, false, *node->view).was_stop_clean;
 }
 
 std::map<std::string, std::string> HookFiles::find(Context& context, const InstanceState& state,

@@ -16,10 +16,14 @@ namespace redisctl::guard {
 struct HookOutcome {
     bool is_running = false;
     std::string directory = {};  // empty if no file was saved that can have writes which the master lacks
+    bool was_stop_clean = false;
 };
 
 // Pure. `lines`: of the server and its hook, since the node was replaced.
 HookOutcome judge_hook_log(const std::vector<std::string>& lines, bool was_cut_off, const redis::NodeView& master);
+
+// Whether the start hook of the recorded master's new process reports a clean shutdown. False if that is unknown.
+bool has_master_stopped_cleanly(Context& context, const InstanceState& state, const model::GuardRecord& record);
 
 class HookFiles {
   public:

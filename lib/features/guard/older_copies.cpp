@@ -2,7 +2,9 @@
 
 #include "attachment/known_gaps.h"
 #include "model/data_ranking.h"
+#include "model/replication.h"
 #include "redis/history.h"
+#include "redis/keyspace.h"
 #include "storage/storage.h"
 
 #include <fmt/format.h>
@@ -35,7 +37,18 @@ bool has_only_older_copy(const model::GuardRecord& record, const NodeState& node
     return !has_outlived_master;
 }
 
-void set_aside_older_copies(const InstanceState& before, const model::GuardRecord& record,
+bool has_sent_all_writes(const model::GuardRecord& record, const NodeState& node, const NodeState& kept) {
+    const auto entry = record.nodes.find(node.name);
+    if (node.name != record.master || entry == record.nodes.end() || entry->second.was_cut_off) return false;
+    if (!node.is_replica() || node.view->read_only == false || !kept.is_replica()) return false;
+    const bool has_outlived_master = kept.view->link_down_seconds >= 0 && !has_known_gap(record, kept);
+    const bool shows_more_data = redis::compare(*node.view, *kept.view).only_first > 0 ||
+                                 redis::keys_without_expiry(*node.view) != redis::keys_without_expiry(*kept.view);
+    // Before 7.0, a shutdown does not wait for the replicas.
+    return has_outlived_master && !shows_more_data && model::at_least(kept.view->version, "7.0") == true;
+}
+
+void set_aside_older_copies(const InstanceState& before, const model::GuardRecord& record, bool was_stop_clean,
                             changes::OperationResult& result) {
     const NodeState* kept = before.node(result.to);
     if (kept == nullptr) return;
@@ -43,7 +56,9 @@ void set_aside_older_copies(const InstanceState& before, const model::GuardRecor
     std::vector<std::string> files;
     std::erase_if(saved, [&](const changes::DivergentWrites& one) {
         const NodeState* node = before.node(one.node);
-        if (!one.file.ends_with(".rdb") || node == nullptr || !has_only_older_copy(record, *node, *kept)) return false;
+        if (!one.file.ends_with(".rdb") || node == nullptr) return false;
+        const bool has_sent_all = was_stop_clean && has_sent_all_writes(record, *node, *kept);
+        if (!has_sent_all && !has_only_older_copy(record, *node, *kept)) return false;
         const std::filesystem::path file(one.file);
         if (!storage::write_file(file.parent_path(), file.filename().string() + older_copy_suffix, "")) return false;
         files.push_back(one.file);

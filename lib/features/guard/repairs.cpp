@@ -9,6 +9,7 @@
 #include "changes/plan/journal.h"
 #include "changes/plan/steps.h"
 #include "failover/switching.h"
+#include "guard/hook_files.h"
 #include "guard/min_replicas.h"
 #include "guard/older_copies.h"
 #include "guard/outage.h"
@@ -177,7 +178,8 @@ Result<void> Repairs::take_result(const InstanceState& state, const Result<chang
     changes::Report& report = result.report;
     // The guard itself attaches the old master when it returns.
     std::erase_if(report.warnings, [](const Error& error) { return error.reason == reasons::old_master_away; });
-    set_aside_older_copies(state, record_, result);
+    if (!report.readings.saved.empty())
+        set_aside_older_copies(state, record_, has_master_stopped_cleanly(context_, state, record_), result);
     if (report.changed) {
         log_.status.changes++;
         (void)log_.observer().part_ended(result);
