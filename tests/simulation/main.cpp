@@ -23,6 +23,7 @@
 #include <filesystem>
 #include <random>
 #include <stdexcept>
+#include <string_view>
 #include <thread>
 
 #include <unistd.h>
@@ -214,9 +215,9 @@ bool all_pass(const Extent& extent, const Environment& environment) {
 }
 
 template <class Named>
-const Named& named(const std::vector<Named>& all, const std::string& name) {
+const Named& named(const std::vector<Named>& all, std::string_view name) {
     const auto found = std::ranges::find(all, name, &Named::name);
-    if (found == all.end()) throw std::invalid_argument("there is no scenario or fault " + name);
+    if (found == all.end()) throw std::invalid_argument("there is no scenario or fault " + std::string(name));
     return *found;
 }
 
@@ -258,7 +259,10 @@ bool dispatch(const std::vector<std::string>& arguments, const Environment& envi
     constexpr std::array guard_trials_that_found_faults{535UL, 977UL, 1489UL, 1703UL};
     const auto number = [&](size_t i) { return std::stoul(arguments.at(i)); };
     if (arguments.empty()) {
-        const bool schedules_pass = all_pass({}, environment) && promotions_during_resume_pass(environment);
+        const std::vector<std::string> restarted_target{"emergency-delete-pod", "26", "killed, aborted late", "33",
+                                                        "1 restarts empty"};
+        const bool schedules_pass = all_pass({}, environment) && promotions_during_resume_pass(environment) &&
+                                    trace(restarted_target, environment);
         const auto state_passes = [&](unsigned long seed) { return states_pass(seed, 1, environment); };
         const bool known_states_pass = std::ranges::all_of(states_that_found_faults, state_passes);
         const auto trial_passes = [&](unsigned long seed) { return guard_trials_pass(seed, 1, environment); };

@@ -637,6 +637,12 @@ class PlanExecution {
         return deleted && detached;
     }
 
+    bool has_target_restarted() {
+        const auto run_id = plan_.baseline.run_ids.find(plan_.to);
+        if (run_id == plan_.baseline.run_ids.end()) return false;
+        return evaluate({SameProcess{plan_.to, run_id->second}}).truth == Truth::no;
+    }
+
     // True if the pod that the plan deletes still exists and is not terminating. An unreadable pod may be gone.
     bool old_pod_is_intact() {
         return std::ranges::all_of(plan_.steps, [&](const Step& step) {
@@ -674,6 +680,9 @@ class PlanExecution {
                 fmt::format("to promote a replica without waiting for the pod: {}\nwhen the pod is gone: {}",
                             Hint("failover", "--accept-data-loss", "--failed", plan_.from), Hint("resume"));
             report_.outcome = Outcome::incomplete;
+            // The plan can then go neither forward nor back, and must not block the repair.
+            report_.superseded = has_target_restarted();
+            if (report_.superseded) report_.errors.back().hint = Hint("heal");
             return std::move(report_);
         }
         bool clean = true;
