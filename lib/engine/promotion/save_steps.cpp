@@ -15,9 +15,12 @@ namespace redisctl::failover {
 namespace {
 
 bool is_stopped_for_save(const InstanceState& state, const NodeState& node, const std::vector<std::string>& saved) {
-    if (!node.is_replica() || node.master_node == node.name || redis::is_parked(*node.view)) return false;
-    if (std::ranges::count(saved, node.name) == 0)
-        return node.view->link_up != true && std::ranges::count(saved, node.master_node) > 0;
+    if (!node.is_replica() || redis::is_parked(*node.view)) return false;
+    const bool is_saved = std::ranges::count(saved, node.name) > 0;
+    // A restarted master follows itself only until its Service moves. It refuses REPLICAOF while it loads.
+    if (node.master_node == node.name)
+        return is_saved && follows_master_service(state, node) && node.view->loading != true;
+    if (!is_saved) return node.view->link_up != true && std::ranges::count(saved, node.master_node) > 0;
     // An unknown address may be that of a Service, which the plan is about to route to the new master.
     const bool follows_unknown = node.master_node.empty() && !node.pod.empty();
     const bool may_follow_service = follows_unknown || follows_master_service(state, node);
