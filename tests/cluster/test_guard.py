@@ -151,6 +151,7 @@ class GuardThatFailsOver(Chart):
 
     def next_guard(self, *arguments):
         guard = self.begin("guard", "--failover-after", "3s", "--interval", "500ms", *arguments)
+        self.addCleanup(lambda: print("".join(guard.lines)))  # shown if the test fails
         guard.until_event("watch", "started", seconds=60)
         return guard
 
@@ -199,7 +200,8 @@ class GuardThatFailsOver(Chart):
         def hold(finalizers: list) -> None:
             kubectl("patch", "pod", "my-redis-0", "-n", self.redis.namespace, "--type=merge", "-p", json.dumps({"metadata": {"finalizers": finalizers}}))
 
-        guard = self.guard()
+        # Unlike a dead machine's, this server responds until the kubelet stops it, which can be enough for a planned failover.
+        guard = self.guard("--no-evacuate")
         hold(["redisctl.io/test"])
         self.addCleanup(hold, [])
         self.redis.delete("my-redis-0")

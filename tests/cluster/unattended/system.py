@@ -6,6 +6,7 @@ import secrets
 import signal
 import time
 
+from resp import ReplyError
 from servers import wait_until
 from world import workers
 from world.guards import Guards, processes_of
