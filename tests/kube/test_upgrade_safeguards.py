@@ -46,6 +46,15 @@ class Safeguards(Switching):
         self.assertEqual(self.start("backup rdb", *self.target, "--dir", self.state).finish().code, 0)
         self.assertEqual(self.upgrade("redis:8.0.2", "--dry-run").finish().code, 0)
 
+    def test_the_data_that_a_restore_has_replaced_is_no_backup(self):
+        master = self.server(FIRST)
+        master.command("SET", "key", "good")
+        master.save()
+        master.command("SET", "key", "bad")
+        self.finished(self.begin("restore rdb", master.folder / "dump.rdb", "--dir", self.state, "--replace-all", "--confirm", NAME))
+        self.assertTrue(list(self.state.glob("*.rdb")))
+        self.assert_says(self.finished(self.upgrade("redis:8.0.2"), 6, "refused"), "CHECK_FAILED", "backup", hint="backup rdb")
+
     def test_an_unknown_version_needs_a_backup_first(self):
         for image in "redis:8.10.2", "valkey/valkey:9.2.0", "redis:42-alpine":
             self.assert_says(self.finished(self.upgrade(image), 6, "refused"), "CHECK_FAILED", "backup", hint="backup rdb")

@@ -46,6 +46,11 @@ CatalogEntry catalog_entry(const Catalog& catalog, Manifest manifest, const std:
     return backup;
 }
 
+// A safety backup has the data that a change has discarded.
+bool protects_data_of(const Manifest& backup, const Manifest& instance) {
+    return backup.has_rdb() && !backup.safety && compare_origin(backup, instance) != Origin::other;
+}
+
 }  // namespace
 
 bool may_be_manifest(std::string_view name) {
@@ -115,14 +120,14 @@ Result<Catalog> read_catalog(Context& context, const std::string& directory) {
 const CatalogEntry* newest_with_data(const Catalog& catalog, const Manifest& instance) {
     const CatalogEntry* newest = nullptr;
     for (const CatalogEntry& one : catalog.backups)
-        if (one.manifest.has_rdb() && compare_origin(one.manifest, instance) != Origin::other) newest = &one;
+        if (protects_data_of(one.manifest, instance)) newest = &one;
     return newest;
 }
 
 std::optional<int64_t> time_of_last_good(const Catalog& catalog, const Manifest& instance) {
     std::optional<int64_t> time;
     for (const CatalogEntry& one : catalog.backups)
-        if (one.state == "ok" && one.manifest.has_rdb() && compare_origin(one.manifest, instance) != Origin::other)
+        if (one.state == "ok" && protects_data_of(one.manifest, instance))
             time = std::max(time, parse_rfc3339(one.manifest.end_time()));
     return time;
 }
