@@ -34,4 +34,12 @@ bool may_be_instance_argument(const std::vector<std::string>& arguments, const S
     return !places.front().required && !is_value_of(places.front(), word);
 }
 
+bool has_leading_qualified_name(const std::vector<std::string>& arguments, const Spec& spec) {
+    const std::vector<Positional>& places = spec.positionals;
+    if (places.empty() || places.back().repeatable || arguments.size() != places.size() + 1) return false;
+    // "shop/redis-0 redis-1" are two nodes, and "backups/a.rdb backups/b.rdb" two files.
+    const auto parts = split_qualified_name(arguments.front());
+    return parts && is_namespace_name(parts->name) && !is_node_placeholder(places.front().name);
+}
+
 }  // namespace redisctl::cli

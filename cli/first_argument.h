@@ -12,4 +12,7 @@ namespace redisctl::cli {
 // the cluster knows whether there is such an instance.
 bool may_be_instance_argument(const std::vector<std::string>& arguments, const Spec& spec);
 
+// Whether the first argument is NAMESPACE/NAME, and the others fill all of the command's own places.
+bool has_leading_qualified_name(const std::vector<std::string>& arguments, const Spec& spec);
+
 }  // namespace redisctl::cli

@@ -319,7 +319,8 @@ Result<void> resolve_target(std::vector<Word>& words, Invocation& invocation, co
     std::string name = flag_value(words, "--instance");
     const auto names_instance = [&](const std::string& argument) {
         const bool is_qualified = command.uses == Uses::target && !has("--host") && !has("--sentinel") &&
-                                  is_qualified_instance_argument(argument, invocation.spec);
+                                  (is_qualified_instance_argument(argument, invocation.spec) ||
+                                   has_leading_qualified_name(arguments_among(words), invocation.spec));
         const bool is_system = !is_explicit && named.find(argument) != nullptr;
         if (takes_instance(command, invocation.spec, commands) || is_qualified || is_system) return true;
         const bool is_on_hosts = !is_explicit && has_plain_hosts(named.find(named.default_name));

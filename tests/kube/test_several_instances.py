@@ -162,8 +162,14 @@ class Names(SeveralInstances):
         self.assertIn(f"error: {TWIN}: ", self.ask("memory -A", code=7).err)
 
     def test_a_name_where_a_pattern_or_a_file_stands_leads_to_the_flag(self):
-        for line, code in ((f"keys {NEIGHBOR}", 0), (f"bigkeys {NEIGHBOR}", 0), (f"keys {NEIGHBOR} user:*", 2), (f"restore rdb dump.rdb {NEIGHBOR}", 2)):
+        for line, code in ((f"keys {NEIGHBOR}", 0), (f"bigkeys {NEIGHBOR}", 0), (f"restore rdb dump.rdb {NEIGHBOR}", 2)):
             self.assertIn("use --instance ", self.ask(line, code=code).err)
+
+    def test_a_name_before_the_pattern_or_the_backup_selects_the_instance(self):
+        self.instances[NEIGHBOR][0].command("SET", "user:1", 1)
+        self.ask(f"backup rdb {NEIGHBOR} --dir {self.state}")
+        self.assertIn(NEIGHBOR, self.ask(f"restore rdb {NEIGHBOR} latest --dir {self.state} --replace-all --dry-run").out)
+        self.assertIn("user:1", self.ask(f"keys {NEIGHBOR} user:*").out)
 
     def test_a_setting_that_will_not_last_is_noted_in_the_result(self):
         notes = self.ask(f"config set {TARGET} hz 20 --yes -o result").document["notes"]
