@@ -1,6 +1,7 @@
 #include "upgrade/retried_switch.h"
 
 #include "base/interrupt.h"
+#include "checks/check_names.h"
 #include "failover/switching.h"
 #include "rules/drift_remedy.h"
 #include "runner/gitops_watch.h"
@@ -15,6 +16,17 @@ namespace {
 class AskingPartObserver final : public changes::PartObserver {
   public:
     explicit AskingPartObserver(changes::ChangeObserver& user) : PartObserver(user), user_(user) {}
+
+    // Old and new pods differ until the rollout ends, so the remedies for that would only mislead.
+    Result<void> planned(const changes::ShownPlan& shown) override {
+        changes::Plan plan = shown.plan;
+        for (changes::Check& check : plan.checks) {
+            const bool is_difference =
+                check.name == failover::check_names::users || check.name == failover::check_names::version;
+            if (is_difference && check.verdict == changes::Verdict::warn) check.hint.clear();
+        }
+        return user_.planned({plan, shown.steps, shown.about, shown.baseline});
+    }
 
     Result<void> may_continue(const changes::StepQuestion& question) override {
         answer = user_.may_continue(question);
