@@ -33,6 +33,9 @@ TEST_CASE("The files of a start hook are offered unless they are known to be an 
     CHECK_FALSE(is_offered("as-replica", "", false));
     CHECK(is_offered("clean", master.replid2 + ":560", false));
     CHECK_FALSE(is_offered("power-loss", master.replid2 + ":501", true));
+    master.version = "6.2.14";
+    CHECK(is_offered("clean", "", false));
+    CHECK_FALSE(is_offered("clean", master.replid2 + ":501", false));
 }
 
 TEST_CASE("The annotation keeps the newest saved file and the oldest ones, including one from an earlier version") {

@@ -76,8 +76,9 @@ HookOutcome judge_hook_log(const std::vector<std::string>& lines, bool was_cut_o
                              !message.starts_with("the server ");
     }
     outcome.was_stop_clean = stop == "clean";
-    // A master that shuts down sends its last writes to the replicas.
-    const bool has_unknown_tail = was_cut_off || (!outcome.was_stop_clean && stop != "as-replica");
+    // From Redis 7.0 on, a master that shuts down waits until the replicas have its last writes.
+    const bool has_waited = outcome.was_stop_clean && model::at_least(master.version, "7.0") == true;
+    const bool has_unknown_tail = was_cut_off || (!has_waited && stop != "as-replica");
     if (!was_ahead_of(master, request).value_or(has_unknown_tail)) outcome.directory.clear();
     return outcome;
 }
