@@ -92,7 +92,7 @@ Result<ExitCode> print_shown(Context& context, output::Document& document, const
 }
 
 Result<ExitCode> print_judged(Context& context, output::Document& document, const Observation& observation) {
-    // They decide the exit code, and only begin_document() has added them.
+    // Unreadable nodes decide the exit code, so the document must name them. One from begin_document() already does.
     if (document.errors().empty())
         for (const InstanceState& state : observation.instances) add_process_errors(document, state);
     TRY(context.output().print(document));

@@ -76,7 +76,7 @@ std::optional<changes::Continue> direction_for(const InstanceState& state, const
         const bool has_promoted = std::ranges::count(state.masters.claimed, plan.to) > 0;
         return has_promoted ? changes::Continue::forward : changes::Continue::backward;
     }
-    // The steps for such a node would fail again, but only after the others had been saved again.
+    // Resuming would save the datasets again, and then fail at a node that has restarted or does not respond.
     const auto has_left_plan = [&](const auto& planned) {
         const redis::NodeView* view = state.view_of(planned.first);
         return view == nullptr || view->run_id != planned.second;

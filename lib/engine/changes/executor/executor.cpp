@@ -680,7 +680,7 @@ class PlanExecution {
                 fmt::format("to promote a replica without waiting for the pod: {}\nwhen the pod is gone: {}",
                             Hint("failover", "--accept-data-loss", "--failed", plan_.from), Hint("resume"));
             report_.outcome = Outcome::incomplete;
-            // The plan can then go neither forward nor back, and must not block the repair.
+            // With a restarted target, the failover can be neither resumed nor undone, and must not block `heal`.
             report_.superseded = has_target_restarted();
             if (report_.superseded) report_.errors.back().hint = Hint("heal");
             return std::move(report_);
