@@ -2,6 +2,7 @@
 
 #include "healthy_instance.h"
 #include "model/hardening.h"
+#include "promotion/checks/pre_checks.h"
 #include "rules/drain_findings.h"
 
 #include <doctest/doctest.h>
@@ -88,6 +89,23 @@ TEST_CASE("drain: a master with a stop hook is not held, and hands over when it 
     CHECK(response_of(redis, all).action == Action::hand_over);
     CHECK(response_of(redis, all).avoid.empty());
     CHECK(response_of(redis, {"redis-1"}).avoid == std::vector<std::string>{"redis-1"});
+}
+
+TEST_CASE("drain: a deleted master hands over to a replica that is in sync but not Ready, if its Services allow it") {
+    for (const bool publishes_not_ready : {false, true}) {
+        CAPTURE(publishes_not_ready);
+        fleet::Listed listed = with_stop_hooks();
+        listed.pods[1].ready = listed.pods[2].ready = false;
+        for (kube::Service& service : listed.services) service.publish_not_ready = publishes_not_ready;
+        testing::HealthyInstance redis(listed);
+        const auto pod_check = [&] {
+            return testing::verdict(failover::pre_checks(redis.state, {}, "redis-1").value(), "pod", "redis-1");
+        };
+        CHECK(pod_check().starts_with("block"));
+        redis.node("redis-0").terminating = true;
+        CHECK((response_of(redis, {}).action == Action::hand_over) == publishes_not_ready);
+        CHECK(pod_check().starts_with(publishes_not_ready ? "warn" : "block"));
+    }
 }
 
 TEST_CASE("drain: a silent master on a NotReady node is left to the emergency failover") {

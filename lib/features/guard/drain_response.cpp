@@ -3,6 +3,7 @@
 #include "changes/executor/data_safeguard.h"
 #include "checks/drain_checks.h"
 #include "model/hardening.h"
+#include "model/services.h"
 
 #include <fmt/core.h>
 
@@ -20,7 +21,9 @@ bool is_pod_in_service(const InstanceState& state, const NodeState& node) {
 bool has_destination(const InstanceState& state, const NodeState& master, const DrainSigns& signs) {
     return std::ranges::any_of(state.nodes, [&](const NodeState& node) {
         if (node.name == master.name || signs.contains(node.pod)) return false;
-        return is_pod_in_service(state, node) && is_lasting_replica(node);
+        const kube::Pod* pod = kube::pod_named(state.pods, node.pod);
+        const bool is_ready = pod != nullptr && model::is_ready_to_succeed(state, *pod, master);
+        return is_ready && !node.worker.is_not_ready && is_lasting_replica(node);
     });
 }
 

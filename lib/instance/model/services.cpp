@@ -328,6 +328,13 @@ std::vector<const kube::Service*> master_services(const InstanceState& state) {
     return services;
 }
 
+bool is_ready_to_succeed(const InstanceState& state, const kube::Pod& pod, const NodeState& master) {
+    if (pod.phase != "Running") return false;
+    if (pod.ready) return true;
+    const std::vector<const kube::Service*> services = master_services(state);
+    return master.terminating && !services.empty() && std::ranges::all_of(services, &kube::Service::publish_not_ready);
+}
+
 std::set<std::string> replicas_behind_master_services(const InstanceState& state) {
     std::set<std::string> replicas;
     for (const ServiceState& service : state.routes) {

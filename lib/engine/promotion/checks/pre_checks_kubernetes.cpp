@@ -28,6 +28,9 @@ void check_pod(const InstanceState& state, const std::string& node, Checks& out)
     const std::string value = pod->phase + (pod->ready ? " and Ready" : ", not Ready");
     // The master only has to respond. That its Services have dropped it is a reason to move it.
     if (node == state.masters.current) return verdict.warn_unless(is_ready, value);
+    const NodeState* master = state.node(state.masters.current);
+    if (master != nullptr && model::is_ready_to_succeed(state, *pod, *master))
+        return verdict.warn_unless(is_ready, value);
     verdict.good_if(is_ready, value);
 }
 
