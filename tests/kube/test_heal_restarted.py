@@ -28,6 +28,11 @@ class RestartedFromItsVolume(Switching):
         self.assertEqual([server.command("GET", "order") for server in self.servers], [b"new"] * 3)
         self.assertTrue(Path(change.result["unshared"][0]["file"]).is_file(), change)
 
+    def test_clients_of_the_second_master_do_not_wait_for_its_save(self):
+        change = self.finished(self.begin("heal", "--apply", "--confirm", NAME))
+        steps = [event["step"] for event in change.events if event["status"] == "done"]
+        self.assertEqual(steps[steps.index("fence"):][:3], ["fence", f"disconnect-{FIRST}", f"save-{FIRST}"])
+
     def test_the_result_is_unknown_if_the_final_observation_fails(self):
         def fail_lists(*_):
             self.cluster.on("GET", r"/pods(\?|$)", refused(403, "Forbidden"), for_ever=True)

@@ -69,15 +69,6 @@ std::optional<Step> repoint_replicas_first(const Plan& plan) {
     return step;
 }
 
-// A save takes as long as the data needs, and clients that a Service had routed to a replica cannot write meanwhile.
-void move_clients_before_saves(Plan& plan) {
-    const auto last_route = std::ranges::find_if(plan.steps.rbegin(), plan.steps.rend(), is_route_patch, &Step::action);
-    const auto first_save = std::find_if(last_route.base(), plan.steps.end(),
-                                         [](const Step& step) { return step.id.starts_with("detach-"); });
-    std::stable_partition(first_save, plan.steps.end(),
-                          [](const Step& step) { return step.id.starts_with("move-clients-"); });
-}
-
 }  // namespace
 
 void save_newer_replicas(const InstanceState& state, const std::string& file_prefix, Plan& plan) {
@@ -102,7 +93,7 @@ void save_newer_replicas(const InstanceState& state, const std::string& file_pre
         plan.steps.insert(std::ranges::find_if(plan.steps, attaches_it), steps.begin(), steps.end());
         saved.push_back(name);
     }
-    if (state.sentinels.empty()) move_clients_before_saves(plan);
+    move_clients_before_saves(state, plan);
     stop_endangered_replicas(state, saved, plan);
 }
 

@@ -1,6 +1,7 @@
 #include "promotion/save_steps.h"
 
 #include "changes/plan/steps.h"
+#include "model/services.h"
 #include "promotion/master_address.h"
 #include "redis/history.h"
 
@@ -8,11 +9,17 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 namespace redisctl::failover {
 
 namespace {
+
+bool reports_master_role(const InstanceState& state, const std::string& name) {
+    const NodeState* node = state.node(name);
+    return node != nullptr && node->is_master();
+}
 
 bool is_stopped_for_save(const InstanceState& state, const NodeState& node, const std::vector<std::string>& saved) {
     if (!node.is_replica() || redis::is_parked(*node.view)) return false;
@@ -79,6 +86,32 @@ Step stop_replication_step(const InstanceState& state, const std::vector<std::st
     if (replicas.size() == 1) step.node = replicas.front();
     step.action = std::move(send);
     return step;
+}
+
+void move_clients_before_saves(const InstanceState& state, Plan& plan) {
+    if (!state.sentinels.empty() || model::master_services(state).empty()) return;
+    std::vector<Step>& steps = plan.steps;
+    const auto after_routes = std::ranges::find_if(steps.rbegin(), steps.rend(), is_route_patch, &Step::action).base();
+    const auto first_save = std::find_if(after_routes, steps.end(), [](const Step& step) {
+        return step.id.starts_with("detach-") || std::holds_alternative<SaveDivergentWrites>(step.action);
+    });
+    const bool has_changed_routes = after_routes != steps.begin();
+    if (has_changed_routes && std::ranges::none_of(steps.begin(), first_save, &Step::commits)) return;
+
+    // The step of a fenced master stays behind its demotion, because it repeats only while it sees READONLY replies.
+    std::stable_partition(first_save, steps.end(), [&](const Step& step) {
+        return step.id.starts_with("move-clients-") && !reports_master_role(state, step.node);
+    });
+    Plan disconnections;
+    for (const Step& step : std::ranges::subrange(first_save, steps.end())) {
+        const auto* save = std::get_if<SaveDivergentWrites>(&step.action);
+        if (save == nullptr || !reports_master_role(state, save->node)) continue;
+        add_step(disconnections, "disconnect-" + save->node,
+                 "Disconnect applications, so that they do not wait for the save.", save->node,
+                 CloseClients{save->node})
+            .essential = false;
+    }
+    steps.insert(first_save, disconnections.steps.begin(), disconnections.steps.end());
 }
 
 }  // namespace redisctl::failover

@@ -60,16 +60,15 @@ class HealPlanner {
         plan_.baseline.replid = state_.view_of(plan_.to)->replid;
         const ScriptPatches scripts = script_patches(state_, plan_.to);
         stop_replication();
+        choose_early_followers();
         if (is_survivor_at_risk()) secure_survivor();
         add_probe_suspension(plan_, scripts);
         route_services();
         enable_tls_replication();
         if (!is_survivor_at_risk()) fence();
-        // These would copy the replica that they follow while it is saved.
+        // Some would copy the replica that they follow while it is saved.
         if (!repointed_early_.empty()) add_repointing("repoint-replicas", repointed_early_);
         stop_local_writes();
-        std::set<std::string> misrouted = model::replicas_behind_master_services(state_);
-        if (moves_clients_before_saves()) add_misrouted_clients(plan_, std::exchange(misrouted, {}), {});
         save();
         demote();
         move_labels();
@@ -80,7 +79,9 @@ class HealPlanner {
         add_script_updates(plan_, scripts);
         // The kube-proxy of a worker that was cut off can still route to a demoted master that no Service selects.
         const bool has_master_service = !model::master_services(state_).empty();
-        add_misrouted_clients(plan_, misrouted, has_master_service ? diagnosis_.losers : std::vector<std::string>());
+        add_misrouted_clients(plan_, model::replicas_behind_master_services(state_),
+                              has_master_service ? diagnosis_.losers : std::vector<std::string>());
+        move_clients_before_saves(state_, plan_);
         await_links();
         probe();
         annotate_drift();
@@ -113,12 +114,6 @@ class HealPlanner {
     // A replica copies its master at any moment, and Sentinels demote a master that they do not report.
     bool is_survivor_at_risk() const { return diagnosis_.promote || diagnosis_.notify_sentinels; }
 
-    // A save takes as long as the data needs, and the clients of a replica cannot write meanwhile.
-    bool moves_clients_before_saves() const {
-        const bool has_moved_service = std::ranges::any_of(plan_.steps, is_route_patch, &Step::action);
-        return diagnosis_.promote && has_moved_service && !saved_replicas_.empty() && state_.sentinels.empty();
-    }
-
     void secure_survivor() {
         fence();
         if (const std::string& master = diagnosis_.handed_over_by; !master.empty())
@@ -134,6 +129,15 @@ class HealPlanner {
         for (const std::string& name : replicas_to_stop(state_, plan_.to, saved_replicas_))
             (diagnosis_.has_lost_writes(name) ? stopped_ : repointed_early_).push_back(name);
         if (!stopped_.empty()) plan_.steps.push_back(stop_replication_step(state_, stopped_));
+    }
+
+    // Otherwise a promoted node would have the only copy of its new writes for as long as the saves take.
+    void choose_early_followers() {
+        const bool has_saves = !saved_replicas_.empty() || !diagnosis_.losers.empty();
+        if (!diagnosis_.promote || !has_saves) return;
+        for (const std::string& name : diagnosis_.misdirected)
+            if (!diagnosis_.has_lost_writes(name) && std::ranges::count(repointed_early_, name) == 0)
+                repointed_early_.push_back(name);
     }
 
     // The replica as stop_replication() leaves it, which is what the undo of a later step must restore.
