@@ -327,6 +327,26 @@ class StaleService(Hooked):
         self.first.shut_down()
         self.check_master(self.master, keys, self.first.run())
 
+    def test_a_node_that_a_repair_has_left_fenced_is_not_copied(self):
+        self.started(*AOF)
+        self.first.command("CONFIG", "SET", "min-replicas-to-write", 1000)
+        self.first.command("REPLICAOF", "NO", "ONE")
+        self.master.command("SET", "newest", 1)
+        self.master.shut_down()
+        self.master.run().wait_for_log("is the master")
+        self.first.command("REPLICAOF", SERVICE, PORT)
+        self.master.wait_for_log("promoted this pod")
+        self.assertEqual((self.master.command("GET", "newest"), self.master.info("commandstats")["cmdstat_replicaof"].split(",")[0]), (b"1", "calls=1"))
+
+    def test_files_that_another_master_has_replaced_are_kept(self):
+        self.started(*AOF, "repl-diskless-sync-delay 2")
+        self.master.shut_down()
+        self.fail_over_behind_the_service()
+        self.master.run().wait_for_log("is the master")
+        self.release.write(self.first, "newest")
+        self.release.route_to(self.first)
+        self.master.wait_for_log("stay in")
+
     def test_the_files_of_a_returning_master_are_kept(self):
         self.started(*RDB)
         self.release.net.isolate(self.master)

@@ -169,6 +169,7 @@ limit_readiness_delay() {
 }
 
 finish() {
+  [ -z "$has_resynced" ] || save_replaced_files
   until allow_readiness; do sleep 1; done
   [ -z "$announcer" ] || { kill "$announcer" && wait "$announcer"; }
   log "$*"
@@ -299,7 +300,6 @@ follow() {
 promote() {
   is_unchanged || return
   [ -z "$master" ] || send "$master" "replicaof $service $service_port" || return
-  [ -z "$has_resynced" ] || save_replaced_files
   rm -f "$state/source"
   send "$host" "replicaof no one" || return
   # A replica that is connecting to the previous pod would wait for repl-timeout.
@@ -307,6 +307,14 @@ promote() {
     call "$peer" "$port" "$(printf 'multi\nreplicaof 127.0.0.1 1\nreplicaof %s %s\nexec' "$service" "$service_port")"
   done
   finish "promoted this pod: $*"
+}
+
+# redisctl makes a node such a master in order to save data that it will replace.
+is_fenced() {
+  case $(call "$1" "$port" 'config get min-replicas-to-write') in
+    *write?1000) true ;;
+    *) false ;;
+  esac
 }
 
 is_overdue() {
@@ -361,7 +369,7 @@ become_master() {
     continue_recovery
   elif [ -n "$master" ]; then
     log "waiting: Service $service leads here, but $master is the master; run: redisctl heal"
-    follow "$master" "$port"
+    is_fenced "$master" || follow "$master" "$port"
     since=''
   elif [ -n "$connected" ]; then
     log "waiting: $connected is connected to a master"
@@ -433,7 +441,6 @@ poll() {
   elif [ "$master_host" != "$following" ]; then
     finish "the server follows $master_host instead of $following, and is left alone"
   elif [ "$link" = up ] && [ "$following" = "$service" ]; then
-    save_replaced_files
     finish "this pod is a replica"
   elif ! read_info "$service" "$service_port"; then
     log "waiting for Service $service: $reply"
