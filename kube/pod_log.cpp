@@ -19,6 +19,7 @@ std::string path_of_log(const LogQuestion& question) {
     if (question.follow) path += "&follow=true";
     if (question.previous) path += "&previous=true";
     if (question.tail) path += fmt::format("&tailLines={}", *question.tail);
+    if (question.limit_bytes) path += fmt::format("&limitBytes={}", *question.limit_bytes);
     // The API allows one of the two.
     if (!question.since_time.empty())
         path += "&sinceTime=" + url_escaped(question.since_time);
@@ -128,13 +129,17 @@ void PodLog::finish(std::optional<Error> error) {
     transfer_.reset();
 }
 
-Result<std::vector<std::string>> read_log_lines(Client& client, LogQuestion question, Deadline deadline) {
-    PodLog log(client, std::move(question));
+Result<std::vector<std::string>> await_log_lines(Client& client, PodLog& log, Deadline deadline) {
     TRY(client.loop().run([&] { return log.ended(); }, deadline));
     if (log.error()) return fail(*log.error());
     std::vector<std::string> lines;
     for (LogLine& line : log.take()) lines.push_back(std::move(line.text));
     return lines;
+}
+
+Result<std::vector<std::string>> read_log_lines(Client& client, LogQuestion question, Deadline deadline) {
+    PodLog log(client, std::move(question));
+    return await_log_lines(client, log, deadline);
 }
 
 }  // namespace redisctl::kube

@@ -23,7 +23,8 @@ struct LogQuestion {
     bool follow = false;    // until the container ends
     bool previous = false;  // of the container before the last restart
     std::optional<int64_t> tail = {}, since_seconds = {};
-    std::string since_time = {};  // RFC 3339, of which the kubelet takes whole seconds
+    std::string since_time = {};              // RFC 3339, of which the kubelet takes whole seconds
+    std::optional<int64_t> limit_bytes = {};  // from the first line on
 };
 
 // What the container wrote, any bytes but a newline, and when the kubelet's machine says that it did: RFC 3339, up to
@@ -74,6 +75,7 @@ class PodLog final : public net::Task {
 };
 
 // The lines of a log that is not followed. Errors: those of PodLog; timeout; interrupted.
+Result<std::vector<std::string>> await_log_lines(Client& client, PodLog& log, Deadline deadline);
 Result<std::vector<std::string>> read_log_lines(Client& client, LogQuestion question, Deadline deadline);
 
 }  // namespace redisctl::kube

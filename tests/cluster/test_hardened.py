@@ -1,4 +1,5 @@
 """A failover of a hardened fixture is permanent. test_hardened_charts.py does the same with Helm and the real charts."""
+import re
 import shlex
 
 from world import placed, workers
@@ -71,3 +72,27 @@ class Faults(Hardened):
             self.assertEqual(len(self.writers.acknowledged(worker)), written)
         self.redis.wait_until_master(self.third)
         self.assertEqual({key for key in self.writers.missing_on(self.third) if not key.startswith(f"<{worker}:")}, set())
+
+    def test_status_brings_back_the_writes_that_only_the_hook_has_saved(self):
+        self.install(placed.BITNAMI)
+        self.adopt()
+        worker = self.redis.worker_of(self.promoted)
+        process = self.redis.process(self.promoted)
+        with workers.fault("partition", worker):
+            self.writers.wait_until_writing(worker)
+            workers.wait_until_not_ready(worker)
+            self.redis.kill_process(process)
+            self.fail_over(self.third, "--accept-data-loss", "--confirm", self.redis.instance)
+        self.redis.wait_until_master(self.third)
+        self.assertTrue(self.writers.missing_on(self.third))
+
+        def saved_writes() -> list[dict]:
+            findings = self.redisctl("status", "-n", self.redis.namespace, "--json", XDG_STATE_HOME=self.state).document["findings"]
+            return [finding for finding in findings if finding["code"] == "WRITES_SAVED"]
+
+        [finding] = eventually("status reports the files", saved_writes)
+        self.assertIn(f"kubectl cp {self.promoted}:/data/redisctl/saved ", finding["hint"])
+        _, *restore = shlex.split(re.search("redisctl restore .*", finding["hint"])[0])
+        restore[2] = str(self.redis.volume_of(self.promoted) / "redisctl" / "saved")
+        answer = self.redisctl(*restore, "--confirm", self.redis.instance, XDG_STATE_HOME=self.state, timeout=180)
+        self.assertEqual((answer.code, self.writers.missing_on(self.third)), (0, set()), answer)

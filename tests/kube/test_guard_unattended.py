@@ -232,7 +232,7 @@ class Hardened(ServiceFollowers):
         guard = self.restart_master("appendonly yes")
         guard.until_event(f"save-{FIRST}", "done", seconds=SECONDS)
         steps = steps_of(guard)
-        self.assertIn(f"move-clients-{FIRST}", steps[:steps.index(f"save-{FIRST}")])
+        self.assertLessEqual({f"move-clients-{FIRST}", "repoint-replicas"}, set(steps[:steps.index(f"save-{FIRST}")]))
         eventually("the guard has handled the file", lambda: list(self.state.rglob("*.kept")), SECONDS)
         return "redisctl.io/saved-writes" in self.cluster.get("services", NAME)["metadata"].get("annotations", {})
 
@@ -241,6 +241,30 @@ class Hardened(ServiceFollowers):
 
     def test_that_of_a_master_that_shut_down_beside_its_replica_is_not(self):
         self.assertFalse(self.is_restarted_aof_offered("clean"))
+
+    def test_status_reports_the_hooks_files_after_a_failover_without_a_guard(self):
+        def saved_writes():
+            findings = self.start("status", "--kubeconfig", self.config, "--via", "port-forward").finish().document["findings"]
+            return [finding for finding in findings if finding["code"] == "WRITES_SAVED"]
+
+        old = self.server(FIRST)
+        old.stop()
+        self.cluster.change("pods", FIRST, lambda pod: pod["status"].update(phase="Pending"))
+        self.finished(self.begin("failover", "--accept-data-loss", "--promote", SECOND, "--confirm", NAME))
+        self.assertEqual(saved_writes(), [])
+
+        lines = ("the server's previous stop: crash", "the data files that the resync replaced stay in /data/redisctl/saved for three days")
+        log = Answer(200, "".join(f"redisctl start hook: {line}\n" for line in lines))
+        self.cluster.on("GET", f"/pods/{FIRST}/log", lambda request: self.cluster.say(request, log) or True, for_ever=True)
+        old.options = [*old.options, f"replicaof {SERVICE} {self.proxy.port}"]
+        self.assertTrue(old.start())
+        self.cluster.change("pods", FIRST, lambda pod: pod["status"].update(phase="Running"))
+        eventually("the old master follows", lambda: old.info().get("master_link_status") == "up", SECONDS)
+        [finding] = saved_writes()
+        self.assertRegex(finding["hint"], rf"(?s)kubectl cp {FIRST}:/data/redisctl/saved/dump.rdb .*redisctl restore rdb .* redisctl.io/replaced-masters-")
+        for name in (*SERVICES, SERVICE):
+            self.cluster.change("services", name, lambda service: service["metadata"]["annotations"].pop("redisctl.io/replaced-masters"))
+        self.assertEqual(saved_writes(), [])
 
     def restart_master_with_a_long_load(self):
         master = self.server(FIRST)

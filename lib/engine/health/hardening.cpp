@@ -1,5 +1,6 @@
 #include "health/hardening.h"
 
+#include "health/hook_files.h"
 #include "kube/helm_releases.h"
 #include "kube/pod_log.h"
 #include "model/hardening.h"
@@ -49,6 +50,7 @@ void diagnose_hardening(Context& context, std::vector<InstanceState>& instances)
     observe::read_pod_scripts(context, hardened);
     for (InstanceState* state : hardened) rules::add_hooks_without_flags(*state);
     find_failed_helm_releases(context, hardened);
+    add_hook_file_findings(context, instances);
 }
 
 }  // namespace redisctl::health

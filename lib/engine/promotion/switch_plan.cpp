@@ -1,9 +1,11 @@
 #include "promotion/switch_plan.h"
 
 #include "changes/plan/engines.h"
+#include "changes/plan/steps.h"
 #include "model/addresses.h"
 #include "model/candidacy.h"
 #include "model/replication.h"
+#include "model/services.h"
 #include "promotion/candidates.h"
 #include "promotion/checks/pre_checks_parts.h"
 #include "promotion/election.h"
@@ -17,12 +19,14 @@
 #include "redis/history.h"
 #include "redis/keyspace.h"
 #include "rules/broken_replicas.h"
+#include "rules/hook_files.h"
 #include "rules/links/link_layers.h"
 #include "runner/other_choice.h"
 
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 namespace redisctl::failover {
@@ -294,6 +298,22 @@ void report_stopped_replicas(const InstanceState& state, Plan& plan) {
     }
 }
 
+// So that `status` reports the files that the old master's start hook saves. A guard has its own record.
+void note_replaced_master(const InstanceState& state, const SwitchRequest& request, Plan& plan) {
+    const NodeState *old = state.node(plan.from), *target = state.node(plan.to);
+    if (request.options.emergency_only || plan.steps.empty() || old == nullptr || target == nullptr) return;
+    const std::optional<std::string> text = rules::with_replaced_master(state, *old, *target);
+    if (!text) return;
+    for (const kube::Service* service : model::master_services(state)) {
+        const std::string& name = service->meta.name;
+        Step& step = add_step(plan, "note-replaced-" + name,
+                              fmt::format("Annotate the Service to record that {} may return with writes.", old->name),
+                              "", Annotate{name, {{rules::replaced_masters_annotation, *text}}});
+        step.already = step.after = {AnnotationIs{name, rules::replaced_masters_annotation, *text}};
+        step.essential = false;
+    }
+}
+
 void add_return_to_service(const InstanceState& state, const SwitchRequest& request, Plan& plan) {
     // A guard does this itself, once the master can spare a replica.
     if (!request.options.move_services || request.options.emergency_only) return;
@@ -311,6 +331,7 @@ Plan plan_switch(const InstanceState& state, const SwitchRequest& request, const
     Plan plan = planner(state, request, target);
     if (plan.mode == Mode::emergency) save_newer_replicas(state, request.file_prefix, plan);
     if (plan.mode == Mode::emergency) report_stopped_replicas(state, plan);
+    if (plan.mode == Mode::emergency) note_replaced_master(state, request, plan);
     report_locked_out_replicas(state, plan);
     add_return_to_service(state, request, plan);
     // Bitnami's own script does the same in either role, and its users cannot change it.

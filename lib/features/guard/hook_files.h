@@ -1,5 +1,4 @@
-// On a hardened release, a replaced master resyncs as soon as it restarts, and its start hook keeps the previous data
-// files on its volume. The pod's log shows whether it has, and whether those files are more than an older copy.
+// Reads the logs of the replaced masters, to learn what their start hooks have saved (rules/hook_files.h).
 #pragma once
 
 #include "base/time.h"
@@ -9,18 +8,8 @@
 
 #include <map>
 #include <string>
-#include <vector>
 
 namespace redisctl::guard {
-
-struct HookOutcome {
-    bool is_running = false;
-    std::string directory = {};  // empty if no file was saved that can have writes which the master lacks
-    bool was_stop_clean = false;
-};
-
-// Pure. `lines`: of the server and its hook, since the node was replaced.
-HookOutcome judge_hook_log(const std::vector<std::string>& lines, bool was_cut_off, const redis::NodeView& master);
 
 // Whether the start hook of the recorded master's new process reports a clean shutdown. False if that is unknown.
 bool has_master_stopped_cleanly(Context& context, const InstanceState& state, const model::GuardRecord& record);

@@ -1,6 +1,7 @@
 #include "rules/saved_writes.h"
 
 #include "base/text.h"
+#include "rules/hook_files.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -76,6 +77,25 @@ void find_saved_writes(Findings& out, const InstanceState& state) {
     out.add(Severity::info, "WRITES_SAVED", "",
             fmt::format("data that the master may lack was saved {}", fmt::join(files, ", and ")),
             hint + "when you have reviewed the files: " + dismiss);
+}
+
+void report_hook_files(InstanceState& state, const std::string& node, const std::string& place) {
+    std::vector<std::string> services;
+    for (const kube::Service& service : state.services) {
+        const kube::Labels& annotations = service.meta.annotations;
+        const auto noted = annotations.find(saved_writes_annotation);
+        if (noted != annotations.end() && noted->second.find(place) != std::string::npos) return;
+        if (annotations.contains(replaced_masters_annotation)) services.push_back(service.meta.name);
+    }
+    Findings out(state);
+    std::string hint = saved_file_hint(out, place) + "the hook deletes the files after three days";
+    if (!services.empty()) {
+        const std::string removal = std::string(replaced_masters_annotation) + "-";
+        hint += "\nwhen you have reviewed them: " + out.kubectl("annotate service", services, removal);
+    }
+    out.add(Severity::info, "WRITES_SAVED", node,
+            fmt::format("data that the master may lack was saved by the start hook in {}", printable(place)), hint);
+    add_findings(state, out);
 }
 
 }  // namespace redisctl::rules

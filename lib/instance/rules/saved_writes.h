@@ -19,4 +19,7 @@ std::string with_saved_file(std::string_view annotation, std::string_view time, 
 // WRITES_SAVED.
 void find_saved_writes(Findings& out, const InstanceState& state);
 
+// The same for a start hook's files, unless a guard has noted them. `place` is POD:PATH.
+void report_hook_files(InstanceState& state, const std::string& node, const std::string& place);
+
 }  // namespace redisctl::rules
