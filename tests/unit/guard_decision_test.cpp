@@ -1,3 +1,4 @@
+#include "attachment/known_gaps.h"
 #include "base/reasons.h"
 #include "fleet/unacknowledged.h"
 #include "guard/colocation.h"
@@ -6,6 +7,7 @@
 #include "guard/older_copies.h"
 #include "model/hardening.h"
 #include "observe/guard_record_format.h"
+#include "redis/statistics.h"
 #include "tests/support/world.h"
 
 #include <doctest/doctest.h>
@@ -13,6 +15,7 @@
 #include <fmt/ranges.h>
 
 #include <chrono>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -134,6 +137,26 @@ struct FailingOver : Guarded {
         poll();
     }
 };
+
+fleet::Listed hardened_chart() {
+    fleet::Listed chart = sb_replica();
+    const model::PodHook hook{.settings = {{"service", "redis-master"}}};
+    for (kube::Pod& pod : chart.pods) pod.containers.front().post_start = hook.command("", model::start_hook_name);
+    return chart;
+}
+
+// As a hardened pod starts: a replica of the Service, with the keys of its AOF and no replication history.
+void restart_from_aof(Guarded& it, const std::string& name, int64_t keys) {
+    redis::NodeView& view = it.world.view(name);
+    view = replica_view("again-" + name, "redis-master", 6379);
+    view.link_up = false;
+    view.link_down_seconds = -1;
+    view.replid = std::string(40, name.back());
+    view.master_offset = view.applied_offset = 0;
+    view.uptime_seconds = 5;
+    view.statistics = std::make_shared<const redis::StatisticsReplies>(TimePoint(), "# Persistence\naof_enabled:1\n");
+    it.set_keys(name, keys);
+}
 
 }  // namespace
 
@@ -411,12 +434,9 @@ TEST_CASE("A replica that was away while the master accepted writes is promoted 
 }
 
 TEST_CASE("A replica that was deleted with its master takes over only if it was seen to outlive it") {
-    fleet::Listed chart = sb_replica();
-    for (kube::Pod& pod : chart.pods)
-        pod.containers.front().post_start = model::PodHook().command("", model::start_hook_name);
     for (const bool has_outlived_master : {false, true}) {
         CAPTURE(has_outlived_master);
-        Guarded it(chart);
+        Guarded it(hardened_chart());
         it.failover_after = seconds(10);
         it.lose_links(0);
         it.world.instance().nodes.at(it.world.index("redis-1")).terminating = true;
@@ -434,6 +454,34 @@ TEST_CASE("A replica that was deleted with its master takes over only if it was 
         const bool waits = it.poll(seconds(10)) == Lines{"REPLICAS_STALE redis-1"};
         CHECK(waits != has_outlived_master);
     }
+}
+
+TEST_CASE("A restarted master does not wait for replicas that had left before its last writes") {
+    for (const bool have_left_first : {false, true}) {
+        CAPTURE(have_left_first);
+        Guarded it(hardened_chart());
+        it.failover_after = seconds(10);
+        for (const char* name : {"redis-0", "redis-2"}) it.world.silence(name);
+        if (have_left_first) it.poll();
+        restart_from_aof(it, "redis-1", 1'000);
+        CHECK((it.poll().front() == "keep redis-1") == have_left_first);
+        it.set_keys("redis-1", 0);
+        CHECK(it.poll().front() == "NO_MASTER redis-1");
+    }
+}
+
+TEST_CASE("A master that fails during the repair that has promoted it keeps its role, if no replica had reached it") {
+    Guarded it(hardened_chart());
+    it.failover_after = seconds(10);
+    it.detach_replicas(1);
+    it.world.silence("redis-1");
+    it.poll();
+    record_promotion(it.record, *it.world.look().node("redis-0"));
+    it.route_to("redis-0");
+    restart_from_aof(it, "redis-0", 1'100);
+    it.poll();
+    CHECK(has_known_gap(it.record, *it.world.look().node("redis-2")));
+    CHECK(has_only_complete_copy(it.record, it.world.look()));
 }
 
 TEST_CASE("A replica misses nothing while the self-fence refuses writes") {

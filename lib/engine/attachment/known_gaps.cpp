@@ -2,9 +2,14 @@
 
 #include "model/hardening.h"
 #include "model/replication.h"
+#include "model/surviving_data.h"
 #include "redis/history.h"
+#include "redis/keyspace.h"
+#include "redis/statistics.h"
 
+#include <algorithm>
 #include <cstdint>
+#include <limits>
 
 namespace redisctl::guard {
 
@@ -57,6 +62,21 @@ void record_unordered_stops(model::GuardRecord& record, const InstanceState& sta
     }
 }
 
+void record_unseen_writes(model::GuardRecord& record, const InstanceState& state) {
+    const auto master = record.nodes.find(record.master);
+    if (master == record.nodes.end() || master->second.was_master) return;
+    const bool has_needed_replica = master->second.fence.min_replicas > 0;
+    if (has_needed_replica || !model::is_hardened(state)) return;
+    for (auto& [name, entry] : record.nodes) {
+        const redis::NodeView* view = state.view_of(name);
+        const bool has_reached_master =
+            view != nullptr && model::has_replication_history(*view) && view->replid != record.written_replid;
+        if (name != record.master && !has_reached_master) entry.has_gap = true;
+    }
+    // No offset in the previous history is current.
+    record.written_offset = std::numeric_limits<int64_t>::max();
+}
+
 bool has_known_gap(const model::GuardRecord& record, const NodeState& node) {
     if (record.written_replid.empty() || node.name == record.master) return false;
     // It may have caught up since the guard last saw the master.
@@ -64,6 +84,19 @@ bool has_known_gap(const model::GuardRecord& record, const NodeState& node) {
         return false;
     const auto entry = record.nodes.find(node.name);
     return entry == record.nodes.end() || entry->second.has_gap;
+}
+
+bool has_only_complete_copy(const model::GuardRecord& record, const InstanceState& state) {
+    const redis::NodeView* view = state.view_of(record.master);
+    if (view == nullptr || view->loading == true || redis::key_count(*view) == 0) return false;
+    const bool has_aof = redis::info_count(*view, "aof_enabled") == 1;
+    const bool has_current_rdb = view->replid == record.written_replid && view->applied_offset >= record.written_offset;
+    if (record.written_replid.empty() || (!has_aof && !has_current_rdb)) return false;
+    return std::ranges::all_of(record.nodes, [&](const auto& entry) {
+        const NodeState* node = state.node(entry.first);
+        if (node != nullptr && node->view && model::lacks_most_keys_of(*view, *node->view)) return false;
+        return entry.first == record.master || (node != nullptr ? has_known_gap(record, *node) : entry.second.has_gap);
+    });
 }
 
 void record_replaced_nodes(model::GuardRecord& record, const NodeState& successor) {

@@ -230,7 +230,10 @@ void update_record(GuardRecord& record, const InstanceState& state, WallTime now
         record_promotion(record, *master);
     else
         record_silent_master(record, state);
-    if (!record.outage_since && live_master(state, record) == nullptr) record_unordered_stops(record, state);
+    if (!record.outage_since && live_master(state, record) == nullptr) {
+        record_unseen_writes(record, state);
+        record_unordered_stops(record, state);
+    }
     record_nodes(record, state, now);
     if (const NodeState* master = live_master(state, record)) record_gaps(record, state, *master);
     record_outage(record, state, now);

@@ -78,6 +78,9 @@ class OutageDecision {
   private:
     const std::string& subject() const { return record_.master.empty() ? state_.name : record_.master; }
     bool is_master_silent() const { return !record_.master.empty() && state_.view_of(record_.master) == nullptr; }
+    bool do_all_respond() const {
+        return state_.missing_pods == 0 && std::ranges::none_of(state_.nodes, &NodeState::error);
+    }
     bool is_due(Millis lead = Millis(0)) const { return lasted_ + lead >= *situation_.failover_after; }
 
     std::string what_happened() const {
@@ -264,6 +267,17 @@ class OutageDecision {
         return model::is_hardened(state_) && !state_.has_master() && has_ready_replica();
     }
 
+    // The start hook has no record, so it would wait for the nodes that it cannot read until its timeout.
+    bool may_end_start_hooks_wait() const {
+        constexpr int64_t first_poll_seconds = 3;
+        if (master_ == nullptr || master_ != model::node_awaiting_promotion(state_) || state_.has_master())
+            return false;
+        const bool is_waiting = !do_all_respond() && master_->view->uptime_seconds >= first_poll_seconds;
+        const bool has_restarted = master_->view->run_id != record_.master_run_id;
+        if (!is_waiting || !has_restarted || master_->terminating || recorded_.was_cut_off) return false;
+        return has_only_complete_copy(record_, state_);
+    }
+
     // The old master's pod responds, with another process or as a replica.
     void restore_best_data() {
         const auto hears_unknown_master = [&](const NodeState& node) {
@@ -278,6 +292,10 @@ class OutageDecision {
             if (!detach_replicas()) fail_over({.fenced_in = time_until_old_pod_is_fenced()});
             return;
         }
+        if (may_end_start_hooks_wait()) {
+            out_.actions.emplace_back(action::Heal{record_.master, subject()});
+            return;
+        }
         if (is_start_hook_at_work(state_, record_)) return;
         if (std::ranges::any_of(state_.nodes, is_established_master)) return;
 
@@ -288,8 +306,7 @@ class OutageDecision {
             return;
         }
 
-        const bool all_respond = state_.missing_pods == 0 && std::ranges::none_of(state_.nodes, &NodeState::error);
-        if (record_.master.empty() && !all_respond) return;
+        if (record_.master.empty() && !do_all_respond()) return;
         // Only a promotion ends the start hook's wait for detached replicas.
         const auto is_detached = [](const NodeState& node) {
             return node.is_replica() && redis::is_parked(*node.view);
@@ -298,17 +315,23 @@ class OutageDecision {
         if (model::is_hardened(state_) && (waits_for_hook || best_node().empty())) return;
         if (detach_replicas()) return;
         if (state_.has_master()) return keep_best_node(Millis(0));
-        if (all_respond || is_due() || has_ready_replica()) keep_best_node(time_until_old_pod_is_fenced());
+        if (do_all_respond() || is_due() || has_ready_replica()) keep_best_node(time_until_old_pod_is_fenced());
     }
 
     std::vector<std::string> nodes_with_best_data() const {
+        if (has_only_complete_copy(record_, state_)) return {record_.master};
         const model::DataRanking ranking = rank_with_record(state_, record_, situation_.now);
         const NodeState* restarted = state_.only_master();
         // Its first new writes make the ranking hesitate. They are saved to a file, and replicated writes count more.
         if (restarted != nullptr && (ranking.best.empty() || ranking.is_best(restarted->name)))
             if (const NodeState* replica = replica_with_lost_data(state_, record_, *restarted)) return {replica->name};
         // Repeated restarts erase the common history. The last master then stays, and the other datasets are saved.
-        const bool may_stay = is_due() && std::ranges::count(ranking.choices, record_.master) > 0;
+        const auto is_on_last_master = [&](const std::string& choice) {
+            const redis::NodeView* last = state_.view_of(record_.master);
+            return choice == record_.master ||
+                   (last != nullptr && redis::compare(*state_.view_of(choice), *last).only_first == 0);
+        };
+        const bool may_stay = is_due() && std::ranges::any_of(ranking.choices, is_on_last_master);
         return may_stay ? std::vector{record_.master} : ranking.best;
     }
 
@@ -325,7 +348,7 @@ class OutageDecision {
 
     bool may_become_master(const NodeState& node) const {
         if (node.terminating || (node.is_replica() && node.view->priority == 0)) return false;
-        if (state_.missing_pods == 0 && std::ranges::none_of(state_.nodes, &NodeState::error)) return true;
+        if (do_all_respond()) return true;
         if (has_known_gap(record_, node)) return false;
         // Without all nodes, only a replica that followed the master to the end shows how new the data must be.
         return std::ranges::any_of(state_.nodes, [&](const NodeState& witness) {
