@@ -158,6 +158,7 @@ Result<fleet::HistoryPart> SimulatedClient::history(const std::string& node, con
 Result<std::string> SimulatedClient::save_all(const std::string& node, const std::string& directory) {
     TRY(ask_one({node, {{"PING"}}}, Millis(1'000)));
     Node& source = model.nodes.at(node_at(node).value());
+    if (source.is_loading()) return fail(ErrorCode::server, "LOADING");
     if (!source.is_master() && !source.link_up) return fail(ErrorCode::server, "NOMASTERLINK");
     model.begin_full_resync(source);
     const std::string replid = source.replid;
@@ -192,8 +193,11 @@ Result<kube::Service> SimulatedClient::service(const std::string& name) {
 
 Result<kube::Pod> SimulatedClient::pod(const std::string& name) {
     TRY(begin_api_request());
+    const size_t node = node_at(name).value();
+    if (model.release && model.release->pods.at(node).is_missing) return fail(ErrorCode::not_found, "no such pod");
     kube::Pod found;
-    found.meta.uid = uid_of(model, node_at(name).value());
+    found.meta.uid = uid_of(model, node);
+    found.meta.terminating = model.release && model.release->pods.at(node).deleted_at;
     return found;
 }
 
@@ -207,6 +211,7 @@ Result<void> SimulatedClient::patch(changes::ObjectKind, const std::string& name
     if (pod_in(ops.front()) != selected)
         return fail(Error{ErrorCode::conflict, "the selector has changed", "", "", reasons::patch_test});
     selected = pod_in(ops.back());
+    model.services.at(name).patched_at = SteadyClock::now();
     return end_api_change();
 }
 

@@ -145,14 +145,14 @@ void Model::replicaof(size_t index, const std::string& host) {
         check_promotion(index);
         return promote(node);
     }
-    const std::optional<size_t> source = node_at(host);
+    const std::optional<size_t> source = resolve(host);
     if (node.master == host) return;
     const bool follows_elected = sentinels && sentinels->has_elected && node_at(node.master) == sentinels->master &&
                                  nodes.at(sentinels->master).responds();
     if (follows_elected && source && nodes.at(*source).is_down() && !has_just_changed())
         violations.insert("a replica of the elected master was pointed at a node that is down");
     // The writes of a linked replica remain on its master. Another name for the same master discards nothing new.
-    const bool keeps_source = node.link_up || node_at(node.master) == source;
+    const bool keeps_source = node.link_up || source_of(node) == source;
     // A full resync that others have started is discarding these writes already.
     const bool is_being_overwritten = node.full_resync_at.has_value();
     const bool is_exempt = !source || is_being_overwritten || keeps_source || has_just_changed();
@@ -166,6 +166,7 @@ void Model::replicaof(size_t index, const std::string& host) {
 }
 
 void Model::delete_pod(size_t index) {
+    if (release) return terminate(index);
     const auto has_its_writes = [&](const Node& other) {
         return &other != &nodes.at(index) && !has_only_copy(index, other.writes);
     };
@@ -217,6 +218,8 @@ Value Model::node_command(size_t index, const changes::Words& words) {
     const std::string argument = words.size() > 1 ? words[1] : "";
     if (verb == "INFO") return text(info(index, argument));
     if (verb == "ROLE") return array({node.is_master() ? "master" : "slave"});
+    const bool is_allowed_while_loading = verb == "CONFIG" || verb == "CLIENT" || verb == "MULTI" || verb == "EXEC";
+    if (node.is_loading() && !is_allowed_while_loading) return error("LOADING Redis is loading the dataset in memory");
     if (verb == "PUBLISH") receive_hello(words.at(2));
     if (verb == "PUBLISH" || verb == "WAIT" || verb == "EXISTS") return one();
     if (verb == "CONFIG" && argument == "GET") return array({words.at(2), node.settings[words.at(2)]});

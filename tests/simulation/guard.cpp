@@ -2,9 +2,11 @@
 
 #include "changes/executor/conditions.h"
 #include "changes/plan/steps.h"
+#include "guard/drain_response.h"
 #include "guard/outage.h"
 #include "guard/poller.h"
 #include "guard/unfinished_change.h"
+#include "model/hardening.h"
 #include "observation.h"
 #include "observe/guard_record_format.h"
 #include "redis/history.h"
@@ -65,6 +67,7 @@ bool SimulatedGuard::poll() {
         if (client_.is_traced)
             fmt::print("  alarm {}: {} ({})\n", alarm.error.reason, alarm.error.message, alarm.error.cause);
 
+    add_next_password(state);
     for (const guard::Action& action : next.actions) {
         if (SteadyClock::now() < retry_at_[action.index()]) continue;
         if (client_.is_traced)
@@ -73,7 +76,31 @@ bool SimulatedGuard::poll() {
         stored_record_ = observe::guard_record_text(record);
         return true;
     }
-    return false;
+    return hand_over(state, record);
+}
+
+// Returns whether it has moved the master.
+bool SimulatedGuard::hand_over(const InstanceState& state, const guard::GuardRecord& record) {
+    const NodeState* master = state.node(record.master);
+    if (master == nullptr) return false;
+    const drain::DrainResponse response = drain::respond_to_drain(state, *master, {});
+    if (response.action != drain::DrainResponse::Action::hand_over) return false;
+    if (client_.is_traced) fmt::print("{}  hand-over\n", client_.model.describe());
+    failover::SwitchOptions options;
+    options.planned_only = true;
+    options.from = master->name;
+    options.avoid = response.avoid;
+    options.overrides = {"drift", "k8s-node"};
+    guard::GuardRecord of_child_process = record;
+    return run_change(session_.plan_failover(options), Deadline::after(Millis(0)), of_child_process);
+}
+
+// guard/password_rollout.cpp
+void SimulatedGuard::add_next_password(const InstanceState& state) {
+    Model& model = client_.model;
+    if (!model.release || state.only_master() == nullptr || !model::is_hardened(state)) return;
+    for (Node& node : model.nodes)
+        if (node.responds()) node.second_password = node.masterauth = model.release->password;
 }
 
 void SimulatedGuard::end_unfinished(const InstanceState& state, guard::GuardRecord& record) {
@@ -109,6 +136,9 @@ bool SimulatedGuard::run(const guard::Situation& situation, const guard::Action&
         options.overrides = {"drift"};
         return run_change(session_.plan_failover(options), Deadline::after(Millis(0)), record);
     }
+    if (const auto* follow = std::get_if<action::FollowService>(&next))
+        return client_.ask_one({follow->replica, {changes::replicaof(master_service, redis_port)}}, guard_interval)
+            .has_value();
     if (const auto* restore = std::get_if<action::RestoreMinimum>(&next)) {
         const changes::Words set = changes::config_set("min-replicas-to-write", std::to_string(restore->value));
         return client_.ask_one({restore->node, {set}}, guard_interval).has_value();
@@ -121,7 +151,7 @@ bool SimulatedGuard::run(const guard::Situation& situation, const guard::Action&
     const auto* decided = std::get_if<action::Heal>(&next);
     const action::Heal request = decided != nullptr ? *decided : action::Heal{record.master, ""};
     const Deadline fenced_at = Deadline::after(request.fenced_in);
-    const Result<Proposed> proposed = session_.plan_heal(request.keep);
+    const Result<Proposed> proposed = session_.plan_heal(request.keep, false);
     const bool is_needless = !proposed && proposed.error().hint.empty();
     const bool is_done = run_change(proposed, fenced_at, record);
     if (is_done || is_needless) record.has_abandoned_change = false;

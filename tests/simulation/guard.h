@@ -26,6 +26,8 @@ class SimulatedGuard {
     void end_unfinished(const InstanceState& state, guard::GuardRecord& record);
     bool run(const guard::Situation& situation, const guard::Action& next, guard::GuardRecord& record);
     bool run_change(const Result<Proposed>& proposed, Deadline fenced_at, guard::GuardRecord& record);
+    bool hand_over(const InstanceState& state, const guard::GuardRecord& record);
+    void add_next_password(const InstanceState& state);
     bool attach(const guard::GuardRecord& record, const guard::Attachment& target);
 
     SimulatedClient& client_;

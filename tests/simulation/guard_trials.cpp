@@ -57,10 +57,6 @@ void reset_selectors(Model& model) {
     for (auto& [name, service] : model.services) service.pod = "redis-0";
 }
 
-size_t selected_node(const Model& model) {
-    return node_at(model.services.begin()->second.pod).value();
-}
-
 std::vector<Fault> faults_for_guard() {
     using Client = SimulatedClient;
     std::vector<Fault> faults{
@@ -73,7 +69,7 @@ std::vector<Fault> faults_for_guard() {
     for (const size_t distance : {0UL, 1UL}) {
         const auto add = [&](const char* what, const std::function<void(Model&, size_t)>& begin) {
             const auto hit = [=](Client& client) {
-                begin(client.model, (selected_node(client.model) + distance) % client.model.nodes.size());
+                begin(client.model, (client.model.selected() + distance) % client.model.nodes.size());
             };
             faults.push_back({fmt::format("{} {}", distance == 0 ? "master" : "replica", what), hit});
         };
@@ -124,11 +120,11 @@ class GuardTrial {
     void run_separate_faults() {
         guard_.step();
         for (size_t i = 0; i < faults_per_trial && model_.violations.empty(); i++) {
-            const Writes replicated = model_.nodes.at((selected_node(model_) + 1) % model_.nodes.size()).writes;
+            const Writes replicated = model_.nodes.at((model_.selected() + 1) % model_.nodes.size()).writes;
             schedule_fault(client_.requests);
             run_until_quiet(client_.requests);
             if (!is_healthy()) model_.violations.insert("a single fault was not repaired");
-            if (!std::ranges::includes(model_.nodes.at(selected_node(model_)).writes, replicated))
+            if (!std::ranges::includes(model_.nodes.at(model_.selected()).writes, replicated))
                 model_.violations.insert("a single fault lost a replicated write");
         }
     }
@@ -155,17 +151,17 @@ class GuardTrial {
         }
         const auto has_settled = [&] { return model_.later.empty() && is_healthy(); };
         while (SteadyClock::now() < began + time_to_repair && !has_settled()) {
-            const size_t master = selected_node(model_);
+            const size_t master = model_.selected();
             if (model_.accepts_writes(master)) past_writes_.emplace(SteadyClock::now(), model_.nodes.at(master).writes);
             guard_.step();
-            if (selected_node(model_) != master) check_promotion_without_gap(master);
+            if (model_.selected() != master) check_promotion_without_gap(master);
         }
         for (int i = 0; i < 3; i++) guard_.step();
         check_minimum_is_restored();
     }
 
     bool is_healthy() const {
-        return writes_work() && model_.linked_replicas(selected_node(model_)) == model_.nodes.size() - 1;
+        return writes_work() && model_.linked_replicas(model_.selected()) == model_.nodes.size() - 1;
     }
     const Model& model() const { return model_; }
 
@@ -184,13 +180,13 @@ class GuardTrial {
         if (before_tail == past.begin()) return;
         const Writes& known = std::prev(before_tail)->second;
         if (std::ranges::includes(model_.nodes.at(old_master).writes, known) &&
-            !std::ranges::includes(model_.nodes.at(selected_node(model_)).writes, known))
+            !std::ranges::includes(model_.nodes.at(model_.selected()).writes, known))
             model_.violations.insert("a node with a known gap was promoted");
     }
 
     void check_minimum_is_restored() {
         for (const auto& [name, value] : model_.configured)
-            if (is_healthy() && model_.nodes.at(selected_node(model_)).settings.at(name) != value)
+            if (is_healthy() && model_.nodes.at(model_.selected()).settings.at(name) != value)
                 model_.violations.insert("a repair left " + name + " changed");
     }
 

@@ -42,7 +42,7 @@ std::string replica_list(const Model& model, size_t index) {
     for (size_t i = 0; i < model.nodes.size(); i++) {
         const Node& replica = model.nodes[i];
         const bool is_connected = replica.link_up || replica.full_resync_at;
-        if (!is_connected || node_at(replica.master) != index) continue;
+        if (!is_connected || model.source_of(replica) != index) continue;
         const char* state = replica.link_up ? "online" : "wait_bgsave";
         const int64_t offset = replica.link_up ? replica.offset : 0;
         lines += fmt::format("slave{}:ip={},port=6379,state={},offset={},lag=0\n", listed++, host_of(i), state, offset);
@@ -75,7 +75,7 @@ std::string describe_role(const Node& node) {
 
 std::string Model::info(size_t index, const std::string& section) const {
     const Node& node = nodes.at(index);
-    if (section == "persistence") return "loading:0\n";
+    if (section == "persistence") return fmt::format("loading:{:d}\n", node.is_loading());
     if (section == "server")
         return fmt::format("redis_version:7.2.5\nrun_id:{}\ntcp_port:6379\nuptime_in_seconds:{}\nconfig_file:/conf\n",
                            node.run_id, seconds_since(node.started));
@@ -86,7 +86,7 @@ std::string Model::info(size_t index, const std::string& section) const {
     if (node.settings.at("min-replicas-to-write") != "0")
         lines += fmt::format("min_slaves_good_slaves:{}\n", linked_replicas(index));
     if (section == "replication") return lines;
-    lines += fmt::format("loading:0\naof_enabled:{:d}\n", persistence == Persistence::aof);
+    lines += fmt::format("loading:{:d}\naof_enabled:{:d}\n", node.is_loading(), persistence == Persistence::aof);
     return info(index, "server") + lines + data_fields(node);
 }
 
@@ -100,7 +100,11 @@ std::string Model::describe() const {
         if (!node.backlog_start) lines += ", no backlog";
         if (node.settings.at("min-replicas-to-write") != "0") lines += "; fenced";
         if (sentinels && sentinels->master == i) lines += "; monitored";
-        if (!services.empty() && node_at(services.begin()->second.pod) == i) lines += "; selected";
+        if (!services.empty() && selected() == i) lines += "; selected";
+        if (node.is_loading()) lines += "; loading";
+        if (node.hook.is_running) lines += "; its start hook runs";
+        if (release && release->pods[i].deleted_at) lines += "; terminating";
+        if (release && release->pods[i].is_missing) lines += "; no pod";
         lines += node.responds() ? fmt::format("; up {} s\n", seconds_since(node.started)) : "; SILENT\n";
     }
     return lines;

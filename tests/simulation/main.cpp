@@ -7,11 +7,13 @@
 //        simulation states FIRST COUNT         the generated states with these seeds
 //        simulation state SEED [hints|0|1|2]   one of them with its history and commands; a number is the node to keep
 //        simulation guard FIRST COUNT          a guard under the faults of these seeds; a single seed is traced
+//        simulation twins FIRST COUNT          the same for a hardened release, beside a stock twin
 #include "base/text.h"
 #include "guard_trials.h"
 #include "observation.h"
 #include "session.h"
 #include "states.h"
+#include "twin_trials.h"
 #include "user.h"
 
 #include <fmt/core.h>
@@ -253,10 +255,10 @@ bool promotions_during_resume_pass(const Environment& environment) {
 }
 
 bool dispatch(const std::vector<std::string>& arguments, const Environment& environment) {
-    constexpr unsigned long sampled_states = 1'000, sampled_guard_trials = 300;
+    constexpr unsigned long sampled_states = 1'000, sampled_guard_trials = 300, sampled_twin_trials = 100;
     constexpr std::array states_that_found_faults{1070UL, 1250UL, 1277UL, 1347UL, 2310UL, 3473UL,
                                                   3552UL, 3977UL, 4649UL, 4935UL, 5000UL};
-    constexpr std::array guard_trials_that_found_faults{535UL, 977UL, 1489UL, 1703UL};
+    constexpr std::array guard_trials_that_found_faults{535UL, 977UL, 1489UL, 1703UL, 2251UL, 2443UL};
     const auto number = [&](size_t i) { return std::stoul(arguments.at(i)); };
     if (arguments.empty()) {
         const std::vector<std::string> restarted_target{"emergency-delete-pod", "26", "killed, aborted late", "33",
@@ -267,11 +269,13 @@ bool dispatch(const std::vector<std::string>& arguments, const Environment& envi
         const bool known_states_pass = std::ranges::all_of(states_that_found_faults, state_passes);
         const auto trial_passes = [&](unsigned long seed) { return guard_trials_pass(seed, 1, environment); };
         const bool guard_passes = std::ranges::all_of(guard_trials_that_found_faults, trial_passes) &&
-                                  guard_trials_pass(1, sampled_guard_trials, environment);
+                                  guard_trials_pass(1, sampled_guard_trials, environment) &&
+                                  twin_trials_pass(1, sampled_twin_trials, environment);
         return states_pass(1, sampled_states, environment) && guard_passes && known_states_pass && schedules_pass;
     }
     const std::string& mode = arguments.front();
     if (mode == "guard") return guard_trials_pass(number(1), number(2), environment);
+    if (mode == "twins") return twin_trials_pass(number(1), number(2), environment);
     if (mode == "states") return states_pass(number(1), number(2), environment);
     if (mode == "state") return trace_state(number(1), arguments.size() > 2 ? arguments[2] : "", environment);
     if (parse_int(mode)) return all_pass({number(0), number(1), 1}, environment);

@@ -33,6 +33,7 @@ std::string host_of(size_t node) {
 }
 
 std::optional<size_t> node_at(const std::string& host) {
+    if (host.starts_with(master_service)) return std::nullopt;
     for (const std::string_view prefix : {"10.0.1.", "redis-node-", "redis-"})
         if (host.starts_with(prefix)) return static_cast<size_t>(host.at(prefix.size()) - '0');
     return std::nullopt;
@@ -60,6 +61,7 @@ void Model::advance(Millis duration) {
             if (returned <= virtual_now && returned > virtual_now - std::min(duration, longest_tick)) note_change();
         }
         while (!later.empty() && later.begin()->first <= virtual_now) later.extract(later.begin()).mapped()(*this);
+        if (release) run_release(std::min(duration, longest_tick));
         if (forbids_two_writers) check_writers();
         if (sentinels) run_sentinels();
         for (Node& node : nodes) continue_failover(node);
@@ -73,22 +75,30 @@ void Model::advance(Millis duration) {
     }
 }
 
-// A master that the chart starts during a promotion or after it is not that promotion's fault.
+// A master that the chart starts during a promotion or after it is not that promotion's fault. The promotion begins
+// when its Services move, because such a master then gets no client.
 void Model::check_writers() {
     constexpr Millis unobservable{1'000};
     for (size_t promoted = 0; promoted < nodes.size(); promoted++) {
         const Node& node = nodes[promoted];
         if (node.master_since == node.started || !accepts_writes(promoted)) continue;
-        for (size_t old = 0; old < nodes.size(); old++)
-            if (accepts_writes(old) && nodes[old].master_since + unobservable < node.master_since)
-                violations.insert("two masters accept writes");
+        for (size_t old = 0; old < nodes.size(); old++) {
+            if (!accepts_writes(old) || nodes[old].master_since + unobservable >= node.master_since) continue;
+            const auto has_left_before_start = [&](const auto& entry) {
+                const Service& service = entry.second;
+                const bool was_moved = service.patched_at != TimePoint() && node_at(service.pod) == promoted;
+                return was_moved && service.patched_at < nodes[old].started;
+            };
+            const bool has_no_clients = !services.empty() && std::ranges::all_of(services, has_left_before_start);
+            if (!has_no_clients) violations.insert("two masters accept writes");
+        }
     }
 }
 
 bool Model::has_writer(size_t index) const {
     if (writer != Writer::on_routed_master) return writer == Writer::on_every_master;
     if (sentinels) return sentinels->master == index;
-    return services.empty() || node_at(services.begin()->second.pod) == index;
+    return services.empty() || (selected() == index && (!release || is_ready(index) || release->is_hardened));
 }
 
 void Model::write(size_t index, size_t count) {
@@ -96,6 +106,7 @@ void Model::write(size_t index, size_t count) {
     for (size_t i = 0; i < count; i++) {
         feed_stream(nodes.at(index), ++last_id_);
         acknowledged.at(index).push_back(last_id_);
+        if (release) ledger.written_at.emplace(last_id_, virtual_now);
     }
 }
 
@@ -192,6 +203,7 @@ void Model::save(size_t index) {
 
 // With Sentinels, the chart's start script asks them who the master is.
 std::string Model::start_role(size_t index) const {
+    if (release && release->pods.at(index).has_hooks) return master_service;
     if (platform != Platform::kubernetes_with_sentinels) return nodes.at(index).master_in_file;
     return sentinels->master == index ? "" : host_of(sentinels->master);
 }
@@ -245,7 +257,7 @@ std::vector<size_t> Model::masters() const {
 }
 
 size_t Model::linked_replicas(size_t master) const {
-    const auto is_linked = [&](const Node& node) { return node.link_up && node_at(node.master) == master; };
+    const auto is_linked = [&](const Node& node) { return node.link_up && source_of(node) == master; };
     return static_cast<size_t>(std::ranges::count_if(nodes, is_linked));
 }
 
@@ -260,9 +272,13 @@ size_t Model::good_replicas(size_t master) const {
     return linked_replicas(master) + static_cast<size_t>(std::ranges::count_if(nodes, has_just_left));
 }
 
+size_t Model::selected() const {
+    return node_at(services.begin()->second.pod).value();
+}
+
 bool Model::accepts_writes(size_t index) const {
     const Node& node = nodes.at(index);
-    if (!node.is_master() || !node.is_running() || virtual_now < node.paused_until) return false;
+    if (!node.is_master() || !node.is_running() || node.is_loading() || virtual_now < node.paused_until) return false;
     const std::string& minimum = node.settings.at("min-replicas-to-write");
     return node.failover_to.empty() && (minimum == "0" || good_replicas(index) >= std::stoul(minimum));
 }

@@ -50,6 +50,15 @@ struct Counters {
     int64_t bytes_replicated = 0;
 };
 
+// The variables of harden/start_hook.sh.
+struct StartHook {
+    bool is_running = false, has_resynced = false, delays_readiness = false;
+    std::string following, source_run_id;
+    Writes previous;  // of the data files at the start
+    TimePoint polled_at{}, progress_at{};
+    std::optional<TimePoint> selected_since;
+};
+
 struct Node {
     std::string run_id, replid, replid2;
     std::string master, master_in_file;  // a host; empty: it is a master
@@ -67,10 +76,13 @@ struct Node {
     std::vector<StreamEntry> backlog;
     bool has_cached_master = false;  // it can ask for a partial resync
     bool link_up = false;
+    size_t connected_to = 0;  // where its last connection has led
+    int password = 0, second_password = 0, masterauth = 0;
+    StartHook hook;
     int pod_generation = 0;
     std::optional<TimePoint> full_resync_at, link_lost_at;
     TimePoint connects_at{}, follows_since{}, last_ping{};
-    TimePoint down_until{}, hung_until{}, paused_until{}, stalled_until{}, failover_until{};
+    TimePoint down_until{}, hung_until{}, paused_until{}, stalled_until{}, failover_until{}, loading_until{};
     TimePoint cut_until{};  // its worker is partitioned: it runs, but only its own clients reach it
     TimePoint started{}, master_since{}, last_heard_master{};
 
@@ -79,6 +91,8 @@ struct Node {
     bool is_running() const { return !is_down() && SteadyClock::now() >= hung_until; }
     bool is_cut_off() const { return SteadyClock::now() < cut_until; }
     bool responds() const { return is_running() && !is_cut_off(); }
+    bool is_loading() const { return SteadyClock::now() < loading_until; }
+    bool accepts(int sent) const { return sent == password || sent == second_password; }
 };
 
 struct Sentinels {
@@ -94,7 +108,35 @@ struct Sentinels {
 struct Service {
     std::string pod;
     std::map<std::string, std::string> annotations;
+    TimePoint patched_at{};
 };
+
+struct Pod {
+    bool has_hooks = false, is_missing = false;
+    int revision = 0;
+    std::optional<TimePoint> deleted_at;
+    TimePoint cut_since{};
+    bool was_stop_clean = true;  // as a master
+    Writes saved = {};           // by its start hook
+};
+
+// One StatefulSet with volumes, as in sb-helm-charts.
+struct Release {
+    bool is_hardened = false;  // in the deployed values
+    bool has_guard = false;
+    int revision = 0, password = 0;
+    Millis attach_time{0}, load_time{0};
+    std::vector<Pod> pods = {};
+};
+
+// What the clients of a Release have seen.
+struct Ledger {
+    Millis downtime{0};
+    std::map<int, TimePoint> written_at;
+    std::set<int> replicated;
+};
+
+inline constexpr const char* master_service = "redis-master";
 
 std::string host_of(size_t node);
 // nullopt: no node has this IP or DNS name.
@@ -113,7 +155,18 @@ class Model {
     void promote_by_hand(size_t node);
     void force_sentinel_failover();
 
+    // release.cpp: the StatefulSet controller and the kubelet. They require a Release.
+    void install(Release values);
+    void terminate(size_t index);
+    void crash(size_t index, Millis downtime);
+    bool is_ready(size_t index) const;
+    bool is_worker_not_ready(size_t index) const;
+    bool is_rolled_out() const;
+
     // replication.cpp: roles, links and resyncs.
+    // Where a new connection to this host leads, and where the node's present or next link does.
+    std::optional<size_t> resolve(const std::string& host) const;
+    std::optional<size_t> source_of(const Node& node) const;
     void follow(Node& node, const std::string& host);
     static void drop_link(Node& node);
     // What any PSYNC that needs a full resync does to its source.
@@ -137,6 +190,7 @@ class Model {
     std::vector<size_t> masters() const;  // those that respond
     size_t linked_replicas(size_t master) const;
     bool accepts_writes(size_t index) const;
+    size_t selected() const;  // by the master's Service
 
     Platform platform;
     Persistence persistence = Persistence::aof;
@@ -151,6 +205,8 @@ class Model {
     std::vector<Writes> acknowledged;
     std::vector<size_t> workers;  // of each node
     std::optional<Sentinels> sentinels;
+    std::optional<Release> release;
+    Ledger ledger;
     std::map<std::string, Service> services;
     std::map<std::string, std::string> configured;  // the settings with which a node restarts
     std::multimap<TimePoint, std::function<void(Model&)>> later;
@@ -176,6 +232,18 @@ class Model {
     void note_change() { changed_at_request_ = requests_; }
     // No check can see what happens between its reads and the command that follows them.
     bool has_just_changed() const { return requests_ - changed_at_request_ <= 2; }
+
+    void run_release(Millis tick);
+    void start_server(size_t index, Millis downtime);
+    void stop_pod(size_t index);
+
+    // hooks.cpp
+    struct Peers;
+    bool does_stop_hook_wait(size_t index) const;
+    void run_start_hook(size_t index);
+    Peers read_peers(size_t index) const;
+    void become_master(size_t index);
+    void finish_start_hook(size_t index);
 
     void receive_hello(const std::string& hello);
     void replicaof(size_t index, const std::string& host);

@@ -1,12 +1,15 @@
 #include "observation.h"
 
+#include "base/reasons.h"
 #include "healthy_instance.h"
 #include "kube/objects.h"
+#include "model/hardening.h"
 #include "redis/statistics.h"
 #include "rules/evaluate.h"
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <utility>
@@ -42,7 +45,40 @@ fleet::Listed sentinel_chart() {
     return listed;
 }
 
+// The states point into these objects, so each combination of pods is kept.
+testing::HealthyInstance& chart_of_release(const Model& model) {
+    static std::map<std::string, testing::HealthyInstance> known;
+    const Release& release = *model.release;
+    std::string key = release.is_hardened ? "hardened" : "stock";
+    for (size_t i = 0; i < release.pods.size(); i++) {
+        const Pod& pod = release.pods[i];
+        key += fmt::format(" {:d}{:d}{:d}{:d}", pod.has_hooks, pod.is_missing, pod.deleted_at.has_value(),
+                           model.is_ready(i));
+    }
+    if (const auto found = known.find(key); found != known.end()) return found->second;
+
+    fleet::Listed listed = testing::sb_replica("redis", "redis", static_cast<int>(release.pods.size()));
+    const model::PodHook hook{
+        .settings = {{"service", master_service}, {"service_port", "6379"}, {"headless", "redis-headless"}}};
+    for (size_t i = 0; i < release.pods.size(); i++) {
+        kube::Pod& pod = listed.pods[i];
+        pod.ready = model.is_ready(i);
+        pod.meta.terminating = release.pods[i].deleted_at.has_value();
+        if (!release.pods[i].has_hooks) continue;
+        pod.containers.front().post_start = hook.command("", model::start_hook_name);
+        pod.containers.front().pre_stop = hook.command("", model::stop_hook_name);
+    }
+    for (kube::Service& service : listed.services) service.publish_not_ready |= release.is_hardened;
+    // An instance without any pod is not found at all.
+    if (!std::ranges::all_of(release.pods, &Pod::is_missing))
+        std::erase_if(listed.pods,
+                      [&](const kube::Pod& pod) { return release.pods.at(*node_at(pod.meta.name)).is_missing; });
+    testing::make_slices(listed);
+    return known.try_emplace(key, std::move(listed)).first->second;
+}
+
 testing::HealthyInstance& chart(const Model& model) {
+    if (model.release) return chart_of_release(model);
     static std::map<int, testing::HealthyInstance> fixed_master;  // by size
     static testing::HealthyInstance with_sentinels(sentinel_chart());
     if (model.sentinels) return with_sentinels;
@@ -53,10 +89,17 @@ testing::HealthyInstance& chart(const Model& model) {
 
 fleet::Instance kubernetes_instance(const Model& model) {
     fleet::Instance instance = chart(model).world.instance();
-    for (size_t i = 0; i < model.nodes.size(); i++) {
-        instance.nodes[i].uid = uid_of(model, i);
-        instance.nodes[i].k8s_node = fmt::format("n{}", model.workers[i] + 1);
-        instance.nodes[i].worker.is_kubelet_unreachable = model.nodes[i].is_cut_off();
+    for (fleet::Node& node : instance.nodes) {
+        const size_t i = node_at(node.name).value();
+        node.uid = uid_of(model, i);
+        node.k8s_node = fmt::format("n{}", model.workers[i] + 1);
+        node.worker.is_kubelet_unreachable = model.nodes[i].is_cut_off();
+        if (!model.release) continue;
+        node.worker.is_not_ready = model.is_worker_not_ready(i);
+        const bool is_starting = model.nodes[i].is_down() && !model.nodes[i].is_cut_off();
+        if (is_starting)
+            node.not_running =
+                Error{ErrorCode::unreachable, "its container is not running", "", "", reasons::not_running};
     }
     for (const auto& [name, stored] : model.services) {
         for (kube::Service& service : instance.services) {
@@ -113,13 +156,18 @@ InstanceState observe_model(SimulatedClient& client) {
     const Model& model = client.model;
     const bool is_kubernetes = model.in_kubernetes();
     InstanceState state(is_kubernetes ? kubernetes_instance(model) : hosts_instance(model));
+    const auto is_away = [](const Pod& pod) { return pod.is_missing || pod.deleted_at; };
+    if (model.release) state.missing_pods = std::ranges::count_if(model.release->pods, is_away);
     if (is_kubernetes) state.kubernetes = chart(model).state.kubernetes;
     for (const NodeState& node : state.nodes)
         if (is_kubernetes) state.kubernetes->k8s_nodes.emplace(node.k8s_node, state.kubernetes->k8s_nodes.at("n1"));
 
     const std::vector<changes::Words> requests{{"INFO", "server"}, {"INFO", "replication"}, {"INFO"}, {"ROLE"}};
-    for (size_t i = 0; i < model.nodes.size(); i++)
-        read_node(model.nodes[i], client.answer({state.nodes[i].name, requests}), state.nodes[i]);
+    for (NodeState& node : state.nodes) {
+        const changes::Answer answer =
+            node.not_running ? fail(*node.not_running) : client.answer({node.name, requests});
+        read_node(model.nodes.at(node_at(node.name).value()), answer, node);
+    }
     for (SentinelState& sentinel : state.sentinels)
         sentinel.view =
             client.answer({sentinel.name, redis::sentinel_view_requests()}).and_then(redis::parse_sentinel_view);

@@ -40,6 +40,14 @@ std::string stream_bytes(int write) {
     return fmt::format("*3\r\n$3\r\nSET\r\n$12\r\nkey:{:08}\r\n$1\r\n1\r\n", write);
 }
 
+std::optional<size_t> Model::resolve(const std::string& host) const {
+    return host.starts_with(master_service) ? selected() : node_at(host);
+}
+
+std::optional<size_t> Model::source_of(const Node& node) const {
+    return node.link_up || node.full_resync_at ? node.connected_to : resolve(node.master);
+}
+
 void Model::feed_stream(Node& node, int id) {
     static const int64_t ping_size = std::ssize(stream_bytes(replication_ping));
     static const int64_t write_size = std::ssize(stream_bytes(1));
@@ -61,7 +69,7 @@ void Model::drop_link(Node& node) {
 void Model::disconnect_replicas_of(const Node& source) {
     const auto index = static_cast<size_t>(&source - nodes.data());
     for (Node& node : nodes)
-        if (node_at(node.master) == index) drop_link(node);
+        if (source_of(node) == index) drop_link(node);
 }
 
 // replicationUnsetMaster
@@ -79,7 +87,7 @@ void Model::promote(Node& node) {
 void Model::follow(Node& node, const std::string& host) {
     if (node.master == host) return;
     if (node.link_up) {
-        node.left_master = nodes.at(node_at(node.master).value()).run_id;
+        node.left_master = nodes.at(node.connected_to).run_id;
         node.left_at = SteadyClock::now();
     }
     if (node.is_master()) node.has_cached_master = true;
@@ -102,10 +110,11 @@ void Model::connect(Node& node, Node& source) {
     const TimePoint now = SteadyClock::now();
     if (now < node.connects_at) return;
     const bool answers_nomasterlink = !source.is_master() && !source.link_up;
-    if (!source.responds() || answers_nomasterlink) {
+    if (!source.responds() || source.is_loading() || !source.accepts(node.masterauth) || answers_nomasterlink) {
         node.connects_at = now + Millis(retry_random()) % (longest_retry + Millis(1));
         return;
     }
+    node.connected_to = static_cast<size_t>(&source - nodes.data());
     if (!can_continue(node, source)) {
         begin_full_resync(source);
         node.full_resync_at = now + full_resync_time;
@@ -123,6 +132,7 @@ void Model::connect(Node& node, Node& source) {
 void Model::finish_full_resync(Node& node, const Node& source) {
     constexpr int64_t empty_rdb_size = 200;
     node.writes = source.writes;
+    if (release) ledger.replicated.insert(node.writes.begin(), node.writes.end());
     node.replid = source.replid;
     node.replid2.clear();
     node.offset = source.offset;
@@ -137,8 +147,8 @@ void Model::finish_full_resync(Node& node, const Node& source) {
 }
 
 void Model::replicate(Node& node) {
-    const std::optional<size_t> index = node_at(node.master);
-    if (!index || !node.responds()) return;
+    const std::optional<size_t> index = source_of(node);
+    if (!index || !node.responds() || node.is_loading()) return;
     Node& source = nodes.at(*index);
     const TimePoint now = SteadyClock::now();
     if (node.link_up && now - node.last_heard_master >= replication_timeout) drop_link(node);
@@ -153,7 +163,10 @@ void Model::replicate(Node& node) {
     node.last_heard_master = now;
     node.counters.bytes_replicated += source.offset - node.offset;
     auto entry = std::ranges::upper_bound(source.backlog, node.offset, {}, &StreamEntry::end_offset);
-    for (; entry != source.backlog.end(); ++entry) feed_stream(node, entry->write);
+    for (; entry != source.backlog.end(); ++entry) {
+        feed_stream(node, entry->write);
+        if (release) ledger.replicated.insert(entry->write);
+    }
 }
 
 }  // namespace redisctl::simulation

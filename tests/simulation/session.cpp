@@ -84,7 +84,7 @@ Result<Proposed> Session::plan_failover(failover::SwitchOptions options) {
     }
 }
 
-Result<Proposed> Session::plan_heal(const std::string& keep) {
+Result<Proposed> Session::plan_heal(const std::string& keep, bool follows_service) {
     InstanceState state = observe_model(client_);
     heal::HealInput input;
     input.keep = keep;
@@ -99,8 +99,12 @@ Result<Proposed> Session::plan_heal(const std::string& keep) {
     TRY(passes(diagnosis.checks));
     if (diagnosis.survivor.empty()) return refusal("nothing to do", "");
     state.masters.current = diagnosis.survivor;
-    Plan plan = heal::plan_heal(
-        state, diagnosis, {.operation = "simulated", .directory = saved_directory(), .give_up = {}, .limits = {}});
+    Plan plan = heal::plan_heal(state, diagnosis,
+                                {.operation = "simulated",
+                                 .directory = saved_directory(),
+                                 .give_up = {},
+                                 .limits = {},
+                                 .follows_service = follows_service});
     const auto moves_service = [](const Step& step) { return std::holds_alternative<PatchSelector>(step.action); };
     if (diagnosis.healthy() && std::ranges::none_of(plan.steps, moves_service)) return refusal("nothing to do", "");
     return Proposed{std::move(state), std::move(plan), diagnosis.loses(), true, input.record};

@@ -33,7 +33,7 @@ class Session {
 
     // Errors: the refusal.
     Result<Proposed> plan_failover(failover::SwitchOptions options);
-    Result<Proposed> plan_heal(const std::string& keep);
+    Result<Proposed> plan_heal(const std::string& keep, bool follows_service = true);
     std::string run(const Proposed& proposed);
 
     std::string continue_operation(changes::Continue how);

@@ -1,0 +1,116 @@
+// The StatefulSet controller with its default policy, OrderedReady, and the kubelet.
+#include "model.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace redisctl::simulation {
+
+namespace {
+
+constexpr Millis pod_creation_time{1'000}, shortest_termination{500}, readiness_delay{10'000};
+// As in the cluster of tests/cluster.
+constexpr Millis not_ready_after{20'000}, evicted_after{50'000};
+
+}  // namespace
+
+void Model::install(Release values) {
+    values.pods.assign(nodes.size(), Pod{.has_hooks = values.is_hardened, .deleted_at = std::nullopt});
+    release = std::move(values);
+    for (Node& node : nodes) {
+        for (const auto& [name, value] : configured) node.settings[name] = value;
+        if (release->is_hardened && !node.is_master()) node.master = master_service;
+    }
+    advance(readiness_delay);
+}
+
+void Model::terminate(size_t index) {
+    Pod& pod = release->pods.at(index);
+    if (!pod.is_missing && !pod.deleted_at) pod.deleted_at = SteadyClock::now();
+}
+
+// An AOF is complete even after a power-off, because the model keeps the page cache.
+void Model::crash(size_t index, Millis downtime) {
+    Pod& pod = release->pods.at(index);
+    if (nodes.at(index).is_down()) return;
+    if (persistence == Persistence::aof) save(index);
+    pod.was_stop_clean = false;
+    start_server(index, downtime);
+}
+
+void Model::start_server(size_t index, Millis downtime) {
+    restart(index, RestartWith::older_file, downtime);
+    Node& node = nodes.at(index);
+    node.loading_until = node.down_until + (node.writes.empty() ? Millis(0) : release->load_time);
+    node.password = node.second_password = node.masterauth = release->password;
+    if (!release->pods.at(index).has_hooks) {
+        node.settings = Node().settings;
+        return;
+    }
+    node.hook.is_running = node.hook.delays_readiness = true;
+    node.hook.following = master_service;
+    node.hook.previous = node.writes;
+    node.hook.progress_at = node.down_until;
+}
+
+void Model::stop_pod(size_t index) {
+    Node& node = nodes.at(index);
+    Pod& pod = release->pods.at(index);
+    if (!node.is_down()) {
+        save(index);
+        pod.was_stop_clean = !node.link_up;
+    }
+    disconnect_replicas_of(node);
+    drop_link(node);
+    node.down_until = TimePoint::max();
+    pod.deleted_at.reset();
+    pod.is_missing = true;
+    note_change();
+}
+
+bool Model::is_worker_not_ready(size_t index) const {
+    return nodes.at(index).is_cut_off() && SteadyClock::now() >= release->pods.at(index).cut_since + not_ready_after;
+}
+
+bool Model::is_ready(size_t index) const {
+    const Node& node = nodes.at(index);
+    if (node.is_down() || is_worker_not_ready(index) || node.hook.delays_readiness) return false;
+    return SteadyClock::now() >= node.started + readiness_delay;
+}
+
+bool Model::is_rolled_out() const {
+    for (size_t i = 0; i < nodes.size(); i++) {
+        const Pod& pod = release->pods[i];
+        if (!is_ready(i) || pod.deleted_at || pod.revision != release->revision) return false;
+    }
+    return true;
+}
+
+void Model::run_release(Millis tick) {
+    const TimePoint now = SteadyClock::now();
+    const size_t master = selected();
+    if (!has_writer(master) || !accepts_writes(master) || nodes[master].is_cut_off()) ledger.downtime += tick;
+
+    bool are_lower_ordinals_ready = true;
+    std::optional<size_t> highest_outdated;
+    for (size_t i = 0; i < nodes.size(); i++) {
+        Pod& pod = release->pods[i];
+        const bool has_kubelet = !nodes[i].is_cut_off();
+        if (!has_kubelet && now >= pod.cut_since + evicted_after) terminate(i);
+        const bool is_due = pod.deleted_at && now >= *pod.deleted_at + shortest_termination;
+        if (has_kubelet && is_due && !does_stop_hook_wait(i)) stop_pod(i);
+        if (has_kubelet && pod.is_missing && are_lower_ordinals_ready) {
+            pod.is_missing = false;
+            pod.revision = release->revision;
+            pod.has_hooks = release->is_hardened;
+            nodes[i].pod_generation++;
+            start_server(i, pod_creation_time + release->attach_time);
+        }
+        run_start_hook(i);
+        are_lower_ordinals_ready = are_lower_ordinals_ready && is_ready(i) && !pod.deleted_at;
+        if (pod.revision != release->revision) highest_outdated = i;
+    }
+    if (are_lower_ordinals_ready && highest_outdated) terminate(*highest_outdated);
+}
+
+}  // namespace redisctl::simulation
