@@ -327,16 +327,23 @@ class StaleService(Hooked):
         self.first.shut_down()
         self.check_master(self.master, keys, self.first.run())
 
-    def test_a_node_that_a_repair_has_left_fenced_is_not_copied(self):
+    def check_leftover_master_is_not_copied(self, minimum):
         self.started(*AOF)
-        self.first.command("CONFIG", "SET", "min-replicas-to-write", 1000)
+        self.first.command("CONFIG", "SET", "min-replicas-to-write", minimum)
         self.first.command("REPLICAOF", "NO", "ONE")
         self.master.command("SET", "newest", 1)
         self.master.shut_down()
         self.master.run().wait_for_log("is the master")
         self.first.command("REPLICAOF", SERVICE, PORT)
         self.master.wait_for_log("promoted this pod")
-        self.assertEqual((self.master.command("GET", "newest"), self.master.info("commandstats")["cmdstat_replicaof"].split(",")[0]), (b"1", "calls=1"))
+        self.assertEqual(self.master.command("GET", "newest"), b"1")
+        self.assertRegex(self.master.info("commandstats")["cmdstat_replicaof"], "^calls=1,")
+
+    def test_a_deposed_master_is_not_copied(self):
+        self.check_leftover_master_is_not_copied(minimum=0)
+
+    def test_a_node_that_a_repair_has_left_fenced_is_not_copied(self):
+        self.check_leftover_master_is_not_copied(minimum=1000)
 
     def test_files_that_another_master_has_replaced_are_kept(self):
         self.started(*AOF, "repl-diskless-sync-delay 2")

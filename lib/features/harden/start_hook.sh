@@ -48,6 +48,7 @@ call() {
 read_info() {
   role='' run_id='' process_id='' loading='' aof='' keys=0 replid='' offset=0
   master_host='' master_port='' link='' syncing='' idle=-1 down=-1 serves_resync=''
+  has_replica='' good_replicas=''
   reply=$(call "$1" "$2" info "$3" | tr -d '\r')
   for line in $reply; do
     value=${line#*:}
@@ -66,6 +67,8 @@ read_info() {
       master_last_io_seconds_ago:*) idle=$value ;;
       master_link_down_since_seconds:*) down=$value ;;
       slave*state=wait_bgsave* | slave*state=send_bulk*) serves_resync=1 ;;
+      slave*state=online*) has_replica=1 ;;
+      min_slaves_good_slaves:*) good_replicas=$value ;;
       db*:keys=*) value=${value#keys=} && keys=$((keys + ${value%%,*})) ;;
     esac
   done
@@ -241,12 +244,19 @@ has_newer_data() {
   [ "$stop" = power-loss ] || [ "$link_end" -gt $((last_write + 2)) ]
 }
 
+# A deposed master may have returned, or a repair may have left a fenced one.
+# A resync from it would discard newer data, and lift its self-fence.
+has_succeeded_this_pod() {
+  [ "$good_replicas" != 0 ] || return
+  [ -n "$has_replica" ] || [ "$stop" = as-replica ] || [ "$own_keys" = 0 ]
+}
+
 add_peer() {
   has_reply=1
   if [ "$loading" != 0 ]; then
     loader=$1
   elif [ "$role" = master ]; then
-    master=$1 master_run_id=$run_id
+    master=$1 master_run_id=$run_id is_successor=$(has_succeeded_this_pod && echo 1)
   elif [ "$link" = up ] && [ "$idle" -le 15 ]; then # a master pings every 10 s
     connected=$1
   else
@@ -309,14 +319,6 @@ promote() {
   finish "promoted this pod: $*"
 }
 
-# redisctl makes a node such a master in order to save data that it will replace.
-is_fenced() {
-  case $(call "$1" "$port" 'config get min-replicas-to-write') in
-    *write?1000) true ;;
-    *) false ;;
-  esac
-}
-
 is_overdue() {
   [ "$on_crash" != wait ] && [ $(($(date +%s) - since)) -ge "$timeout" ]
 }
@@ -369,7 +371,7 @@ become_master() {
     continue_recovery
   elif [ -n "$master" ]; then
     log "waiting: Service $service leads here, but $master is the master; run: redisctl heal"
-    is_fenced "$master" || follow "$master" "$port"
+    [ -z "$is_successor" ] || follow "$master" "$port"
     since=''
   elif [ -n "$connected" ]; then
     log "waiting: $connected is connected to a master"
