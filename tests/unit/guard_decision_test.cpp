@@ -158,6 +158,14 @@ void restart_from_aof(Guarded& it, const std::string& name, int64_t keys) {
     it.set_keys(name, keys);
 }
 
+void restart_from_rdb(Guarded& it, const std::string& name, const std::string& replid, int64_t offset) {
+    restart_from_aof(it, name, 1'000);
+    redis::NodeView& view = it.world.view(name);
+    view.statistics = nullptr;
+    view.replid = replid;
+    view.master_offset = view.applied_offset = offset;
+}
+
 }  // namespace
 
 TEST_CASE("The guard leaves a healthy instance alone") {
@@ -482,6 +490,50 @@ TEST_CASE("A master that fails during the repair that has promoted it keeps its 
     it.poll();
     CHECK(has_known_gap(it.record, *it.world.look().node("redis-2")));
     CHECK(has_only_complete_copy(it.record, it.world.look()));
+}
+
+TEST_CASE("A master that restarts from an older RDB waits for its replicas, but not for ever") {
+    Guarded it(hardened_chart());
+    it.failover_after = seconds(10);
+    for (const char* name : {"redis-0", "redis-2"}) it.world.silence(name);
+    it.poll();
+    restart_from_rdb(it, "redis-1", history_a, 500);
+    CHECK(it.poll() == Lines{"detach redis-1", "NO_MASTER redis-1"});
+    it.world.view("redis-1").master_host = redis::parking_host;
+    it.world.view("redis-1").master_port = redis::parking_port;
+    CHECK(it.poll(seconds(200)) == Lines{"NO_MASTER redis-1"});
+    CHECK(it.poll(seconds(200)).front() == "keep redis-1");
+    record_promotion(it.record, *it.world.look().node("redis-1"));
+    CHECK(it.record.nodes.at("redis-2").replaced_at.has_value());
+}
+
+TEST_CASE("A deposed master that returns while its successor restarts does not take over again") {
+    for (const bool was_successor_seen : {false, true}) {
+        CAPTURE(was_successor_seen);
+        Guarded it(hardened_chart());
+        it.failover_after = seconds(10);
+        redis::NodeView deposed = it.world.view("redis-1");
+        deposed.replicas.clear();
+        deposed.uptime_seconds = 100'000;
+        it.world.silence("redis-1");
+        it.poll();
+        record_promotion(it.record, *it.world.look().node("redis-0"));
+        it.route_to("redis-0");
+        it.world.promote("redis-0");
+        it.world.follow("redis-2", "redis-0");
+        it.world.view("redis-2").replid = history_b;
+        if (was_successor_seen) it.poll();
+
+        it.world.answers().nodes.at(it.world.index("redis-1")) = deposed;
+        for (const char* name : {"redis-0", "redis-2"}) {
+            restart_from_rdb(it, name, history_b, 2'000);
+            it.world.view(name).master_host = redis::parking_host;
+            it.world.view(name).master_port = redis::parking_port;
+        }
+        it.poll();
+        CHECK(it.poll(seconds(100)).front() == "keep redis-0");
+        CHECK(it.record.master == "redis-0");
+    }
 }
 
 TEST_CASE("A replica misses nothing while the self-fence refuses writes") {

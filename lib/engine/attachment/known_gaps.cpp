@@ -9,7 +9,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <limits>
 
 namespace redisctl::guard {
 
@@ -28,6 +27,27 @@ bool is_linked_to(const InstanceState& state, const NodeState& master, const Nod
 
 bool has_all_writes_of(const NodeState& master, const NodeState& node) {
     return node.view && redis::compare(*master.view, *node.view).only_first == 0;
+}
+
+bool has_loaded_data(const redis::NodeView* view) {
+    return view != nullptr && view->loading != true && redis::key_count(*view) > 0;
+}
+
+bool has_aof(const redis::NodeView& view) {
+    return redis::info_count(view, "aof_enabled") == 1;
+}
+
+bool has_seen_writes(const model::GuardRecord& record, const redis::NodeView& replica) {
+    return replica.replid == record.written_replid && replica.applied_offset >= record.written_offset;
+}
+
+// `view` is of the recorded master's next process, in either role.
+bool is_from_older_rdb(const model::GuardRecord& record, const redis::NodeView& view) {
+    if (record.written_replid.empty() || record.written_offset == unseen_offset || has_aof(view)) return false;
+    const bool has_only_own_files = view.role == redis::Role::master
+                                        ? model::has_never_replicated(view)
+                                        : view.link_down_seconds.value_or(-1) < 0 && view.link_up != true;
+    return has_only_own_files && redis::extent(view, record.written_replid).value_or(-1) < record.written_offset;
 }
 
 }  // namespace
@@ -73,25 +93,44 @@ void record_unseen_writes(model::GuardRecord& record, const InstanceState& state
             view != nullptr && model::has_replication_history(*view) && view->replid != record.written_replid;
         if (name != record.master && !has_reached_master) entry.has_gap = true;
     }
-    // No offset in the previous history is current.
-    record.written_offset = std::numeric_limits<int64_t>::max();
 }
 
 bool has_known_gap(const model::GuardRecord& record, const NodeState& node) {
     if (record.written_replid.empty() || node.name == record.master) return false;
     // It may have caught up since the guard last saw the master.
-    if (node.view && node.view->replid == record.written_replid && node.view->applied_offset >= record.written_offset)
-        return false;
+    if (node.view && has_seen_writes(record, *node.view)) return false;
     const auto entry = record.nodes.find(node.name);
     return entry == record.nodes.end() || entry->second.has_gap;
 }
 
+bool has_loaded_older_rdb(const model::GuardRecord& record, const InstanceState& state) {
+    const redis::NodeView* view = state.view_of(record.master);
+    if (view == nullptr || view->run_id == record.master_run_id || view->loading == true) return false;
+    return is_from_older_rdb(record, *view);
+}
+
+bool is_outdated_by_record(const model::GuardRecord& record, const InstanceState& state, const NodeState& node) {
+    const bool lacks_writes =
+        node.name == record.master ? has_loaded_older_rdb(record, state) : has_known_gap(record, node);
+    if (!node.view || !lacks_writes) return false;
+    return std::ranges::any_of(state.nodes, [&](const NodeState& other) {
+        if (&other == &node || !has_loaded_data(state.view_of(other.name))) return false;
+        if (model::lacks_most_keys_of(*other.view, *node.view)) return false;
+        const bool is_later_history =
+            other.view->replid == record.written_replid && node.view->replid != record.written_replid;
+        return is_later_history || (has_aof(*other.view) && !has_known_gap(record, other));
+    });
+}
+
+bool is_deposed_master(const model::GuardRecord& record, const NodeState& node) {
+    const auto entry = record.nodes.find(node.name);
+    return node.is_master() && entry != record.nodes.end() && entry->second.was_master && has_known_gap(record, node);
+}
+
 bool has_only_complete_copy(const model::GuardRecord& record, const InstanceState& state) {
     const redis::NodeView* view = state.view_of(record.master);
-    if (view == nullptr || view->loading == true || redis::key_count(*view) == 0) return false;
-    const bool has_aof = redis::info_count(*view, "aof_enabled") == 1;
-    const bool has_current_rdb = view->replid == record.written_replid && view->applied_offset >= record.written_offset;
-    if (record.written_replid.empty() || (!has_aof && !has_current_rdb)) return false;
+    if (!has_loaded_data(view)) return false;
+    if (record.written_replid.empty() || (!has_aof(*view) && !has_seen_writes(record, *view))) return false;
     return std::ranges::all_of(record.nodes, [&](const auto& entry) {
         const NodeState* node = state.node(entry.first);
         if (node != nullptr && node->view && model::lacks_most_keys_of(*view, *node->view)) return false;
@@ -103,13 +142,15 @@ void record_replaced_nodes(model::GuardRecord& record, const NodeState& successo
     const bool is_planned = !record.outage_since && record.master != successor.name;
     if (is_planned || record.master_run_id == successor.view->run_id) return;
     const bool gives_up_writes = has_known_gap(record, successor);
+    // Even a replica that had left can then be ahead.
+    const bool goes_back = successor.name == record.master && is_from_older_rdb(record, *successor.view);
     const bool has_only_own_files =
         successor.is_replica() && successor.view->link_up != true && successor.view->link_down_seconds.value_or(-1) < 0;
     for (auto& [name, entry] : record.nodes) {
         // A replica that is away may have stopped later. Like an old master, it is saved before it is attached.
         const bool may_have_more = (gives_up_writes || has_only_own_files) && !entry.has_gap;
         if (may_have_more && name != successor.name) entry.was_master = true;
-        const bool has_those_writes = gives_up_writes && !entry.has_gap;
+        const bool has_those_writes = goes_back || (gives_up_writes && !entry.has_gap);
         if (name != record.master && !has_those_writes) continue;
         if (!entry.replaced_at) entry.replaced_at = record.outage_since ? record.outage_since : record.observed_at;
         entry.was_cut_off |= gives_up_writes;

@@ -5,7 +5,13 @@
 #include "model/guard_record.h"
 #include "model/instance_state.h"
 
+#include <cstdint>
+#include <limits>
+
 namespace redisctl::guard {
+
+// As the record's written_offset: a later master has taken over, and no poll has seen it accept writes.
+inline constexpr int64_t unseen_offset = std::numeric_limits<int64_t>::max();
 
 // Takes in an observation in which this node is the accepted master. Its nodes must have entries in the record.
 void record_gaps(model::GuardRecord& record, const InstanceState& state, const NodeState& master);
@@ -21,9 +27,18 @@ void record_unseen_writes(model::GuardRecord& record, const InstanceState& state
 // Whether the node was away while the master was seen to accept writes.
 bool has_known_gap(const model::GuardRecord& record, const NodeState& node);
 
+// Whether the recorded master has restarted from an RDB that lacks writes which it was seen to accept.
+bool has_loaded_older_rdb(const model::GuardRecord& record, const InstanceState& state);
+
+// Whether the node lacks writes in either way, and a node that responds still has later ones.
+bool is_outdated_by_record(const model::GuardRecord& record, const InstanceState& state, const NodeState& node);
+
 // Whether the recorded master's new process has loaded every write that it was seen to accept, and each other node was
 // away at that time. No node that returns can then have better data.
 bool has_only_complete_copy(const model::GuardRecord& record, const InstanceState& state);
+
+// Whether a failover has replaced this master, and it has missed writes since.
+bool is_deposed_master(const model::GuardRecord& record, const NodeState& node);
 
 // Marks the nodes whose volumes may have writes that this node lacks. Call it before it is recorded as the master.
 void record_replaced_nodes(model::GuardRecord& record, const NodeState& successor);

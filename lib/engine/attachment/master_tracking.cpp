@@ -119,6 +119,7 @@ void record_new_master(GuardRecord& record, const std::string& name, const std::
         deposed.run_id.clear();
         deposed.was_master = true;
     }
+    if (record.master_run_id != run_id) record.written_offset = unseen_offset;
     record.master = name;
     record.master_run_id = run_id;
     record.outage_since.reset();
@@ -147,6 +148,7 @@ void record_silent_master(GuardRecord& record, const InstanceState& state) {
     if (is_outside && (has_handed_over || state.masters.agreed == state.masters.current)) return;
     record.master = state.masters.current;
     record.master_run_id = record.nodes[record.master].run_id;
+    record.written_offset = unseen_offset;
 }
 
 // Call it before the rest of the entry is updated. A failover lowers the setting on the replica that it promotes; any
@@ -163,8 +165,14 @@ void record_minimum(model::RecordedNode& entry, const NodeState& node, bool has_
 void record_nodes(GuardRecord& record, const InstanceState& state, WallTime now) {
     const NodeState* master = live_master(state, record);
     for (const NodeState& node : state.nodes) {
+        if (!node.view) continue;
         // A master that is not accepted keeps the entry from before its restart.
-        if (!node.view || (node.is_master() && &node != master)) continue;
+        if (node.is_master() && &node != master) {
+            // An interrupted repair has fenced it, and the next one may not find the previous value.
+            const bool is_fenced = node.view->wanted_replicas == redis::fencing_minimum;
+            if (is_fenced && record.nodes.contains(node.name)) record.nodes.at(node.name).is_lowered = true;
+            continue;
+        }
         model::RecordedNode& entry = record.nodes[node.name];
         const bool died_during_poll = node.view->good_replicas && !node.settings;
         if (!died_during_poll) record_minimum(entry, node, master != nullptr);
@@ -279,8 +287,9 @@ std::string routed_node(const InstanceState& state) {
 model::DataRanking rank_with_record(const InstanceState& state, const GuardRecord& record, WallTime now) {
     const InstanceState attached = as_before_detachment(state, record);
     const Millis outage = now - record.outage_since.value_or(now);
-    return model::rank_data(attached, model::data_holders(attached),
-                            {.longest_link_age = outage + restart_link_margin});
+    model::RankedNodes holders = model::data_holders(attached);
+    std::erase_if(holders, [&](const NodeState* node) { return is_outdated_by_record(record, state, *node); });
+    return model::rank_data(attached, holders, {.longest_link_age = outage + restart_link_margin});
 }
 
 const NodeState* replica_with_lost_data(const InstanceState& state, const GuardRecord& record,
@@ -310,6 +319,9 @@ bool is_start_hook_at_work(const InstanceState& state, const GuardRecord& record
     if (node == nullptr || !node->is_replica() || node->view->run_id == record.master_run_id) return false;
     const auto is_detached = [](const NodeState& one) { return one.is_replica() && redis::is_parked(*one.view); };
     if (!model::is_hardened(state) || std::ranges::any_of(state.nodes, is_detached)) return false;
+    // The hook waits for `heal` beside a master that it has not promoted.
+    if (std::ranges::any_of(state.nodes, [&](const NodeState& one) { return is_deposed_master(record, one); }))
+        return false;
     if (model::is_start_hook_working(state) && state.has_master()) return true;
     const int64_t limit = state.has_master() ? start_hook_copy_seconds : start_hook_seconds;
     return node->view->loading == true || node->view->uptime_seconds < limit;

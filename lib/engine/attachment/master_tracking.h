@@ -32,7 +32,8 @@ bool is_new_process(const GuardRecord& record, const NodeState& node);
 // The only node that the master Services route to; empty if there is none.
 std::string routed_node(const InstanceState& state);
 
-// The ranking of `status`, with what the record adds: whom the detached replicas followed, and when the outage began.
+// The ranking of `status`, with what the record adds: whom the detached replicas followed, when the outage began, and
+// which nodes have missed writes.
 model::DataRanking rank_with_record(const InstanceState& state, const GuardRecord& record, WallTime now);
 
 // The best of the replicas that have data which the only master lost in its restart; nullptr if there is none.

@@ -27,6 +27,8 @@ namespace {
 
 // For the time in which no guard has watched: a replica that lost its link this long before the outage has stale data.
 constexpr Millis link_margin{300'000};
+// Long enough for a volume to move, and for an image to be pulled.
+constexpr Millis longest_wait_for_pod{300'000};
 // A master that has run for longer has too many new writes to be replaced without a person.
 constexpr int64_t replaceable_uptime_seconds = 900;
 
@@ -278,12 +280,40 @@ class OutageDecision {
         return has_only_complete_copy(record_, state_);
     }
 
+    std::vector<std::string> recently_lost_replicas() const {
+        std::vector<std::string> names;
+        for (const auto& [name, entry] : record_.nodes) {
+            const bool is_scaled_away = state_.node(name) == nullptr && state_.missing_pods == 0;
+            const bool was_linked = entry.linked_at >= situation_.now - lasted_ - link_margin;
+            if (state_.view_of(name) == nullptr && !is_scaled_away && was_linked) names.push_back(name);
+        }
+        return names;
+    }
+
+    // They may have what the master's RDB lacks, and the start hook would give up on them at its timeout. It leaves a
+    // detached server alone.
+    bool await_lost_replicas() {
+        if (!model::is_hardened(state_) || state_.has_master() || lasted_ > longest_wait_for_pod) return false;
+        if (!has_loaded_older_rdb(record_, state_) || has_ready_replica()) return false;
+        const std::vector<std::string> replicas = recently_lost_replicas();
+        if (replicas.empty()) return false;
+        detach_replicas();
+        out_.alarms.push_back(
+            {subject(),
+             {ErrorCode::conflict, fmt::format("{} has restarted with older data, and is not promoted", record_.master),
+              fmt::format("the guard waits up to {} s for {}, which may have the later writes",
+                          longest_wait_for_pod.count() / 1'000, fmt::join(replicas, " or ")),
+              "to give them up: " + Hint("heal", "--keep", record_.master), "NO_MASTER"}});
+        return true;
+    }
+
     // The old master's pod responds, with another process or as a replica.
     void restore_best_data() {
         const auto hears_unknown_master = [&](const NodeState& node) {
             return node.is_replica() && model::has_live_link(*node.view) && state_.view_of(node.master_node) == nullptr;
         };
-        const auto is_established_master = [](const NodeState& node) {
+        const auto is_established_master = [&](const NodeState& node) {
+            if (is_deposed_master(record_, node) && routed_node(state_) != node.name) return false;
             const bool is_serving = node.is_master() && node.view->wanted_replicas != redis::fencing_minimum;
             return is_serving && node.view->uptime_seconds > replaceable_uptime_seconds;
         };
@@ -292,6 +322,7 @@ class OutageDecision {
             if (!detach_replicas()) fail_over({.fenced_in = time_until_old_pod_is_fenced()});
             return;
         }
+        if (await_lost_replicas()) return;
         if (may_end_start_hooks_wait()) {
             out_.actions.emplace_back(action::Heal{record_.master, subject()});
             return;
@@ -311,7 +342,8 @@ class OutageDecision {
         const auto is_detached = [](const NodeState& node) {
             return node.is_replica() && redis::is_parked(*node.view);
         };
-        const bool waits_for_hook = !is_due() && std::ranges::none_of(state_.nodes, is_detached);
+        const bool waits_for_hook =
+            !is_due() && !state_.has_master() && std::ranges::none_of(state_.nodes, is_detached);
         if (model::is_hardened(state_) && (waits_for_hook || best_node().empty())) return;
         if (detach_replicas()) return;
         if (state_.has_master()) return keep_best_node(Millis(0));
@@ -319,7 +351,6 @@ class OutageDecision {
     }
 
     std::vector<std::string> nodes_with_best_data() const {
-        if (has_only_complete_copy(record_, state_)) return {record_.master};
         const model::DataRanking ranking = rank_with_record(state_, record_, situation_.now);
         const NodeState* restarted = state_.only_master();
         // Its first new writes make the ranking hesitate. They are saved to a file, and replicated writes count more.
@@ -348,7 +379,7 @@ class OutageDecision {
 
     bool may_become_master(const NodeState& node) const {
         if (node.terminating || (node.is_replica() && node.view->priority == 0)) return false;
-        if (do_all_respond()) return true;
+        if (do_all_respond() || (&node == master_ && has_only_complete_copy(record_, state_))) return true;
         if (has_known_gap(record_, node)) return false;
         // Without all nodes, only a replica that followed the master to the end shows how new the data must be.
         return std::ranges::any_of(state_.nodes, [&](const NodeState& witness) {
