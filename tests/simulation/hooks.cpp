@@ -1,6 +1,5 @@
 // When the hooks of `harden` wait, follow and promote. Unlike the real start hook, this one always knows which dataset
 // is newer; tests/redis/test_start_hook_ranking.py covers that judgement.
-#include "changes/plan/steps.h"
 #include "model.h"
 #include "redis/node_view.h"
 
@@ -107,8 +106,9 @@ Model::Peers Model::read_peers(size_t index) const {
 void Model::become_master(size_t index) {
     Node& node = nodes.at(index);
     StartHook& hook = node.hook;
+    const Pod& pod = release->pods.at(index);
     const Peers peers = read_peers(index);
-    const bool is_stop_clean = release->pods.at(index).was_stop_clean || hook.has_resynced;
+    const bool is_stop_clean = (!pod.has_crashed && !pod.was_replica) || hook.has_resynced;
     const bool has_complete_aof = persistence == Persistence::aof && is_stop_clean && !hook.has_resynced;
     const bool may_lack_writes = (peers.is_any_absent || peers.is_any_silent) && !peers.has_witness && !is_stop_clean;
     const bool may_be_isolated = peers.is_any_silent && !peers.has_reply;
@@ -127,8 +127,10 @@ void Model::become_master(size_t index) {
     if (peers.master) {
         const bool is_source = nodes.at(*peers.master).run_id == hook.source_run_id;
         if (is_source && (node.link_up || is_overdue)) return promote_own_pod();
-        const bool is_fenced = nodes.at(*peers.master).settings.at("min-replicas-to-write") == changes::fence_value;
-        if (is_source || !is_fenced) follow_peer(*peers.master);
+        const bool has_replica = linked_replicas(*peers.master) > 0;
+        const bool has_fence = nodes.at(*peers.master).settings.at("min-replicas-to-write") != "0";
+        const bool has_no_own_writes = pod.was_replica || node.writes.empty();
+        if (is_source || has_replica || (!has_fence && has_no_own_writes)) follow_peer(*peers.master);
         if (!is_source) hook.selected_since.reset();
     } else if (peers.is_any_connected || (peers.is_any_loading && !has_complete_aof)) {
         hook.selected_since.reset();

@@ -45,7 +45,8 @@ std::string replica_list(const Model& model, size_t index) {
         if (!is_connected || model.source_of(replica) != index) continue;
         const char* state = replica.link_up ? "online" : "wait_bgsave";
         const int64_t offset = replica.link_up ? replica.offset : 0;
-        lines += fmt::format("slave{}:ip={},port=6379,state={},offset={},lag=0\n", listed++, host_of(i), state, offset);
+        lines += fmt::format("slave{}:ip={},port=6379,state={},offset={},lag={}\n", listed++, host_of(i), state, offset,
+                             replica.lag_seconds());
     }
     return lines + fmt::format("connected_slaves:{}\n", listed);
 }
@@ -84,7 +85,7 @@ std::string Model::info(size_t index, const std::string& section) const {
     lines += fmt::format("master_failover_state:{}\n", failover_state);
     lines += history_fields(node) + replica_list(*this, index);
     if (node.settings.at("min-replicas-to-write") != "0")
-        lines += fmt::format("min_slaves_good_slaves:{}\n", linked_replicas(index));
+        lines += fmt::format("min_slaves_good_slaves:{}\n", good_replicas(index));
     if (section == "replication") return lines;
     lines += fmt::format("loading:{:d}\naof_enabled:{:d}\n", node.is_loading(), persistence == Persistence::aof);
     return info(index, "server") + lines + data_fields(node);

@@ -259,6 +259,7 @@ bool dispatch(const std::vector<std::string>& arguments, const Environment& envi
     constexpr std::array states_that_found_faults{1070UL, 1250UL, 1277UL, 1347UL, 2310UL, 3473UL,
                                                   3552UL, 3977UL, 4649UL, 4935UL, 5000UL};
     constexpr std::array guard_trials_that_found_faults{535UL, 977UL, 1489UL, 1703UL, 2251UL, 2443UL};
+    constexpr std::array twin_trials_that_found_faults{220UL, 359UL};
     const auto number = [&](size_t i) { return std::stoul(arguments.at(i)); };
     if (arguments.empty()) {
         const std::vector<std::string> restarted_target{"emergency-delete-pod", "26", "killed, aborted late", "33",
@@ -269,9 +270,12 @@ bool dispatch(const std::vector<std::string>& arguments, const Environment& envi
         const bool known_states_pass = std::ranges::all_of(states_that_found_faults, state_passes);
         const auto trial_passes = [&](unsigned long seed) { return guard_trials_pass(seed, 1, environment); };
         const bool guard_passes = std::ranges::all_of(guard_trials_that_found_faults, trial_passes) &&
-                                  guard_trials_pass(1, sampled_guard_trials, environment) &&
-                                  twin_trials_pass(1, sampled_twin_trials, environment);
-        return states_pass(1, sampled_states, environment) && guard_passes && known_states_pass && schedules_pass;
+                                  guard_trials_pass(1, sampled_guard_trials, environment);
+        const auto twin_passes = [&](unsigned long seed) { return twin_trials_pass(seed, 1, environment); };
+        const bool twins_pass = std::ranges::all_of(twin_trials_that_found_faults, twin_passes) &&
+                                twin_trials_pass(1, sampled_twin_trials, environment);
+        return states_pass(1, sampled_states, environment) && guard_passes && twins_pass && known_states_pass &&
+               schedules_pass;
     }
     const std::string& mode = arguments.front();
     if (mode == "guard") return guard_trials_pass(number(1), number(2), environment);

@@ -264,7 +264,11 @@ size_t Model::linked_replicas(size_t master) const {
 // The worst partition lets acknowledgements through until a replica closes its link, and loses that packet.
 size_t Model::good_replicas(size_t master) const {
     const Node& node = nodes.at(master);
-    if (!node.is_cut_off()) return linked_replicas(master);
+    const auto is_good = [&](const Node& other) {
+        const bool is_recent = other.lag_seconds() <= std::stoi(node.settings.at("min-replicas-max-lag"));
+        return other.link_up && source_of(other) == master && is_recent;
+    };
+    if (!node.is_cut_off()) return static_cast<size_t>(std::ranges::count_if(nodes, is_good));
     const std::chrono::seconds max_lag(std::stoi(node.settings.at("min-replicas-max-lag")) + 2);
     const auto has_just_left = [&](const Node& other) {
         return other.left_master == node.run_id && virtual_now < other.left_at + max_lag;

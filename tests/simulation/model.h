@@ -84,7 +84,7 @@ struct Node {
     TimePoint connects_at{}, follows_since{}, last_ping{};
     TimePoint down_until{}, hung_until{}, paused_until{}, stalled_until{}, failover_until{}, loading_until{};
     TimePoint cut_until{};  // its worker is partitioned: it runs, but only its own clients reach it
-    TimePoint started{}, master_since{}, last_heard_master{};
+    TimePoint started{}, master_since{}, last_heard_master{}, last_acknowledgement{};
 
     bool is_master() const { return master.empty(); }
     bool is_down() const { return SteadyClock::now() < down_until; }
@@ -92,6 +92,11 @@ struct Node {
     bool is_cut_off() const { return SteadyClock::now() < cut_until; }
     bool responds() const { return is_running() && !is_cut_off(); }
     bool is_loading() const { return SteadyClock::now() < loading_until; }
+    // As its master counts it.
+    int64_t lag_seconds() const {
+        return responds() ? 0
+                          : std::chrono::floor<std::chrono::seconds>(SteadyClock::now() - last_acknowledgement).count();
+    }
     bool accepts(int sent) const { return sent == password || sent == second_password; }
 };
 
@@ -116,8 +121,8 @@ struct Pod {
     int revision = 0;
     std::optional<TimePoint> deleted_at;
     TimePoint cut_since{};
-    bool was_stop_clean = true;  // as a master
-    Writes saved = {};           // by its start hook
+    bool has_crashed = false, was_replica = false;  // at its last stop
+    Writes saved = {};                              // by its start hook
 };
 
 // One StatefulSet with volumes, as in sb-helm-charts.
@@ -189,6 +194,7 @@ class Model {
     bool is_sentinel_down(size_t index) const { return in_kubernetes() && nodes.at(index).is_down(); }
     std::vector<size_t> masters() const;  // those that respond
     size_t linked_replicas(size_t master) const;
+    size_t good_replicas(size_t master) const;  // for min-replicas-to-write
     bool accepts_writes(size_t index) const;
     size_t selected() const;  // by the master's Service
 
@@ -225,7 +231,6 @@ class Model {
     void ping_replicas(size_t index);
     std::string start_role(size_t index) const;
     void continue_failover(Node& node);
-    size_t good_replicas(size_t master) const;
     void check_writers();
     void run_sentinels();
     bool elect();

@@ -34,7 +34,8 @@ void Model::crash(size_t index, Millis downtime) {
     Pod& pod = release->pods.at(index);
     if (nodes.at(index).is_down()) return;
     if (persistence == Persistence::aof) save(index);
-    pod.was_stop_clean = false;
+    pod.has_crashed = true;
+    pod.was_replica = false;
     start_server(index, downtime);
 }
 
@@ -58,7 +59,8 @@ void Model::stop_pod(size_t index) {
     Pod& pod = release->pods.at(index);
     if (!node.is_down()) {
         save(index);
-        pod.was_stop_clean = !node.link_up;
+        pod.has_crashed = false;
+        pod.was_replica = pod.has_hooks && node.link_up;
     }
     disconnect_replicas_of(node);
     drop_link(node);

@@ -151,6 +151,7 @@ void Model::replicate(Node& node) {
     if (!index || !node.responds() || node.is_loading()) return;
     Node& source = nodes.at(*index);
     const TimePoint now = SteadyClock::now();
+    node.last_acknowledgement = now;
     if (node.link_up && now - node.last_heard_master >= replication_timeout) drop_link(node);
     if (now < node.stalled_until) return;
     if (!node.link_up && !node.full_resync_at) connect(node, source);

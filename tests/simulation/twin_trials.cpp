@@ -27,8 +27,8 @@ constexpr Millis unreplicated_tail{4'000};
 
 constexpr std::array<std::string_view, 4> pod_faults{"delete-pod", "crash", "power-off", "partition"};
 constexpr std::array<std::string_view, 3> deployments{"upgrade", "helm-password", "forget-values"};
-constexpr std::array<std::string_view, 3> second_faults{"delete-others", "crash-another", "kill-guard"};
-constexpr std::array worker_fault_lengths{Millis(12'000), Millis(35'000), Millis(65'000)};
+constexpr std::array<std::string_view, 4> second_faults{"delete-others", "delete-master", "crash-another",
+                                                        "kill-guard"};
 
 struct Event {
     std::string_view kind, second_fault;
@@ -61,11 +61,11 @@ TwinScenario draw_scenario(unsigned long seed) {
     scenario.has_large_data = random() % 3 == 0;
     while (scenario.events.size() < events_per_trial) {
         Event& event = scenario.events.emplace_back();
-        event.kind = random() % 4 == 0 ? one_of(deployments) : one_of(pod_faults);
+        event.kind = random() % 8 == 0 ? one_of(deployments) : one_of(pod_faults);
         event.distance = random() % 3 == 0 ? 1 + random() % (size - 1) : 0;
-        event.length = one_of(worker_fault_lengths);
+        event.length = Millis(5'000 + random() % 65'000);
         event.second_after = Millis(1'000 + random() % 30'000);
-        if (random() % 2 == 0) event.second_fault = one_of(second_faults);
+        if (random() % 4 != 0) event.second_fault = one_of(second_faults);
     }
     return scenario;
 }
@@ -155,6 +155,7 @@ class ReleaseTrial {
     void begin_second(std::string_view fault, const std::vector<size_t>& spared) {
         if (client_.is_traced) fmt::print("== {}\n", fault);
         if (fault == "kill-guard") client_.schedule(client_.requests, guard_kill_);
+        if (fault == "delete-master") model_.terminate(model_.selected());
         if (fault == "delete-others")
             for (const size_t node : spared) model_.terminate(node);
         if (fault != "crash-another") return;
