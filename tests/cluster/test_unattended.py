@@ -19,3 +19,10 @@ class SlowStarts(UnattendedRun):
 
     def test_the_master_stops_while_its_replica_is_away(self):
         self.check("slow-starts", [Event(1, "delete-pod", "replica", 0, "delete-others", Conditions(replicas=1, starts_slowly=True))])
+
+
+class DeposedMaster(UnattendedRun):
+    guarded_kinds, other_kinds = (placed.SB,), ()
+
+    def test_it_returns_while_its_successor_restarts(self):
+        self.check("deposed-master", [Event(1, "partition", "master", 12, "delete-others", Conditions())])

@@ -150,7 +150,6 @@ void restart_from_aof(Guarded& it, const std::string& name, int64_t keys) {
     redis::NodeView& view = it.world.view(name);
     view = replica_view("again-" + name, "redis-master", 6379);
     view.link_up = false;
-    view.link_down_seconds = -1;
     view.replid = std::string(40, name.back());
     view.master_offset = view.applied_offset = 0;
     view.uptime_seconds = 5;

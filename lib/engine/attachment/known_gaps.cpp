@@ -44,10 +44,13 @@ bool has_seen_writes(const model::GuardRecord& record, const redis::NodeView& re
 // `view` is of the recorded master's next process, in either role.
 bool is_from_older_rdb(const model::GuardRecord& record, const redis::NodeView& view) {
     if (record.written_replid.empty() || record.written_offset == unseen_offset || has_aof(view)) return false;
-    const bool has_only_own_files = view.role == redis::Role::master
-                                        ? model::has_never_replicated(view)
-                                        : view.link_down_seconds.value_or(-1) < 0 && view.link_up != true;
-    return has_only_own_files && redis::extent(view, record.written_replid).value_or(-1) < record.written_offset;
+    const bool is_master = view.role == redis::Role::master;
+    const bool has_replicated =
+        is_master ? !model::has_never_replicated(view) : view.link_down_seconds || view.link_up == true;
+    // A master without a backlog saves no offset, so such a file can be complete.
+    const bool has_offset = is_master ? !view.replid2.empty() : model::has_replication_history(view);
+    if (has_replicated || (!has_offset && redis::key_count(view) > 0)) return false;
+    return redis::extent(view, record.written_replid).value_or(-1) < record.written_offset;
 }
 
 }  // namespace

@@ -156,7 +156,9 @@ void record_silent_master(GuardRecord& record, const InstanceState& state) {
 void record_minimum(model::RecordedNode& entry, const NodeState& node, bool has_master) {
     const int64_t current = node.number("min-replicas-to-write").value_or(0);
     if (current == redis::fencing_minimum) return;
-    const bool is_lower = entry.run_id == node.view->run_id && current < entry.required_replicas;
+    // The run ID of a deposed master is not recorded.
+    const bool may_be_same_process = entry.run_id == node.view->run_id || (entry.run_id.empty() && entry.is_lowered);
+    const bool is_lower = may_be_same_process && current < entry.required_replicas;
     const bool is_being_promoted = !entry.was_master && (node.is_master() || !has_master);
     entry.is_lowered = is_lower && (entry.is_lowered || is_being_promoted);
     if (!entry.is_lowered) entry.required_replicas = current;

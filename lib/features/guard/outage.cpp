@@ -11,6 +11,7 @@
 #include "promotion/candidates.h"
 #include "promotion/checks/emergency_checks.h"
 #include "redis/history.h"
+#include "redis/keyspace.h"
 #include "rules/broken_replicas.h"
 #include "rules/emergency_findings.h"
 
@@ -294,7 +295,10 @@ class OutageDecision {
     // detached server alone.
     bool await_lost_replicas() {
         if (!model::is_hardened(state_) || state_.has_master() || lasted_ > longest_wait_for_pod) return false;
-        if (!has_loaded_older_rdb(record_, state_) || has_ready_replica()) return false;
+        const auto is_back = [&](const NodeState& node) {
+            return &node != master_ && node.view && redis::key_count(*node.view) > 0 && !has_known_gap(record_, node);
+        };
+        if (!has_loaded_older_rdb(record_, state_) || std::ranges::any_of(state_.nodes, is_back)) return false;
         const std::vector<std::string> replicas = recently_lost_replicas();
         if (replicas.empty()) return false;
         detach_replicas();
@@ -380,6 +384,8 @@ class OutageDecision {
     bool may_become_master(const NodeState& node) const {
         if (node.terminating || (node.is_replica() && node.view->priority == 0)) return false;
         if (do_all_respond() || (&node == master_ && has_only_complete_copy(record_, state_))) return true;
+        // await_lost_replicas() has ended its wait, and no start hook is left to promote a node.
+        if (has_loaded_older_rdb(record_, state_) && redis::is_parked(*master_->view)) return true;
         if (has_known_gap(record_, node)) return false;
         // Without all nodes, only a replica that followed the master to the end shows how new the data must be.
         return std::ranges::any_of(state_.nodes, [&](const NodeState& witness) {
