@@ -458,11 +458,16 @@ class PlanExecution {
         }
     }
 
+    // The IP of a deleted pod drops packets, and most timeouts of a connection attempt have no reason.
+    bool is_pod_address_silent(const Error& error) const {
+        return !plan_.ns.empty() && error.code == ErrorCode::timeout && error.reason.empty() && !error.in_tunnel;
+    }
+
     bool has_lost_master(std::optional<TimePoint>& silent_since) {
         if (plan_.to.empty() || !report_.committed) return false;
         if (actions_.detect_supersession()) return true;
         const Answer answer = client_.ask_one({plan_.to, {{"PING"}}}, recheck_interval);
-        if (answer || !is_node_unreachable(answer.error()))
+        if (answer || (!is_node_unreachable(answer.error()) && !is_pod_address_silent(answer.error())))
             silent_since.reset();
         else if (!silent_since)
             silent_since = SteadyClock::now();
