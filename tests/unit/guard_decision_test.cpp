@@ -535,6 +535,18 @@ TEST_CASE("A deposed master that returns while its successor restarts does not t
     }
 }
 
+TEST_CASE("A crashed master's RDB from an earlier history is only an older copy") {
+    Guarded it(hardened_chart());
+    it.lose_links(1);
+    const auto is_older_copy = [&](const std::string& replid) {
+        restart_from_rdb(it, "redis-1", replid, 2'000);
+        const InstanceState state = it.world.look();
+        return has_only_older_copy(it.record, *state.node("redis-1"), *state.node("redis-0"));
+    };
+    CHECK(is_older_copy(history_b));
+    CHECK_FALSE(is_older_copy(history_a));
+}
+
 TEST_CASE("A replica misses nothing while the self-fence refuses writes") {
     FailingOver it(true);
     it.lose_links(1);

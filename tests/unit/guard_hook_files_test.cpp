@@ -124,6 +124,13 @@ TEST_CASE("The files of a start hook are offered unless they are known to be an 
     CHECK_FALSE(is_offered("as-replica", "", false));
     CHECK(is_offered("clean", master.replid2 + ":560", false));
     CHECK_FALSE(is_offered("power-loss", master.replid2 + ":501", true));
+    const auto may_predate = [&](const std::string& request) {
+        return rules::judge_hook_log({"Trying a partial resynchronization (request " + request + ")."}, false, master)
+            .may_predate_previous_master;
+    };
+    CHECK(may_predate(testing::history_b + ":300"));
+    CHECK_FALSE(may_predate(testing::history_b + ":560"));
+    CHECK_FALSE(may_predate(master.replid2 + ":300"));
     master.version = "6.2.14";
     CHECK(is_offered("clean", "", false));
     CHECK_FALSE(is_offered("clean", master.replid2 + ":501", false));

@@ -26,6 +26,18 @@ Result<std::vector<std::string>> read_log_since(Context& context, const Instance
     return kube::read_log_lines(*context.client(), std::move(question), Deadline::after(hook_log_timeout));
 }
 
+// If so, the master's previous history is that of the replaced node, and an RDB of another one is older.
+bool is_direct_successor(const model::GuardRecord& record, const NodeState& master,
+                         const model::RecordedNode& replaced) {
+    const auto entry = record.nodes.find(master.name);
+    if (entry == record.nodes.end() || &entry->second == &replaced) return false;
+    // On an isolated machine without a self-fence, the node can have restarted with a history of its own.
+    if (replaced.was_cut_off && replaced.fence.min_replicas == 0) return false;
+    const std::chrono::seconds uptime(master.view->uptime_seconds.value_or(0));
+    const bool has_run_since = record.observed_at && *record.observed_at - uptime < replaced.replaced_at;
+    return has_run_since && entry->second.linked_at <= replaced.replaced_at;
+}
+
 }  // namespace
 
 bool has_master_stopped_cleanly(Context& context, const InstanceState& state, const model::GuardRecord& record) {
@@ -60,6 +72,8 @@ std::map<std::string, std::string> HookFiles::find(Context& context, const Insta
         rules::HookOutcome outcome{true, rules::saved_files_directory(*hook)};
         if (const auto lines = read_log_since(context, state, *node, *entry.replaced_at))
             outcome = rules::judge_hook_log(*lines, entry.was_cut_off, *master->view);
+        if (outcome.may_predate_previous_master && is_direct_successor(record, *master, entry))
+            outcome.directory.clear();
         if (outcome.is_running && !search.give_up_at.passed()) continue;
         found[name] = outcome.directory.empty() ? "" : rules::restorable_path(*node, *hook, outcome.directory);
     }

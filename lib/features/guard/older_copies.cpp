@@ -3,6 +3,7 @@
 #include "attachment/known_gaps.h"
 #include "model/data_ranking.h"
 #include "model/replication.h"
+#include "model/surviving_data.h"
 #include "redis/history.h"
 #include "redis/keyspace.h"
 #include "storage/storage.h"
@@ -21,9 +22,21 @@ namespace {
 // Of an empty file beside the saved one.
 constexpr const char* older_copy_suffix = ".older";
 
+// The master has crashed before it saved an RDB of its own history, and a replica has that history.
+bool has_rdb_from_before_its_promotion(const model::GuardRecord& record, const NodeState& node, const NodeState& kept) {
+    if (node.name != record.master || !node.is_replica() || !kept.view || record.written_offset == unseen_offset)
+        return false;
+    const redis::NodeView& view = *node.view;
+    const bool has_only_its_rdb = view.run_id != record.master_run_id && !view.link_down_seconds &&
+                                  view.link_up != true && model::has_replication_history(view);
+    const bool is_kept_current = kept.view->replid == record.written_replid && !has_known_gap(record, kept);
+    return has_only_its_rdb && is_kept_current && view.replid != record.written_replid;
+}
+
 }  // namespace
 
 bool has_only_older_copy(const model::GuardRecord& record, const NodeState& node, const NodeState& kept) {
+    if (has_rdb_from_before_its_promotion(record, node, kept)) return true;
     const auto entry = record.nodes.find(node.name);
     if (entry == record.nodes.end() || entry->second.was_master || entry->second.replaced_at) return false;
     if (!node.is_replica() || node.view->read_only == false || !kept.view || has_known_gap(record, kept)) return false;

@@ -89,6 +89,8 @@ HookOutcome judge_hook_log(const std::vector<std::string>& lines, bool was_cut_o
     // The hook has compared the offset of its RDB, which its two promotions have pushed out of the master's INFO.
     const bool has_loaded_rdb = request.find(':') != std::string_view::npos;
     if (outcome.has_copied_peer && has_loaded_rdb) outcome.directory.clear();
+    const std::optional<int64_t> wanted = has_loaded_rdb ? parse_int(split(request, ':').back()) : std::nullopt;
+    outcome.may_predate_previous_master = wanted && wanted <= master.second_offset && !was_ahead_of(master, request);
     return outcome;
 }
 

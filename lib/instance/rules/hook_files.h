@@ -14,8 +14,10 @@ namespace redisctl::rules {
 
 struct HookOutcome {
     bool is_running = false;
-    std::string directory = {};    // empty if no file was saved that can have writes which the master lacks
-    std::string stop = {};         // how the previous process ended, such as "clean"; empty if the log does not say
+    std::string directory = {};  // empty if no file was saved that can have writes which the master lacks
+    std::string stop = {};       // how the previous process ended, such as "clean"; empty if the log does not say
+    // The server has loaded an RDB from before the master's previous history, or from an unrelated one.
+    bool may_predate_previous_master = false;
     bool has_copied_peer = false;  // the Service led to this pod, but a replica had newer data
 };
 
