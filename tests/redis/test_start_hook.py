@@ -127,6 +127,19 @@ class Restart(Hooked):
         self.master.run().wait_for_log("promoted this pod")
         self.assertEqual(self.master.keys(), keys)
 
+    def test_a_replica_that_notices_the_crash_only_after_a_partition_does_not_win(self):
+        self.started(*AOF)
+        self.master.command("CONFIG", "SET", "appendfsync", "always")  # otherwise a slow fsync postpones the write
+        self.release.net.isolate(self.master)
+        self.master.command("SET", "unreplicated", "kept")
+        self.master.stop()
+        self.master.run().wait_for_log("may be isolated")
+        eventually("the links have outlived the crash", lambda: int(self.master.info("server")["uptime_in_seconds"]) > 4)
+        self.release.net.repair()
+        self.master.wait_for_log("promoted this pod")
+        self.check_no_copy_was_needed()
+        self.assertEqual(self.master.command("GET", "unreplicated"), b"kept")
+
     def test_the_users_hook_runs_too_and_the_log_reaches_the_server_output(self):
         self.started(*RDB)
         self.master.shut_down()

@@ -239,6 +239,8 @@ has_newer_data() {
   # An AOF has no offset, but a master's is complete after a shutdown.
   [ "$stop" = crash ] || [ "$stop" = power-loss ] || return 1
   [ $((link_end + 5)) -ge "$last_write" ] || return 1
+  # A crash closes the links at once. One that ended later had been cut before.
+  [ "$stop" != crash ] || [ "$link_end" -le $((started_at + 2)) ] || return 1
   [ "$keys" -le "$own_keys" ] || return 0
   [ "$last_write" -ge 0 ] || return 1
   [ "$stop" = power-loss ] || [ "$link_end" -gt $((last_write + 2)) ]
@@ -468,6 +470,7 @@ main() {
     export "${setting?}"
   done
   state=$dir/redisctl pid_file=$dir/redisctl.pid following=$service own_name=$(uname -n)
+  started_at=$(date +%s)
   mkdir -p "$state"
   true >"$state/start-hook.log" || log "cannot write to $state, so crashes are not recognized"
   link_data_files
