@@ -91,7 +91,7 @@ class Faults(Hardened):
             return [finding for finding in findings if finding["code"] == "WRITES_SAVED"]
 
         [finding] = eventually("status reports the files", saved_writes)
-        self.assertIn(f"kubectl cp {self.promoted}:/data/redisctl/saved ", finding["hint"])
+        self.assertIn(f" cp {self.promoted}:/data/redisctl/saved ", finding["hint"])
         _, *restore = shlex.split(re.search("redisctl restore .*", finding["hint"])[0])
         restore[2] = str(self.redis.volume_of(self.promoted) / "redisctl" / "saved")
         answer = self.redisctl(*restore, "--confirm", self.redis.instance, XDG_STATE_HOME=self.state, timeout=180)

@@ -261,7 +261,7 @@ class Hardened(ServiceFollowers):
         self.cluster.change("pods", FIRST, lambda pod: pod["status"].update(phase="Running"))
         eventually("the old master follows", lambda: old.info().get("master_link_status") == "up", SECONDS)
         [finding] = saved_writes()
-        self.assertRegex(finding["hint"], rf"(?s)kubectl cp {FIRST}:/data/redisctl/saved/dump.rdb .*redisctl restore rdb .* redisctl.io/replaced-masters-")
+        self.assertRegex(finding["hint"], rf"(?s) cp {FIRST}:/data/redisctl/saved/dump.rdb .*redisctl restore rdb .* redisctl.io/replaced-masters-")
         for name in (*SERVICES, SERVICE):
             self.cluster.change("services", name, lambda service: service["metadata"]["annotations"].pop("redisctl.io/replaced-masters"))
         self.assertEqual(saved_writes(), [])

@@ -89,7 +89,8 @@ TEST_CASE("Two masters with the same data: the one that the Services route to st
     CHECK_FALSE(diagnosis.loses());
     const Plan plan = world.planned(diagnosis);
     CHECK(plan.loss_bound == 0);
-    CHECK(ids(plan) == "fence save-redis-1 demote! move-clients move-clients-redis-1 replicas-linked write");
+    CHECK(ids(plan) ==
+          "fence disconnect-redis-1 save-redis-1 demote! move-clients move-clients-redis-1 replicas-linked write");
 }
 
 TEST_CASE("A correct replica label is kept") {
@@ -102,10 +103,12 @@ TEST_CASE("A correct replica label is kept") {
     CHECK(ids(world.planned(world.diagnosed(0, 0))) ==
           "fence save-redis-1 demote! unlabel-redis-1 move-clients move-clients-redis-1 replicas-linked write");
     world.state.nodes[1].role_label = "isMaster=false";
-    CHECK(ids(world.planned(world.diagnosed(0, 0))) == "fence save-redis-1 demote! move-clients move-clients-redis-1 replicas-linked write");
+    CHECK(ids(world.planned(world.diagnosed(0, 0))) ==
+          "fence disconnect-redis-1 save-redis-1 demote! move-clients move-clients-redis-1 replicas-linked write");
     // The survivor is labelled as a replica, and no pod as the master.
     world.state.nodes[0].role_label = "isMaster=false";
-    CHECK(ids(world.planned(world.diagnosed(0, 0))) == "fence save-redis-1 demote! move-clients move-clients-redis-1 replicas-linked write");
+    CHECK(ids(world.planned(world.diagnosed(0, 0))) ==
+          "fence disconnect-redis-1 save-redis-1 demote! move-clients move-clients-redis-1 replicas-linked write");
 }
 
 TEST_CASE("Two masters: the one with all writes stays, whatever the witnesses name") {
@@ -180,7 +183,9 @@ TEST_CASE("The master's pod was recreated: a replica with data is promoted, and 
 
 TEST_CASE("An unknown address may be an external master, unless a pod is known to have had it") {
     RestartedWorld world;
-    SUBCASE("the pod is older than the broken link") { world.view("redis-1").uptime_seconds = 3600; }
+    SUBCASE("the pod is older than the broken link") {
+        world.view("redis-1").uptime_seconds = 3600;
+    }
     SUBCASE("the Services name different pods") {
         for (ServiceState& service : world.state.routes)
             if (service.name == "redis") service.selector = {std::string(RestartedWorld::pod_name) + "=redis-2"};
