@@ -500,6 +500,7 @@ TEST_CASE("A master that restarts from an older RDB waits for its replicas, but 
     CHECK(it.poll() == Lines{"detach redis-1", "NO_MASTER redis-1"});
     it.world.view("redis-1").master_host = redis::parking_host;
     it.world.view("redis-1").master_port = redis::parking_port;
+    CHECK_FALSE(model::is_start_hook_working(it.world.look()));
     CHECK(it.poll(seconds(200)) == Lines{"NO_MASTER redis-1"});
     CHECK(it.poll(seconds(200)).front() == "keep redis-1");
     record_promotion(it.record, *it.world.look().node("redis-1"));

@@ -41,6 +41,11 @@ bool has_seen_writes(const model::GuardRecord& record, const redis::NodeView& re
     return replica.replid == record.written_replid && replica.applied_offset >= record.written_offset;
 }
 
+// The history that a promotion has begun, before a poll has seen its master accept writes.
+bool is_on_unseen_history(const model::GuardRecord& record, const redis::NodeView& view) {
+    return record.written_offset == unseen_offset && !view.replid2.empty() && view.replid2 == record.written_replid;
+}
+
 // `view` is of the recorded master's next process, in either role.
 bool is_from_older_rdb(const model::GuardRecord& record, const redis::NodeView& view) {
     if (record.written_replid.empty() || record.written_offset == unseen_offset || has_aof(view)) return false;
@@ -88,8 +93,11 @@ void record_unordered_stops(model::GuardRecord& record, const InstanceState& sta
 void record_unseen_writes(model::GuardRecord& record, const InstanceState& state) {
     const auto master = record.nodes.find(record.master);
     if (master == record.nodes.end() || master->second.was_master) return;
-    const bool has_needed_replica = master->second.fence.min_replicas > 0;
-    if (has_needed_replica || !model::is_hardened(state)) return;
+    const auto has_followed_it = [&](const NodeState& node) {
+        return node.view && is_on_unseen_history(record, *node.view);
+    };
+    const bool was_fenced = master->second.fence.min_replicas > 0 && std::ranges::none_of(state.nodes, has_followed_it);
+    if (was_fenced || !model::is_hardened(state)) return;
     for (auto& [name, entry] : record.nodes) {
         const redis::NodeView* view = state.view_of(name);
         const bool has_reached_master =
@@ -121,7 +129,8 @@ bool is_outdated_by_record(const model::GuardRecord& record, const InstanceState
         if (model::lacks_most_keys_of(*other.view, *node.view)) return false;
         const bool is_later_history =
             other.view->replid == record.written_replid && node.view->replid != record.written_replid;
-        return is_later_history || (has_aof(*other.view) && !has_known_gap(record, other));
+        const bool has_later_writes = has_aof(*other.view) || is_on_unseen_history(record, *other.view);
+        return is_later_history || (has_later_writes && !has_known_gap(record, other));
     });
 }
 

@@ -6,6 +6,7 @@
 #include "kube/managed_by.h"
 #include "model/addresses.h"
 #include "model/services.h"
+#include "redis/node_view.h"
 
 #include <fmt/core.h>
 
@@ -110,6 +111,7 @@ bool is_start_hook_working(const InstanceState& state) {
     const NodeState* node = node_awaiting_promotion(state);
     if (!hook || node == nullptr || hook->setting("on_crash") == "wait") return false;
     const redis::NodeView& view = *node->view;
+    if (redis::is_parked(view)) return false;  // the hook leaves a detached server alone
     // The hook waits up to its timeout for silent peers, and then up to its timeout for a copy to begin.
     const int64_t timeout = parse_int(hook->setting("timeout")).value_or(default_start_hook_timeout);
     const bool is_within_timeout = view.uptime_seconds.value_or(0) / 2 < timeout;
