@@ -127,8 +127,11 @@ bool is_outdated_by_record(const model::GuardRecord& record, const InstanceState
     return std::ranges::any_of(state.nodes, [&](const NodeState& other) {
         if (&other == &node || !has_loaded_data(state.view_of(other.name))) return false;
         if (model::lacks_most_keys_of(*other.view, *node.view)) return false;
-        const bool is_later_history =
-            other.view->replid == record.written_replid && node.view->replid != record.written_replid;
+        const bool has_copied_node = other.is_connected_replica() && other.master_node == node.name;
+        if (has_copied_node) return false;
+        const bool is_on_last_history =
+            record.written_offset != unseen_offset && other.view->replid == record.written_replid;
+        const bool is_later_history = is_on_last_history && node.view->replid != record.written_replid;
         const bool has_later_writes = has_aof(*other.view) || is_on_unseen_history(record, *other.view);
         return is_later_history || (has_later_writes && !has_known_gap(record, other));
     });
