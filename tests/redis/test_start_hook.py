@@ -269,7 +269,8 @@ class SlowData(Hooked):
         keys = self.crash_with_older_files()
         for replica in (self.first, self.second):
             replica.shut_down()
-        self.first.options += ["key-load-delay 60000", "loading-process-events-interval-bytes 1024"]
+        # It serves clients every 1.7 s, and a call can need three such turns. That is more than 2 s, and well below the hook's 10 s.
+        self.first.options += ["key-load-delay 40000", "loading-process-events-interval-bytes 1024"]
         self.first.wait = False
         self.first.run()
         eventually("it is promoted", self.master.run(timeout=8).is_master, 120)
