@@ -266,6 +266,14 @@ class Hardened(ServiceFollowers):
             self.cluster.change("services", name, lambda service: service["metadata"]["annotations"].pop("redisctl.io/replaced-masters"))
         self.assertEqual(saved_writes(), [])
 
+    def test_a_failover_also_notes_a_master_whose_pod_is_gone(self):
+        self.server(FIRST).stop()
+        self.cluster.remove("pods", FIRST)
+        self.cluster.cut(FIRST)
+        self.finished(self.begin("failover", "--accept-data-loss", "--promote", SECOND, "--confirm", NAME))
+        annotations = self.cluster.get("services", NAME)["metadata"]["annotations"]
+        self.assertIn(f"\n{FIRST} after ", annotations["redisctl.io/replaced-masters"])
+
     def restart_master_with_a_long_load(self):
         master = self.server(FIRST)
         master.command("MSET", *(word for number in range(150) for word in (number, os.urandom(2000))))

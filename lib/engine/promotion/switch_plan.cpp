@@ -301,7 +301,13 @@ void report_stopped_replicas(const InstanceState& state, Plan& plan) {
 // So that `status` reports the files that the old master's start hook saves. A guard has its own record.
 void note_replaced_master(const InstanceState& state, const SwitchRequest& request, Plan& plan) {
     const NodeState *old = state.node(plan.from), *target = state.node(plan.to);
-    if (request.options.emergency_only || plan.steps.empty() || old == nullptr || target == nullptr) return;
+    if (request.options.emergency_only || plan.steps.empty() || target == nullptr) return;
+    // A deleted pod is no node of the state, but the master's Service still selects it by name.
+    NodeState deleted;
+    for (const kube::Service* service : model::master_services(state))
+        if (deleted.pod.empty()) deleted.name = deleted.pod = model::pinned_pod(*service);
+    if (old == nullptr && (deleted.pod.empty() || state.node(deleted.name) != nullptr)) return;
+    if (old == nullptr) old = &deleted;
     const std::optional<std::string> text = rules::with_replaced_master(state, *old, *target);
     if (!text) return;
     for (const kube::Service* service : model::master_services(state)) {
