@@ -114,15 +114,14 @@ bool has_known_gap(const model::GuardRecord& record, const NodeState& node) {
     return entry == record.nodes.end() || entry->second.has_gap;
 }
 
-bool has_loaded_older_rdb(const model::GuardRecord& record, const InstanceState& state) {
-    const redis::NodeView* view = state.view_of(record.master);
-    if (view == nullptr || view->run_id == record.master_run_id || view->loading == true) return false;
-    return is_from_older_rdb(record, *view);
+bool has_loaded_older_rdb(const model::GuardRecord& record, const NodeState& node) {
+    if (node.name != record.master || !node.view) return false;
+    if (node.view->run_id == record.master_run_id || node.view->loading == true) return false;
+    return is_from_older_rdb(record, *node.view);
 }
 
 bool is_outdated_by_record(const model::GuardRecord& record, const InstanceState& state, const NodeState& node) {
-    const bool lacks_writes =
-        node.name == record.master ? has_loaded_older_rdb(record, state) : has_known_gap(record, node);
+    const bool lacks_writes = has_loaded_older_rdb(record, node) || has_known_gap(record, node);
     if (!node.view || !lacks_writes) return false;
     return std::ranges::any_of(state.nodes, [&](const NodeState& other) {
         if (&other == &node || !has_loaded_data(state.view_of(other.name))) return false;

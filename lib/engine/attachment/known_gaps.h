@@ -27,8 +27,8 @@ void record_unseen_writes(model::GuardRecord& record, const InstanceState& state
 // Whether the node was away while the master was seen to accept writes.
 bool has_known_gap(const model::GuardRecord& record, const NodeState& node);
 
-// Whether the recorded master has restarted from an RDB that lacks writes which it was seen to accept.
-bool has_loaded_older_rdb(const model::GuardRecord& record, const InstanceState& state);
+// Whether the node is the recorded master, and has restarted from an RDB that lacks writes which it was seen to accept.
+bool has_loaded_older_rdb(const model::GuardRecord& record, const NodeState& node);
 
 // Whether the node lacks writes in either way, and a node that responds still has later ones.
 bool is_outdated_by_record(const model::GuardRecord& record, const InstanceState& state, const NodeState& node);

@@ -24,13 +24,9 @@ constexpr const char* older_copy_suffix = ".older";
 
 // The master has crashed before it saved an RDB of its own history, and a replica has that history.
 bool has_rdb_from_before_its_promotion(const model::GuardRecord& record, const NodeState& node, const NodeState& kept) {
-    if (node.name != record.master || !node.is_replica() || !kept.view || record.written_offset == unseen_offset)
-        return false;
-    const redis::NodeView& view = *node.view;
-    const bool has_only_its_rdb = view.run_id != record.master_run_id && !view.link_down_seconds &&
-                                  view.link_up != true && model::has_replication_history(view);
+    if (!node.is_replica() || !kept.view || !has_loaded_older_rdb(record, node)) return false;
     const bool is_kept_current = kept.view->replid == record.written_replid && !has_known_gap(record, kept);
-    return has_only_its_rdb && is_kept_current && view.replid != record.written_replid;
+    return is_kept_current && model::has_replication_history(*node.view) && node.view->replid != record.written_replid;
 }
 
 }  // namespace

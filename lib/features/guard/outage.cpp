@@ -291,14 +291,16 @@ class OutageDecision {
         return names;
     }
 
-    // They may have what the master's RDB lacks, and the start hook would give up on them at its timeout. It leaves a
-    // detached server alone.
+    bool has_master_loaded_older_rdb() const { return master_ != nullptr && has_loaded_older_rdb(record_, *master_); }
+
+    // An absent replica may have the writes that the master's RDB lacks. The start hook would promote the master at its
+    // timeout, so the guard detaches the master: the hook promotes no detached server.
     bool await_lost_replicas() {
         if (!model::is_hardened(state_) || state_.has_master() || lasted_ > longest_wait_for_pod) return false;
         const auto is_back = [&](const NodeState& node) {
             return &node != master_ && node.view && redis::key_count(*node.view) > 0 && !has_known_gap(record_, node);
         };
-        if (!has_loaded_older_rdb(record_, state_) || std::ranges::any_of(state_.nodes, is_back)) return false;
+        if (!has_master_loaded_older_rdb() || std::ranges::any_of(state_.nodes, is_back)) return false;
         const std::vector<std::string> replicas = recently_lost_replicas();
         if (replicas.empty()) return false;
         detach_replicas();
@@ -307,7 +309,7 @@ class OutageDecision {
              {ErrorCode::conflict, fmt::format("{} has restarted with older data, and is not promoted", record_.master),
               fmt::format("the guard waits up to {} s for {}, which may have the later writes",
                           longest_wait_for_pod.count() / 1'000, fmt::join(replicas, " or ")),
-              "to give them up: " + Hint("heal", "--keep", record_.master), "NO_MASTER"}});
+              "to give them up: " + Hint("heal", "--keep", record_.master, "--apply"), "NO_MASTER"}});
         return true;
     }
 
@@ -385,7 +387,7 @@ class OutageDecision {
         if (node.terminating || (node.is_replica() && node.view->priority == 0)) return false;
         if (do_all_respond() || (&node == master_ && has_only_complete_copy(record_, state_))) return true;
         // await_lost_replicas() has ended its wait, and no start hook is left to promote a node.
-        if (has_loaded_older_rdb(record_, state_) && redis::is_parked(*master_->view)) return true;
+        if (has_master_loaded_older_rdb() && redis::is_parked(*master_->view)) return true;
         if (has_known_gap(record_, node)) return false;
         // Without all nodes, only a replica that followed the master to the end shows how new the data must be.
         return std::ranges::any_of(state_.nodes, [&](const NodeState& witness) {
