@@ -28,7 +28,7 @@ std::unique_ptr<kube::PodLog> read_start_of_log(kube::Client& client, const Inst
     return std::make_unique<kube::PodLog>(client, std::move(question));
 }
 
-// It has announced the files itself, and the user may have dismissed them.
+// A guard announces the saved files itself. A second report would return after the user has dismissed the first.
 bool has_active_guard(kube::Client& client, const InstanceState& state) {
     const Result<model::GuardLease> lease = observe::read_guard_lease(client, state);
     return lease && lease->is_held;

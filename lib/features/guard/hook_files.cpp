@@ -26,7 +26,8 @@ Result<std::vector<std::string>> read_log_since(Context& context, const Instance
     return kube::read_log_lines(*context.client(), std::move(question), Deadline::after(hook_log_timeout));
 }
 
-// If so, the master's previous history is that of the replaced node, and an RDB of another one is older.
+// Whether this master process took over from the replaced node. Its previous replication ID is then that node's last
+// one, so an RDB with an unrelated ID is an older copy.
 bool is_direct_successor(const model::GuardRecord& record, const NodeState& master,
                          const model::RecordedNode& replaced) {
     const auto entry = record.nodes.find(master.name);

@@ -131,7 +131,7 @@ class HealPlanner {
         if (!stopped_.empty()) plan_.steps.push_back(stop_replication_step(state_, stopped_));
     }
 
-    // Otherwise a promoted node would have the only copy of its new writes for as long as the saves take.
+    // Replicas that need no save are attached before the saves, so that the promoted node's new writes have a copy.
     void choose_early_followers() {
         const bool has_saves = !saved_replicas_.empty() || !diagnosis_.losers.empty();
         if (!diagnosis_.promote || !has_saves) return;
