@@ -266,13 +266,32 @@ class Hardened(ServiceFollowers):
             self.cluster.change("services", name, lambda service: service["metadata"]["annotations"].pop("redisctl.io/replaced-masters"))
         self.assertEqual(saved_writes(), [])
 
-    def test_a_failover_also_notes_a_master_whose_pod_is_gone(self):
+    def replaced_masters_after_failover(self, *flags):
         self.server(FIRST).stop()
         self.cluster.remove("pods", FIRST)
         self.cluster.cut(FIRST)
-        self.finished(self.begin("failover", "--accept-data-loss", "--promote", SECOND, "--confirm", NAME))
-        annotations = self.cluster.get("services", NAME)["metadata"]["annotations"]
-        self.assertIn(f"\n{FIRST} after ", annotations["redisctl.io/replaced-masters"])
+        self.finished(self.begin("failover", "--accept-data-loss", "--promote", SECOND, "--confirm", NAME, *flags))
+        return self.cluster.get("services", NAME)["metadata"].get("annotations", {}).get("redisctl.io/replaced-masters")
+
+    def test_a_failover_also_notes_a_master_whose_pod_is_gone(self):
+        self.assertIn(f"\n{FIRST} after ", self.replaced_masters_after_failover())
+
+    def test_and_one_that_the_services_select_by_its_component_label(self):
+        component = "app.kubernetes.io/component"
+
+        def select_component(service):
+            if service["spec"]["selector"].pop(POD_NAME, None):
+                service["spec"]["selector"][component] = "master"
+
+        for pod in PODS:
+            self.cluster.change("pods", pod, lambda one, pod=pod: one["metadata"]["labels"].update({component: "master" if pod == FIRST else "replica"}))
+        self.cluster.change("statefulsets", NAME, lambda one: one["spec"].update(selector={"matchLabels": {component: "replica"}}))
+        for name in (*SERVICES, SERVICE):
+            self.cluster.change("services", name, select_component)
+        self.assertIn(f"\n{NAME}-master-0 after ", self.replaced_masters_after_failover())
+
+    def test_but_not_with_keep_services(self):
+        self.assertIsNone(self.replaced_masters_after_failover("--keep-services"))
 
     def restart_master_with_a_long_load(self):
         master = self.server(FIRST)

@@ -4,6 +4,7 @@
 #include "changes/plan/steps.h"
 #include "model/addresses.h"
 #include "model/candidacy.h"
+#include "model/home.h"
 #include "model/replication.h"
 #include "model/services.h"
 #include "promotion/candidates.h"
@@ -298,15 +299,27 @@ void report_stopped_replicas(const InstanceState& state, Plan& plan) {
     }
 }
 
+// The name of the deleted pod that the master Services lead to; empty if it is unknown.
+std::string deleted_master_pod(const InstanceState& state) {
+    for (const kube::Service* service : model::master_services(state)) {
+        std::string pod(model::pinned_pod(*service));
+        // Bitnami's Service NAME-master selects the only pod of the StatefulSet with the same name.
+        const std::string& name = service->meta.name;
+        const bool is_named_like_set = name.ends_with("-master") || name.ends_with("-primary");
+        if (pod.empty() && is_named_like_set && model::has_master_component(service->selector)) pod = name + "-0";
+        if (!pod.empty() && state.node(pod) == nullptr) return pod;
+    }
+    return {};
+}
+
 // So that `status` reports the files that the old master's start hook saves. A guard has its own record.
 void note_replaced_master(const InstanceState& state, const SwitchRequest& request, Plan& plan) {
     const NodeState *old = state.node(plan.from), *target = state.node(plan.to);
-    if (request.options.emergency_only || plan.steps.empty() || target == nullptr) return;
-    // A deleted pod is no node of the state, but the master's Service still selects it by name.
+    if (request.options.emergency_only || !request.options.move_services) return;
+    if (plan.steps.empty() || target == nullptr) return;
     NodeState deleted;
-    for (const kube::Service* service : model::master_services(state))
-        if (deleted.pod.empty()) deleted.name = deleted.pod = model::pinned_pod(*service);
-    if (old == nullptr && (deleted.pod.empty() || state.node(deleted.name) != nullptr)) return;
+    deleted.name = deleted.pod = deleted_master_pod(state);
+    if (old == nullptr && deleted.pod.empty()) return;
     if (old == nullptr) old = &deleted;
     const std::optional<std::string> text = rules::with_replaced_master(state, *old, *target);
     if (!text) return;
