@@ -477,6 +477,21 @@ TEST_CASE("A restarted master does not wait for replicas that had left before it
     }
 }
 
+TEST_CASE("The fence of a restarted master is suspended before it is promoted without a replica in sync") {
+    Guarded it(hardened_chart());
+    it.failover_after = seconds(10);
+    for (const char* name : {"redis-0", "redis-2"}) it.world.silence(name);
+    it.poll();
+    it.has_fence = true;
+    restart_from_aof(it, "redis-1", 1'000);
+    SUBCASE("no other node responds") {}
+    SUBCASE("another needs a full resync") {
+        it.world.answers().nodes.at(it.world.index("redis-0")) = master_view("again");
+        restart_from_aof(it, "redis-0", 900);
+    }
+    CHECK(it.poll() == Lines{"suspend redis-1", "keep redis-1", "NO_MASTER redis-1"});
+}
+
 TEST_CASE("A master that fails during the repair that has promoted it keeps its role, if no replica had reached it") {
     Guarded it(hardened_chart());
     it.failover_after = seconds(10);
@@ -544,6 +559,9 @@ TEST_CASE("A crashed master's RDB from an earlier history is only an older copy"
         const InstanceState state = it.world.look();
         return has_only_older_copy(it.record, *state.node("redis-1"), *state.node("redis-0"));
     };
+    CHECK(is_older_copy(history_b));
+    it.record.nodes.at("redis-0").has_gap = true;
+    it.record.written_offset += 100;
     CHECK(is_older_copy(history_b));
     CHECK_FALSE(is_older_copy(history_a));
 }

@@ -25,8 +25,8 @@ constexpr const char* older_copy_suffix = ".older";
 // The master has crashed before it saved an RDB of its own history, and a replica has that history.
 bool has_rdb_from_before_its_promotion(const model::GuardRecord& record, const NodeState& node, const NodeState& kept) {
     if (!node.is_replica() || !kept.view || !has_loaded_older_rdb(record, node)) return false;
-    const bool is_kept_current = kept.view->replid == record.written_replid && !has_known_gap(record, kept);
-    return is_kept_current && model::has_replication_history(*node.view) && node.view->replid != record.written_replid;
+    const bool has_last_history = kept.view->replid == record.written_replid;
+    return has_last_history && model::has_replication_history(*node.view) && node.view->replid != record.written_replid;
 }
 
 }  // namespace

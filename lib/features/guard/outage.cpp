@@ -204,20 +204,24 @@ class OutageDecision {
     }
 
     void fail_over(const action::FailOver& how) {
-        for (const NodeState& node : state_.nodes)
-            if (node.view && &node != master_ && !has_known_gap(record_, node)) suspend_fence_for_resyncs(node);
+        for (const NodeState& node : state_.nodes) {
+            const bool is_candidate = node.view && &node != master_ && !has_known_gap(record_, node);
+            if (is_candidate && would_resync_others(node)) suspend_fence(node);
+        }
         out_.actions.emplace_back(how);
     }
 
     // A repair saves and resyncs each node that has no history in common with the new master.
-    void suspend_fence_for_resyncs(const NodeState& candidate) {
-        const auto needs_full_resync = [&](const NodeState& other) {
+    bool would_resync_others(const NodeState& candidate) const {
+        return std::ranges::any_of(state_.nodes, [&](const NodeState& other) {
             if (&other == &candidate || !other.view) return false;
             const bool is_left_alone = &other == master_ && other.view->loading == true;
             return !is_left_alone && redis::compare(*other.view, *candidate.view).replid.empty();
-        };
-        if (model::has_standard_fence(candidate) && std::ranges::any_of(state_.nodes, needs_full_resync))
-            out_.actions.emplace_back(action::SuspendFence{candidate.name});
+        });
+    }
+
+    void suspend_fence(const NodeState& candidate) {
+        if (model::has_standard_fence(candidate)) out_.actions.emplace_back(action::SuspendFence{candidate.name});
     }
 
     bool has_ready_replica() const {
@@ -329,10 +333,7 @@ class OutageDecision {
             return;
         }
         if (await_lost_replicas()) return;
-        if (may_end_start_hooks_wait()) {
-            out_.actions.emplace_back(action::Heal{record_.master, subject()});
-            return;
-        }
+        if (may_end_start_hooks_wait()) return keep(*master_, Millis(0));
         if (is_start_hook_at_work(state_, record_)) return;
         if (std::ranges::any_of(state_.nodes, is_established_master)) return;
 
@@ -397,11 +398,15 @@ class OutageDecision {
     }
 
     void keep_best_node(Millis fenced_in) {
-        std::string best = best_node();
-        if (best.empty()) return;
+        if (const NodeState* best = state_.node(best_node())) keep(*best, fenced_in);
+    }
+
+    void keep(const NodeState& node, Millis fenced_in) {
+        const auto responds = [](const NodeState& other) { return other.view.has_value(); };
+        const bool will_lack_replica = would_resync_others(node) || std::ranges::count_if(state_.nodes, responds) == 1;
         // A master would accept writes before the repair has confirmed it.
-        if (state_.node(best)->is_replica()) suspend_fence_for_resyncs(*state_.node(best));
-        out_.actions.emplace_back(action::Heal{std::move(best), subject(), fenced_in});
+        if (node.is_replica() && will_lack_replica) suspend_fence(node);
+        out_.actions.emplace_back(action::Heal{node.name, subject(), fenced_in});
     }
 
     const Situation& situation_;
