@@ -317,6 +317,12 @@ class Hardened(ServiceFollowers):
         steps = steps_of(guard)
         self.assertLess(steps.index(f"move-clients-{FIRST}"), steps.index(f"save-{THIRD}"))
 
+    def test_and_before_the_wait_for_the_other_replicas(self):
+        guard = self.restart_master_with_a_long_load()
+        guard.until_event("replicas-linked", "done", seconds=SECONDS)
+        steps = steps_of(guard)
+        self.assertLess(steps.index(f"move-clients-{FIRST}"), steps.index("replicas-linked"))
+
     def test_a_replica_takes_over_from_a_master_that_loads_its_data(self):
         master = self.server(FIRST)
         self.restart_master_with_a_long_load()

@@ -93,7 +93,7 @@ void save_newer_replicas(const InstanceState& state, const std::string& file_pre
         plan.steps.insert(std::ranges::find_if(plan.steps, attaches_it), steps.begin(), steps.end());
         saved.push_back(name);
     }
-    move_clients_before_saves(state, plan);
+    move_clients_early(state, plan);
     stop_endangered_replicas(state, saved, plan);
 }
 

@@ -88,22 +88,23 @@ Step stop_replication_step(const InstanceState& state, const std::vector<std::st
     return step;
 }
 
-void move_clients_before_saves(const InstanceState& state, Plan& plan) {
+void move_clients_early(const InstanceState& state, Plan& plan) {
     if (!state.sentinels.empty() || model::master_services(state).empty()) return;
     std::vector<Step>& steps = plan.steps;
     const auto after_routes = std::ranges::find_if(steps.rbegin(), steps.rend(), is_route_patch, &Step::action).base();
-    const auto first_save = std::find_if(after_routes, steps.end(), [](const Step& step) {
-        return step.id.starts_with("detach-") || std::holds_alternative<SaveDivergentWrites>(step.action);
+    const auto first_slow = std::find_if(after_routes, steps.end(), [](const Step& step) {
+        const bool is_save = step.id.starts_with("detach-") || std::holds_alternative<SaveDivergentWrites>(step.action);
+        return is_save || step.id == "replicas-linked";
     });
     const bool has_changed_routes = after_routes != steps.begin();
-    if (has_changed_routes && std::ranges::none_of(steps.begin(), first_save, &Step::commits)) return;
+    if (has_changed_routes && std::ranges::none_of(steps.begin(), first_slow, &Step::commits)) return;
 
     // The step of a fenced master stays behind its demotion, because it repeats only while it sees READONLY replies.
-    std::stable_partition(first_save, steps.end(), [&](const Step& step) {
+    std::stable_partition(first_slow, steps.end(), [&](const Step& step) {
         return step.id.starts_with("move-clients-") && !reports_master_role(state, step.node);
     });
     Plan disconnections;
-    for (const Step& step : std::ranges::subrange(first_save, steps.end())) {
+    for (const Step& step : std::ranges::subrange(first_slow, steps.end())) {
         const auto* save = std::get_if<SaveDivergentWrites>(&step.action);
         if (save == nullptr || !reports_master_role(state, save->node)) continue;
         add_step(disconnections, "disconnect-" + save->node,
@@ -111,7 +112,7 @@ void move_clients_before_saves(const InstanceState& state, Plan& plan) {
                  CloseClients{save->node})
             .essential = false;
     }
-    steps.insert(first_save, disconnections.steps.begin(), disconnections.steps.end());
+    steps.insert(first_slow, disconnections.steps.begin(), disconnections.steps.end());
 }
 
 }  // namespace redisctl::failover

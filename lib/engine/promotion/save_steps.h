@@ -26,9 +26,9 @@ std::vector<std::string> replicas_to_stop(const InstanceState& state, const std:
 // if that would erase unsaved data.
 Step stop_replication_step(const InstanceState& state, const std::vector<std::string>& replicas);
 
-// A save takes as long as the data needs, and the clients of a replica or a fenced master cannot write meanwhile. So
-// they are disconnected first, if the Services lead to the new master for good by then. Call it after
+// A save or a resync takes as long as the data needs, and the clients of a replica or a fenced master cannot write
+// meanwhile. So they are disconnected first, if the Services lead to the new master for good by then. Call it after
 // add_misrouted_clients().
-void move_clients_before_saves(const InstanceState& state, Plan& plan);
+void move_clients_early(const InstanceState& state, Plan& plan);
 
 }  // namespace redisctl::failover

@@ -81,7 +81,7 @@ class HealPlanner {
         const bool has_master_service = !model::master_services(state_).empty();
         add_misrouted_clients(plan_, model::replicas_behind_master_services(state_),
                               has_master_service ? diagnosis_.losers : std::vector<std::string>());
-        move_clients_before_saves(state_, plan_);
+        move_clients_early(state_, plan_);
         await_links();
         probe();
         annotate_drift();
