@@ -20,8 +20,9 @@ SENTINEL = placed.Kind("sentinel", systems.NODES, "ant", [f"ant-redis-node-{i}" 
                        has_sentinels=True, clients_ask_sentinels=True, sentinels_need_password=True)
 STOCK = "-stock"  # ends the name of a twin
 # Delays stand in for size: these keys take about 8 s to load and 4 s to send, like 300 MB.
-BALLAST_KEYS = 30_000
-LARGE_DATA_FLAGS = ["--key-load-delay", "200", "--rdb-key-save-delay", "70", "--loading-process-events-interval-bytes", "4096"]
+# On a busy machine each delay also waits for a core, so they are few and long.
+BALLAST_KEYS = 7_000
+LARGE_DATA_FLAGS = ["--key-load-delay", "1000", "--rdb-key-save-delay", "500", "--loading-process-events-interval-bytes", "1024"]
 SLOW_START_FILE = "slow"  # on a volume, once the release is installed
 SENTINEL_VALUES = {"sentinel.downAfterMilliseconds": FAILOVER_AFTER_SECONDS * 1000, "sentinel.failoverTimeout": SENTINEL_FAILOVER_TIMEOUT_MS}
 SENTINEL_CHART = Chart("bitnami-redis", replace(SENTINEL, password=real_charts.PASSWORD),

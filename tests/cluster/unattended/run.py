@@ -117,6 +117,7 @@ class UnattendedRun(unittest.TestCase):
         self.log = self.directory / f"{event.number:03}.log"
         self.log.write_text("")
         try:
+            in_parallel(System.limit_load_time, self.systems)
             worker = self.choose_worker(event)
             self.note_logs()
             in_parallel(lambda system: system.begin(event, worker), self.systems)

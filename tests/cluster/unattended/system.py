@@ -24,6 +24,7 @@ SENTINEL_SETTLE_SECONDS = 100
 OVERLAP_TOLERANCE_SECONDS = 0.5
 # Of a master that a second fault kills, whose replicas cannot be read at that moment.
 TAIL_SECONDS = 1
+EARLIER_KEYS = "earlier-keys"  # a set
 
 
 class System:
@@ -39,7 +40,7 @@ class System:
         self.has_lost_master = False  # a guard may report such a master's files during a later event
 
     def keys_on(self, pod: str) -> set[str]:
-        return keys_in(b"".join(self.redis.ask(pod, "KEYS", "*")))
+        return keys_in(b"".join([*self.redis.ask(pod, "KEYS", "*"), *self.redis.ask(pod, "SMEMBERS", EARLIER_KEYS)]))
 
     def pods_on(self, worker: str) -> list[str]:
         return [pod for pod, place in self.redis.pinned.items() if place == worker]
@@ -63,6 +64,21 @@ class System:
             self.redis.ask(self.master, "BGSAVE")
             return True
         return False
+
+    def limit_load_time(self) -> None:
+        """The delay applies to each key and to each command of an AOF, so the clients' writes would lengthen every later load."""
+        if not self.redis.conditions.has_large_data:
+            return
+        if keys := self.redis.ask(self.master, "KEYS", "<*>"):
+            self.redis.ask(self.master, "SADD", EARLIER_KEYS, *keys)
+            self.redis.ask(self.master, "DEL", *keys)
+        if not self.redis.conditions.has_aof:
+            return
+        for pod in self.redis.names:
+            with contextlib.suppress(ReplyError):  # a resync has started one
+                self.redis.ask(pod, "BGREWRITEAOF")
+        fields = [(pod, f"aof_rewrite_{state}") for pod in self.redis.names for state in ("scheduled", "in_progress")]
+        eventually("the AOFs are rewritten", lambda: all(self.redis.field(pod, "persistence", name) == "0" for pod, name in fields), 120, 1)
 
     def run_until_accepted(self, *words: str) -> None:
         """Repeats a command that is refused, as for a lock or for Sentinels in TILT mode.
