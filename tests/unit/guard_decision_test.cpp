@@ -5,6 +5,7 @@
 #include "guard/decision.h"
 #include "guard/mode.h"
 #include "guard/older_copies.h"
+#include "guard/retry_rule.h"
 #include "model/hardening.h"
 #include "observe/guard_record_format.h"
 #include "redis/statistics.h"
@@ -385,6 +386,19 @@ TEST_CASE("The fence is suspended before a repair that has to save and resync a 
     it.world.view("redis-1").master_host = redis::parking_host;
     it.world.view("redis-1").master_port = redis::parking_port;
     CHECK(it.poll() == Lines{"suspend redis-0", "keep redis-0", "NO_MASTER redis-1"});
+}
+
+TEST_CASE("A failed repair delays the next one only for the same process") {
+    FailingOver it;
+    const auto key = [&] {
+        const InstanceState state = it.world.look();
+        return retry_rule({state, it.record, it.now, it.failover_after}, action::Heal{"redis-0", "redis-1"}).key;
+    };
+    const std::string first = key();
+    it.restart("redis-2");
+    CHECK(key() == first);
+    it.restart("redis-0");
+    CHECK(key() != first);
 }
 
 TEST_CASE("Only a replica that shows no sign of newer writes has a mere older copy") {

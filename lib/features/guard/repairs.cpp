@@ -13,6 +13,7 @@
 #include "guard/min_replicas.h"
 #include "guard/older_copies.h"
 #include "guard/outage.h"
+#include "guard/retry_rule.h"
 #include "guard/unattended.h"
 #include "guard/unfinished_change.h"
 #include "heal/heal.h"
@@ -40,40 +41,6 @@ using changes::StepStatus;
 constexpr Millis repair_request_timeout{3'000};
 // After a longer wait for the lock, the next poll decides again.
 constexpr Millis decision_lifetime{5'000};
-constexpr Millis quick_retry{1'000};
-// Each attempt to save a node's data makes it fork, and holds the lock that a user's `heal` needs.
-constexpr Millis slow_retry{10'000};
-// Each attempt interrupts a link that works.
-constexpr Millis service_following_retry{600'000};
-// Each attempt runs all checks of a planned failover.
-constexpr Millis master_move_retry{120'000};
-
-struct RetryRule {
-    std::string key;      // equal for two attempts at the same repair
-    std::string subject;  // of the alarm
-    Millis after_failure = slow_retry;
-    Millis after_success = quick_retry;
-};
-
-RetryRule retry_rule(const Situation& situation, const Action& next) {
-    const std::string& master = situation.record.master;
-    if (const auto* attach = std::get_if<action::Attach>(&next))
-        return {"attach " + attach->target.run_id + situation.record.master_run_id, attach->target.node};
-    if (std::holds_alternative<action::Detach>(next)) return {"detach", master, quick_retry, Millis(0)};
-    if (std::holds_alternative<action::FailOver>(next)) return {"fail over", master, 3 * quick_retry};
-    if (const auto* request = std::get_if<action::Heal>(&next)) return {"heal " + request->keep, request->subject};
-    if (const auto* repair = std::get_if<action::RepairRoutes>(&next))
-        return {repair->by_labels ? "labels" : "selectors", situation.state.name};
-    if (const auto* suspend = std::get_if<action::SuspendFence>(&next))
-        return {"suspend " + suspend->node, suspend->node, 3 * quick_retry};
-    if (const auto* restore = std::get_if<action::RestoreMinimum>(&next))
-        return {"minimum " + restore->node, restore->node};
-    if (std::holds_alternative<action::MoveMaster>(next))
-        return {"move " + situation.record.written_replid, master, master_move_retry, master_move_retry};
-    const std::string& replica = std::get<action::FollowService>(next).replica;
-    const redis::NodeView& view = *situation.state.view_of(replica);
-    return {"follow " + view.run_id + view.replid, replica, slow_retry, service_following_retry};
-}
 
 // The guard observes again at once, and these need no alarm.
 bool is_outdated_decision(const Error& error) {
