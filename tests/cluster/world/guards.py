@@ -67,6 +67,8 @@ class Guards:
         pod = deployment["template"]["spec"]
         pod["affinity"] = one_per_worker(deployment["selector"]["matchLabels"])
         mount_program(pod)
+        # All workers share the same cores, on which the manifest's request lets a guard starve for seconds.
+        pod["containers"][0]["resources"]["requests"]["cpu"] = "300m"
         arguments = pod["containers"][0]["args"]
         for flag, value in (("--instance", self.redis.instance), ("--failover-after", f"{self.failover_after}s")):
             arguments[arguments.index(flag) + 1] = value
