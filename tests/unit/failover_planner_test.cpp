@@ -191,6 +191,19 @@ TEST_CASE("An emergency: the Services leave the dead master first, nobody waits 
                 "min-replicas-to-write on redis-1 is lowered from 2 to 1: revert it when the replicas are back"});
 }
 
+TEST_CASE("The wait for suspended probes needs the target's link to be down only before its promotion") {
+    for (const bool is_promoted : {false, true}) {
+        Plan plan;
+        plan.mode = Mode::emergency;
+        plan.steps.emplace_back().commits = is_promoted;
+        ScriptPatches patches;
+        patches.suspend.emplace_back();
+        patches.unchanged = {changes::LinkIsDown{"redis-1"}};
+        add_probe_suspension(plan, patches);
+        CHECK(std::holds_alternative<changes::LinkIsDown>(plan.steps.back().after.back()) == !is_promoted);
+    }
+}
+
 TEST_CASE("The Service of a hardened release moves only once the old master's pod is gone") {
     SwitchInput input = three();
     input.services = {{"redis", {{"pod", "redis-0"}}, {{"pod", "redis-1"}}}};

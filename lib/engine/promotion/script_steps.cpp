@@ -159,7 +159,9 @@ void add_probe_suspension(Plan& plan, const ScriptPatches& patches) {
             "a helm upgrade or a GitOps sync reverts the patch of ConfigMap {}, or fails on it", patch.config_map));
         // Without a master the patch stays in any case: it keeps the replicas alive for the next attempt.
         if (is_emergency) {
-            step.after.insert(step.after.end(), patches.unchanged.begin(), patches.unchanged.end());
+            // A repair promotes first, after which the node has no link that could be down.
+            if (std::ranges::none_of(plan.steps, &Step::commits))
+                step.after.insert(step.after.end(), patches.unchanged.begin(), patches.unchanged.end());
             step.timeout_ms = 1'000;
             continue;
         }
