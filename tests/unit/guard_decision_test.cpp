@@ -388,6 +388,21 @@ TEST_CASE("The fence is suspended before a repair that has to save and resync a 
     CHECK(it.poll() == Lines{"suspend redis-0", "keep redis-0", "NO_MASTER redis-1"});
 }
 
+TEST_CASE("A closing fence is suspended if the master's own pod is hardened") {
+    for (const std::string stock_pod : {"redis-0", "redis-1"}) {
+        CAPTURE(stock_pod);
+        fleet::Listed chart = hardened_chart();
+        for (kube::Pod& pod : chart.pods)
+            if (pod.meta.name == stock_pod) pod.containers.front().post_start.clear();
+        Guarded it(chart);
+        it.failover_after = seconds(10);
+        it.has_fence = true;
+        for (const char* name : {"redis-0", "redis-2"}) it.world.silence(name);
+        it.world.view("redis-1").replicas.clear();
+        CHECK(std::ranges::count(it.poll(), "suspend redis-1") == (stock_pod == "redis-1" ? 0 : 1));
+    }
+}
+
 TEST_CASE("A failed repair delays the next one only for the same process") {
     FailingOver it;
     const auto key = [&] {

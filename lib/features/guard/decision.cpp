@@ -139,7 +139,9 @@ void restore_minimums(const Situation& situation, const NodeState& master, Recon
 // If the replicas fall silent, this comes a few seconds before the master would refuse writes.
 void suspend_closing_fence(const Situation& situation, const NodeState& master, Reconciliation& out) {
     const bool is_closing = count_replicas_heard_within(master, 2) == 0 && model::has_standard_fence(master);
-    if (!is_closing || !situation.failover_after || !model::is_hardened(situation.state)) return;
+    // The fence of a pod without the hook is the user's own. Other pods lack it in a rollout without harden.yaml.
+    const kube::Pod* pod = kube::pod_named(situation.state.pods, master.pod);
+    if (!is_closing || !situation.failover_after || pod == nullptr || !model::start_hook_of(*pod)) return;
     out.actions.insert(out.actions.begin(), action::SuspendFence{master.name});
 }
 
