@@ -1,4 +1,5 @@
 #include "attachment/known_gaps.h"
+#include "attachment/master_tracking.h"
 #include "base/reasons.h"
 #include "fleet/unacknowledged.h"
 #include "guard/colocation.h"
@@ -533,6 +534,15 @@ TEST_CASE("A master that fails during the repair that has promoted it keeps its 
     it.poll();
     CHECK(has_known_gap(it.record, *it.world.look().node("redis-2")));
     CHECK(has_only_complete_copy(it.record, it.world.look()));
+}
+
+TEST_CASE("The guard does not wait for a start hook beside a master that a repair has left fenced") {
+    Guarded it(hardened_chart());
+    restart_from_aof(it, "redis-1", 1'000);
+    it.world.promote("redis-0");
+    CHECK(is_start_hook_at_work(it.world.look(), it.record));
+    it.world.view("redis-0").wanted_replicas = redis::fencing_minimum;
+    CHECK_FALSE(is_start_hook_at_work(it.world.look(), it.record));
 }
 
 TEST_CASE("A master that restarts from an older RDB waits for its replicas, but not for ever") {

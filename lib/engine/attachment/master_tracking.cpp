@@ -321,9 +321,12 @@ bool is_start_hook_at_work(const InstanceState& state, const GuardRecord& record
     if (node == nullptr || !node->is_replica() || node->view->run_id == record.master_run_id) return false;
     const auto is_detached = [](const NodeState& one) { return one.is_replica() && redis::is_parked(*one.view); };
     if (!model::is_hardened(state) || std::ranges::any_of(state.nodes, is_detached)) return false;
-    // The hook waits for `heal` beside a master that it has not promoted.
-    if (std::ranges::any_of(state.nodes, [&](const NodeState& one) { return is_deposed_master(record, one); }))
-        return false;
+    // The hook waits for `heal` beside a master that it has not promoted, such as one that a repair has left fenced.
+    const auto blocks_hook = [&](const NodeState& one) {
+        const bool is_fenced_master = one.is_master() && one.view->wanted_replicas == redis::fencing_minimum;
+        return is_fenced_master || is_deposed_master(record, one);
+    };
+    if (std::ranges::any_of(state.nodes, blocks_hook)) return false;
     if (model::is_start_hook_working(state) && state.has_master()) return true;
     const int64_t limit = state.has_master() ? start_hook_copy_seconds : start_hook_seconds;
     return node->view->loading == true || node->view->uptime_seconds < limit;
