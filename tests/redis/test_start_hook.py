@@ -1,6 +1,7 @@
 """The start hook of `redisctl harden`, on real servers."""
 import os
 import shutil
+import signal
 import subprocess
 import time
 import unittest
@@ -367,6 +368,19 @@ class StaleService(Hooked):
         self.release.write(self.first, "newest")
         self.release.route_to(self.first)
         self.master.wait_for_log("stay in")
+
+    def test_also_if_the_link_has_come_and_gone_between_two_polls(self):
+        self.started(*AOF)
+        self.master.shut_down()
+        self.fail_over_behind_the_service()
+        self.master.run().wait_for_log("is the master")
+        os.killpg(self.master.hook.pid, signal.SIGSTOP)
+        self.master.command("REPLICAOF", self.first.host, PORT)
+        eventually("it has resynced", lambda: self.master.info()["master_link_status"] == "up")
+        self.master.command("REPLICAOF", "127.0.0.1", 1)
+        os.killpg(self.master.hook.pid, signal.SIGCONT)
+        self.master.wait_for_log("is left alone")
+        self.assertTrue(any((self.master.folder / "redisctl").glob("saved/*")), self.master.hook_log())
 
     def test_the_files_of_a_returning_master_are_kept(self):
         self.started(*RDB)

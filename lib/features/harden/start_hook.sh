@@ -46,7 +46,7 @@ call() {
 
 # read_info HOST PORT [SECONDS] sets these variables, or fails without a reply.
 read_info() {
-  role='' run_id='' process_id='' loading='' aof='' keys=0 replid='' offset=0
+  role='' run_id='' process_id='' loading='' aof='' keys=0 replid='' replid2='' offset=0
   master_host='' master_port='' link='' syncing='' idle=-1 down=-1 serves_resync=''
   has_replica='' good_replicas=''
   reply=$(call "$1" "$2" info "$3" | tr -d '\r')
@@ -59,6 +59,7 @@ read_info() {
       loading:*) loading=$value ;;
       aof_enabled:*) aof=$value ;;
       master_replid:*) replid=$value ;;
+      master_replid2:*) replid2=$value ;;
       master_repl_offset:*) offset=$value ;;
       master_host:*) master_host=$value ;;
       master_port:*) master_port=$value ;;
@@ -435,6 +436,11 @@ poll() {
     delay_readiness
     return
   fi
+  # Only the history shows a full resync whose link has come and gone since the last poll.
+  case ${own_replid:-$replid} in
+    "$replid" | "$replid2") ;;
+    *) has_resynced=1 ;;
+  esac
   own_run_id=$run_id own_link=$link own_keys=$keys own_replid=$replid own_offset=$offset own_master_port=$master_port
   [ "$aof" = 1 ] || has_offset=1
   [ "$link" != up ] || has_resynced=1 has_offset=1 stop=clean last_write=$now
