@@ -19,7 +19,7 @@ std::string_view place_of_saved_file(std::string_view line) {
     return at == std::string_view::npos ? std::string_view() : line.substr(at + separator.size());
 }
 
-std::string saved_file_hint(const Findings& out, std::string_view place) {
+std::string saved_file_hint(const Findings& out, const InstanceState& state, std::string_view place) {
     std::string file = printable(place);
     std::string copy;
     const size_t colon = file.find(":/");
@@ -29,6 +29,9 @@ std::string saved_file_hint(const Findings& out, std::string_view place) {
         const std::string_view pod = split(std::string_view(file).substr(0, colon), '/').back();
         const std::string local = fmt::format("{}-{}", pod, file.substr(file.rfind('/') + 1));
         copy = fmt::format("copy it out of the pod: {}\n", out.kubectl("cp", file, local));
+        // A guard's pod is replaced under another name.
+        if (state.node(std::string(pod)) == nullptr)
+            copy += "if that pod is gone, so is the file, unless it is on a persistent volume\n";
         file = "./" + local;
     }
     if (file.ends_with(".resp")) {
@@ -71,7 +74,7 @@ void find_saved_writes(Findings& out, const InstanceState& state) {
     for (const std::string_view line : split(text, '\n')) {
         files.push_back(printable(line));
         if (const std::string_view place = place_of_saved_file(line); !place.empty())
-            hint += saved_file_hint(out, place);
+            hint += saved_file_hint(out, state, place);
     }
     const std::string dismiss = out.kubectl("annotate service", services, std::string(saved_writes_annotation) + "-");
     out.add(Severity::info, "WRITES_SAVED", "",
@@ -88,7 +91,7 @@ void report_hook_files(InstanceState& state, const std::string& node, const std:
         if (annotations.contains(replaced_masters_annotation)) services.push_back(service.meta.name);
     }
     Findings out(state);
-    std::string hint = saved_file_hint(out, place) + "the hook deletes the files after three days";
+    std::string hint = saved_file_hint(out, state, place) + "the hook deletes the files after three days";
     if (!services.empty()) {
         const std::string removal = std::string(replaced_masters_annotation) + "-";
         hint += "\nwhen you have reviewed them: " + out.kubectl("annotate service", services, removal);
