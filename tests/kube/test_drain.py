@@ -149,6 +149,22 @@ class Guard(Draining):
         self.assertIn("LOCK_LOST", guard.finish().out)
         self.check_state(FIRST)
 
+    def test_a_repair_does_not_wait_for_a_replica_that_the_evacuation_cannot_link(self):
+        guard = self.guard()
+        set_node(self.cluster, "machine-1", unschedulable=True)
+        self.cluster.on("PATCH", f"/services/{NAME}", meanwhile(lambda: self.server(SECOND).command("CONFIG", "SET", "masterauth", "wrong")))
+        set_node(self.cluster, "machine-0", unschedulable=True)
+        eventually("the old master follows the new one", lambda: self.server(FIRST).info().get("master_link_status") == "up")
+        guard.until_event("master", "done", THIRD)
+        self.server(FIRST).stop()
+        self.assertTrue(self.server(FIRST).start())
+        guard.until_event("attach", "done", FIRST, seconds=60)
+        # An evacuation that had waited to its end would have failed.
+        self.assertIn(("evacuate", "done"), [(event["step"], event["status"]) for event in guard.events()])
+        self.server(SECOND).command("CONFIG", "SET", "masterauth", PASSWORD)
+        eventually("the replica is linked", lambda: self.server(SECOND).info()["master_link_status"] == "up")
+        self.assertEqual([pod for pod in (FIRST, SECOND, THIRD) if is_master(self.server(pod))], [THIRD])
+
     def test_a_blocked_drain_has_a_visible_reason(self):
         guard = self.guard()
         for number in 2, 1, 0:

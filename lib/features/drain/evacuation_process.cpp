@@ -156,6 +156,12 @@ void EvacuationProcess::send(int signal) const {
     ::kill(process_, signal);
 }
 
+void EvacuationProcess::kill() const {
+    send(SIGKILL);
+    while (::waitpid(process_, nullptr, 0) < 0 && errno == EINTR) {
+    }
+}
+
 Result<void> restore_stdin(const Secret& password) {
     if (password.empty()) return {};
     TRY_ASSIGN(const Fd file, memory_file(password.reveal()));

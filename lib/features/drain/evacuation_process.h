@@ -46,6 +46,8 @@ class EvacuationProcess {
     std::optional<EvacuationReport> poll();
     // The process is in a group of its own, so signals from the terminal do not reach it.
     void send(int signal) const;
+    // Returns when it has ended, in place of poll(). It leaves its journal open.
+    void kill() const;
 
   private:
     pid_t process_;

@@ -27,6 +27,8 @@ using DrainAction = drain::DrainResponse::Action;
 constexpr Millis drain_check_interval{500}, evacuation_retry_interval{3'000}, drain_api_timeout{2'000};
 // How soon a deleted budget is restored, and a new budget or permission is noticed.
 constexpr Millis drain_refresh_interval{10'000};
+// After the promotion, for moving the clients. Only the steps for the replicas take longer.
+constexpr Millis evacuation_finishing_time{5'000};
 // How long a moved replica may take to start and sync before the drain counts as blocked.
 constexpr Millis moved_replica_timeout{180'000};
 // After an outage of the API server, healthy nodes can be NotReady, and kube-proxy misses changes of Services. Its
@@ -53,6 +55,8 @@ DrainWatch::DrainWatch(Context& context, const InstanceState& state, const Guard
 void DrainWatch::on_poll(const InstanceState& state, const std::string& master) {
     state_ = state;
     if (!master.empty()) master_ = master;
+    if (evacuation_ && master_ != evacuated_.name)
+        evacuation_overdue_at_ = evacuation_overdue_at_.earlier(Deadline::after(evacuation_finishing_time));
     // This state may be older than the switch that has just ended.
     if (collect_evacuation() || !check_at_.passed()) return;
     check_at_ = Deadline::after(drain_check_interval);
@@ -212,6 +216,7 @@ Result<bool> DrainWatch::move_replica(const NodeState& replica, const NodeState&
 
 void DrainWatch::start_evacuation(const NodeState& master, const drain::DrainResponse& response) {
     evacuated_ = static_cast<const fleet::Node&>(master);
+    evacuation_overdue_at_ = Deadline::never();
     if (!evacuation_error_)
         notify_({"evacuate", master.name, changes::StepStatus::started, {}, {}},
                 printable(fmt::format("{}; moving the master away from {}", response.cause, master.name)));
@@ -233,10 +238,8 @@ bool DrainWatch::collect_evacuation() {
     retry_at_ = Deadline::after(evacuation_retry_interval);
     has_changed_ = has_changed_ || report->changed;
     if (!report->unsafe) {
-        evacuation_error_.reset();
         if (!report->to.empty()) master_ = report->to;
-        notify_({"evacuate", report->to, changes::StepStatus::done, {}, {}},
-                fmt::format("the master has left {} on {}", evacuated_.name, evacuated_.k8s_node));
+        report_evacuated(report->to);
         return true;
     }
     // Causes hold offsets and times, and would raise a new alarm at each attempt.
@@ -246,6 +249,21 @@ bool DrainWatch::collect_evacuation() {
                                      fmt::format("the guard cannot move the master off {}: {} ({})",
                                                  evacuated_.k8s_node, report->unsafe->message, report->unsafe->cause));
     return report->changed;
+}
+
+void DrainWatch::report_evacuated(const std::string& new_master) {
+    evacuation_error_.reset();
+    notify_({"evacuate", new_master, changes::StepStatus::done, {}, {}},
+            fmt::format("the master has left {} on {}", evacuated_.name, evacuated_.k8s_node));
+}
+
+bool DrainWatch::kill_overdue_evacuation() {
+    if (!evacuation_ || !evacuation_overdue_at_.passed()) return false;
+    evacuation_->kill();
+    evacuation_.reset();
+    has_changed_ = true;
+    report_evacuated(master_);
+    return true;
 }
 
 std::vector<Alarm> DrainWatch::alarms() const {

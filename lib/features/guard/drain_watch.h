@@ -44,6 +44,10 @@ class DrainWatch {
     bool has_moved_master() const { return has_changed_; }
     bool is_evacuating() const { return evacuation_ != nullptr; }
 
+    // An evacuation that has moved the master may hold the lock for a minute more, while it waits for a replica. This
+    // kills such a process, and returns whether it has. The caller must then close its change.
+    bool kill_overdue_evacuation();
+
     // For a guard without a valid Lease. Waits until the switch is rolled back, or completed if it has promoted a node.
     void cancel_evacuation();
 
@@ -62,6 +66,7 @@ class DrainWatch {
     Result<bool> move_replica(const NodeState& replica, const NodeState& master);
     void start_evacuation(const NodeState& master, const drain::DrainResponse& response);
     bool collect_evacuation();  // true if one has ended, and the roles may have changed
+    void report_evacuated(const std::string& new_master);
     void wait_for_evacuation();
     void finish_before_eviction();
     void note_once(const std::string& what, const Error& why);
@@ -87,6 +92,7 @@ class DrainWatch {
     Deadline refresh_hold_at_ = check_at_;
     Deadline read_nodes_at_ = check_at_;  // in the future while reading them is forbidden
     Deadline replica_due_at_ = check_at_;
+    Deadline evacuation_overdue_at_ = Deadline::never();
     model::WallTime api_down_at_;
     bool has_own_budget_ = false, has_changed_ = false;
 };

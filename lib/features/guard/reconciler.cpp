@@ -16,6 +16,7 @@
 #include <functional>
 #include <iterator>
 #include <utility>
+#include <variant>
 
 namespace redisctl::guard {
 
@@ -29,6 +30,12 @@ constexpr Millis kube_proxy_delay_limit{5'000};
 constexpr Millis interval_during_election{15'000};
 // A standby guard on another Kubernetes node may reach the servers.
 constexpr Millis longest_blindness{15'000};
+
+// The other actions only prepare a working instance for a later failure.
+bool is_urgent_repair(const Action& next) {
+    return !std::holds_alternative<action::FollowService>(next) &&
+           !std::holds_alternative<action::RestoreMinimum>(next) && !std::holds_alternative<action::MoveMaster>(next);
+}
 
 }  // namespace
 
@@ -219,10 +226,13 @@ void Reconciler::reconcile_roles(const InstanceState& state, std::vector<Alarm>&
     situation.writes = ask_own_writes(context_.fleet(), state, second_masters(state, record_));
     situation.detached_for = repairs_.detached_for();
     Reconciliation next = reconcile(situation);
+    const NodeState* master = live_master(state, record_);
+    const bool must_move_again = master != nullptr && drain::must_hand_over(state, *master);
+    const bool needs_lock = must_move_again || std::ranges::any_of(next.actions, is_urgent_repair);
+    if (needs_lock && drains_ && drains_->kill_overdue_evacuation()) repairs_.abandon_unfinished_change();
     const bool may_repair = !next.actions.empty() || repairs_.expects_unfinished_change();
     if (may_repair && !confirm_poll()) return;
 
-    const NodeState* master = live_master(state, record_);
     if (master != nullptr) {
         report_fencing(state, *master);
         follow_password(state);
@@ -323,6 +333,9 @@ void Reconciler::report_fencing(const InstanceState& state, const NodeState& mas
     const Finding forecast = rules::fencing_forecast(state, master);
     const bool can_fence = forecast.severity == Severity::info;
     log_.status.can_fence = can_fence;
+    // The guard restores a fence that it has suspended, so the forecast's hint does not apply.
+    if (const auto entry = record_.nodes.find(master.name); entry != record_.nodes.end() && entry->second.is_lowered)
+        return;
     // Every restart of a replica would be logged twice, and one that stays away has its own alarm.
     if (logged_can_fence_.has_value() && std::ranges::any_of(state.nodes, &NodeState::error)) return;
     if (std::exchange(logged_can_fence_, can_fence) == can_fence) return;

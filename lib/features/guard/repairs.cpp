@@ -114,8 +114,11 @@ std::optional<Millis> Repairs::detached_for() const {
 
 bool Repairs::end_unfinished(const Situation& situation) {
     Unattended observer(context_, log_, situation);
-    const Result<Unfinished> ended = end_unfinished_change(context_, situation.state, record_.holder, observer);
+    const Result<Unfinished> ended = is_abandoning_
+                                         ? close_unfinished_change(context_, situation.state, record_.holder)
+                                         : end_unfinished_change(context_, situation.state, record_.holder, observer);
     if (!ended) return false;
+    is_abandoning_ = false;
     may_be_unfinished_ = *ended != Unfinished::none;
     if (*ended == Unfinished::abandoned) record_.has_abandoned_change = true;
     if (*ended == Unfinished::resumed) log_.status.changes++;
@@ -156,9 +159,9 @@ Result<void> Repairs::take_result(const InstanceState& state, const Result<chang
     if (report.errors.empty()) return {};
 
     may_be_unfinished_ = true;
-    // The hint of a refusal may add a flag that the guard does not have.
+    // The hint of a refusal adds a flag to the guard's command, but no flag overrides the checks of its repairs.
     Error& error = report.errors.front();
-    if (error.reason == "CHECK_FAILED" && result.command != own_command) error.hint = Hint("heal");
+    if (error.reason == "CHECK_FAILED") error.hint = Hint(result.command == own_command ? "status" : "heal");
     return fail(std::move(error));
 }
 

@@ -40,6 +40,8 @@ class Repairs {
 
     // For an evacuation that has failed in its own process.
     void expect_unfinished_change() { may_be_unfinished_ = true; }
+    // For one that was killed because its remaining steps would delay a repair. It is closed, and not resumed.
+    void abandon_unfinished_change() { may_be_unfinished_ = is_abandoning_ = true; }
     bool expects_unfinished_change() const { return may_be_unfinished_; }
 
     // False if the lock cannot be read: taking it then fails with the cause.
@@ -72,6 +74,7 @@ class Repairs {
     std::optional<TimePoint> detached_at_;
     std::map<std::string, Attempt> attempts_;
     bool may_be_unfinished_ = true;
+    bool is_abandoning_ = false;
 };
 
 }  // namespace redisctl::guard

@@ -87,15 +87,20 @@ std::optional<changes::Continue> direction_for(const InstanceState& state, const
 
 Result<Unfinished> end_unfinished_change(Context& context, const InstanceState& state, const std::string& holder,
                                          changes::ChangeObserver& observer) {
-    TRY_ASSIGN(std::optional<LeftChange> left, find_left_change(context, state));
+    TRY_ASSIGN(const std::optional<LeftChange> left, find_left_change(context, state));
     if (!left) return Unfinished::none;
     if (left->direction) {
         const Result<changes::Ended> ended =
             changes::end_operation(context, left->operation, *left->direction, true, observer);
         if (ended && *ended) (void)observer.part_ended(**ended);
-        TRY_ASSIGN(left, find_left_change(context, state));
-        if (!left) return Unfinished::resumed;
     }
+    TRY_ASSIGN(const Unfinished closed, close_unfinished_change(context, state, holder));
+    return closed == Unfinished::none && left->direction ? Unfinished::resumed : closed;
+}
+
+Result<Unfinished> close_unfinished_change(Context& context, const InstanceState& state, const std::string& holder) {
+    TRY_ASSIGN(const std::optional<LeftChange> left, find_left_change(context, state));
+    if (!left) return Unfinished::none;
     TRY(context.fleet().check_authority());
     TRY(abandon(context, state, holder, *left));
     return Unfinished::abandoned;
