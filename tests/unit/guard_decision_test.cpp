@@ -632,7 +632,7 @@ TEST_CASE("The guard leaves failures to Sentinels from the poll in which it sees
     CHECK(mode_after(plain, seconds(400)) == GuardMode::repairs_roles);
 }
 
-TEST_CASE("A guard beside the master offers its Lease once an hour, and only while nothing happens") {
+TEST_CASE("A guard beside the master offers its Lease less and less often, and only while nothing happens") {
     Colocation colocation;
     const auto offers = [&](int64_t second, bool shares_worker = true, bool is_calm = true) {
         return colocation.should_offer_lease(shares_worker, is_calm, TimePoint(seconds(second)));
@@ -642,12 +642,17 @@ TEST_CASE("A guard beside the master offers its Lease once an hour, and only whi
     CHECK_FALSE(offers(11));
     CHECK(offers(14));
     CHECK_FALSE(offers(20));
-    CHECK_FALSE(offers(3'000));
-    CHECK(offers(3'614));
+    int64_t second = 14;
+    for (const int64_t interval : {30, 60, 120, 240, 480, 960, 1'920, 3'600, 3'600}) {
+        second += interval;
+        CHECK_FALSE(offers(second - 5));
+        CHECK_FALSE(offers(second - 1));
+        CHECK(offers(second));
+    }
 
-    CHECK_FALSE(offers(3'620, false));
-    CHECK_FALSE(offers(3'630));
-    CHECK(offers(3'633));
+    CHECK_FALSE(offers(second + 6, false));
+    CHECK_FALSE(offers(second + 16));
+    CHECK(offers(second + 19));
 }
 
 TEST_CASE("The guard stops repairing a selector that is reverted again and again") {

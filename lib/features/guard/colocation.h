@@ -4,6 +4,7 @@
 
 #include "base/time.h"
 
+#include <algorithm>
 #include <chrono>
 #include <optional>
 
@@ -19,8 +20,9 @@ class Colocation {
             return false;
         }
         calm_since_ = calm_since_.value_or(now);
-        const bool was_offered = offered_at_ && now - *offered_at_ < offer_interval;
+        const bool was_offered = offered_at_ && now - *offered_at_ < offer_interval_;
         if (was_offered || now - *calm_since_ < calm_period) return false;
+        offer_interval_ = offered_at_ ? std::min(2 * offer_interval_, longest_offer_interval) : first_offer_interval;
         offered_at_ = now;
         calm_since_.reset();
         return true;
@@ -29,9 +31,10 @@ class Colocation {
   private:
     // Stranded clients and eviction holds need a few polls after a switch.
     static constexpr std::chrono::seconds calm_period{3};
-    // There may be no standby guard, or none on another Kubernetes node.
-    static constexpr std::chrono::hours offer_interval{1};
+    // The Lease returns if the other guard restarts, and soon if there is none on another Kubernetes node.
+    static constexpr std::chrono::seconds first_offer_interval{30}, longest_offer_interval{3'600};
 
+    std::chrono::seconds offer_interval_ = first_offer_interval;
     std::optional<TimePoint> calm_since_, offered_at_;
 };
 
