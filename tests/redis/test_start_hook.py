@@ -6,7 +6,7 @@ import subprocess
 import time
 import unittest
 
-from hooked_pods import AOF, HOOK, PORT, RDB, SERVICE, Release
+from hooked_pods import AOF, HOOK, PASSWORD, PORT, RDB, SERVICE, Release
 from program import redisctl
 from resp import ReplyError
 from servers import Authority, Server, eventually
@@ -373,9 +373,13 @@ class StaleService(Hooked):
         self.started(*AOF)
         self.master.shut_down()
         self.fail_over_behind_the_service()
-        self.master.run().wait_for_log("is the master")
+        self.assertTrue(self.master.start())
+        self.master.command("CONFIG", "SET", "masterauth", "keeps the link down")
+        self.master.run_hook()
+        # A hook that is stopped earlier may send its REPLICAOF after this test's.
+        eventually("the hook follows the master", lambda: self.master.info()["master_host"] != SERVICE)
         os.killpg(self.master.hook.pid, signal.SIGSTOP)
-        self.master.command("REPLICAOF", self.first.host, PORT)
+        self.master.command("CONFIG", "SET", "masterauth", PASSWORD)
         eventually("it has resynced", lambda: self.master.info()["master_link_status"] == "up")
         self.master.command("REPLICAOF", "127.0.0.1", 1)
         os.killpg(self.master.hook.pid, signal.SIGCONT)
