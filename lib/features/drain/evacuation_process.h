@@ -46,7 +46,7 @@ class EvacuationProcess {
     std::optional<EvacuationReport> poll();
     // The process is in a group of its own, so signals from the terminal do not reach it.
     void send(int signal) const;
-    // Returns when it has ended, in place of poll(). It leaves its journal open.
+    // Sends SIGKILL and reaps the process, so poll() must not be called afterwards. Its operation stays unfinished.
     void kill() const;
 
   private:

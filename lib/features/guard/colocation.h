@@ -31,7 +31,8 @@ class Colocation {
   private:
     // Stranded clients and eviction holds need a few polls after a switch.
     static constexpr std::chrono::seconds calm_period{3};
-    // The Lease returns if the other guard restarts, and soon if there is none on another Kubernetes node.
+    // Short at first, because a standby that took over may restart. It grows, because there may be no standby on
+    // another Kubernetes node.
     static constexpr std::chrono::seconds first_offer_interval{30}, longest_offer_interval{3'600};
 
     std::chrono::seconds offer_interval_ = first_offer_interval;

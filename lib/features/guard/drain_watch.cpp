@@ -27,7 +27,7 @@ using DrainAction = drain::DrainResponse::Action;
 constexpr Millis drain_check_interval{500}, evacuation_retry_interval{3'000}, drain_api_timeout{2'000};
 // How soon a deleted budget is restored, and a new budget or permission is noticed.
 constexpr Millis drain_refresh_interval{10'000};
-// After the promotion, for moving the clients. Only the steps for the replicas take longer.
+// How long an evacuation may keep the lock after its promotion. This is enough to disconnect the old master's clients.
 constexpr Millis evacuation_finishing_time{5'000};
 // How long a moved replica may take to start and sync before the drain counts as blocked.
 constexpr Millis moved_replica_timeout{180'000};

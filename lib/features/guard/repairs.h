@@ -40,7 +40,7 @@ class Repairs {
 
     // For an evacuation that has failed in its own process.
     void expect_unfinished_change() { may_be_unfinished_ = true; }
-    // For one that was killed because its remaining steps would delay a repair. It is closed, and not resumed.
+    // For an evacuation that the guard has killed. Resuming it would delay the repair again, so it is only closed.
     void abandon_unfinished_change() { may_be_unfinished_ = is_abandoning_ = true; }
     bool expects_unfinished_change() const { return may_be_unfinished_; }
 
