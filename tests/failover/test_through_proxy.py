@@ -47,12 +47,24 @@ class ThroughProxy(Changing):
         answer = redisctl("haproxy", "check", file, "--host", self.proxy_of(nodes[0]))
         self.assertEqual(answer.code, 0, answer)
 
-    def test_a_resume(self):
-        nodes = self.system()
+    def interrupt_failover(self, nodes) -> str:
         proxy = self.proxy_of(nodes[0])
         killed = self.start("failover", "--host", proxy, "--promote", nodes[1].address, "--yes", env=dying.at_intent("repoint", "die", die_whole=1))
         self.assertEqual(killed.finish().code, dying.KILLED)
         first_write(int(proxy.rpartition(":")[2]), None)
+        return proxy
+
+    def test_a_resume(self):
+        nodes = self.system()
+        self.change("resume", "--host", self.interrupt_failover(nodes), "--yes")
+        self.assert_one_master(nodes, nodes[1])
+
+    def test_a_resume_while_no_server_lists_a_replica(self):
+        nodes = self.system()
+        proxy = self.interrupt_failover(nodes)
+        # The demoted master has disconnected its replica, which would otherwise return within a second.
+        nodes[0].command("ACL", "SETUSER", "default", "-psync", "-sync")
+        nodes[0].command("CLIENT", "KILL", "TYPE", "replica")
         self.change("resume", "--host", proxy, "--yes")
         self.assert_one_master(nodes, nodes[1])
 

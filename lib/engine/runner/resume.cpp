@@ -9,6 +9,7 @@
 #include "changes/plan/same_system.h"
 #include "fleet/moved_address.h"
 #include "net/endpoint.h"
+#include "observe/members/reported_nodes.h"
 #include "observe/observe.h"
 #include "observe/roles.h"
 #include "runner/continuation.h"
@@ -192,6 +193,17 @@ Result<void> pin_old_master(Context& context, const Plan& plan) {
     return {};
 }
 
+// No server lists a replica whose link is down, so a proxy or a DNS name may not lead to every node of the plan.
+Result<Observation> with_planned_nodes(Context& context, const Plan& plan, Observation seen) {
+    if (context.in_kubernetes()) return seen;
+    std::vector<net::HostPort> missing = hosts_in(plan);
+    const std::vector<fleet::Node>& found = seen.found.inventory.instances.front().nodes;
+    std::erase_if(missing, [&](const net::HostPort& host) { return observe::any_known_as(found, host); });
+    if (missing.empty()) return seen;
+    context.remembered_hosts = std::move(missing);
+    return observe::roles_of_one(context);
+}
+
 // Lists the unfinished operations outside the target.
 std::string unfinished_elsewhere(const Context& context) {
     std::vector<Recorded> all = read_open_journals(context.environment());
@@ -327,6 +339,7 @@ Result<Ended> end_operation(Context& context, const std::string& wanted, Continu
     }
     if (!same_system(system_of(recorded->plan), identify(context, one.state())))
         return fail(of_other_instance(*recorded, one.state(), how));
+    TRY_ASSIGN(one, with_planned_nodes(context, recorded->plan, std::move(one)));
     change.resume(*recorded, how);
     change.examined(one.state());
     LiveInstanceClient client(context.loop(), context.fleet(), one.state(), context.client());

@@ -50,6 +50,7 @@ bool has_master(const Views& views) {
 }  // namespace
 
 void RememberedNodes::add_to(fleet::Instance& instance, Views& views) {
+    for (const net::HostPort& address : context_.remembered_hosts) remember(instance, address);
     ask_sentinels(instance, views);
     // A live master knows its replicas, and Sentinels know more than an old journal.
     const bool watched = std::ranges::any_of(views.sentinels, [](const auto& view) { return view.has_value(); });
