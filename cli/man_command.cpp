@@ -1,4 +1,5 @@
 #include "backup_store/private_folder.h"
+#include "base/child_process.h"
 #include "base/text.h"
 #include "cli/help.h"
 #include "cli/manual.h"
@@ -10,10 +11,10 @@
 #include <sys/wait.h>
 
 #include <array>
-#include <cerrno>
 #include <csignal>
 #include <fstream>
 #include <memory>
+#include <optional>
 
 #include <spawn.h>
 #include <unistd.h>
@@ -39,10 +40,8 @@ Result<bool> show_with_man(const Context& context, const std::string& name, cons
     if (::posix_spawnp(&process, program.c_str(), nullptr, nullptr, argv.data(), environ) != 0) return false;
     // In the pager, Ctrl-C ends a search.
     std::signal(SIGINT, SIG_IGN);
-    int status = 0;
-    while (::waitpid(process, &status, 0) < 0)
-        if (errno != EINTR) return false;
-    return WIFEXITED(status) && WEXITSTATUS(status) == 0;
+    const std::optional<int> status = wait_for_child(process);
+    return status && WIFEXITED(*status) && WEXITSTATUS(*status) == 0;
 }
 
 std::string list_of_pages() {

@@ -1,6 +1,7 @@
 #include "commands/inspect/prompt.h"
 
 #include "backup_store/private_folder.h"
+#include "base/child_process.h"
 #include "base/interrupt.h"
 #include "commands/inspect/forward_target.h"
 #include "fleet/relay.h"
@@ -75,7 +76,7 @@ Result<ExitCode> run_prompt(Context& context, std::optional<int64_t> database) {
     for (Deadline next_poll = Deadline::after(master_poll_interval); ::waitpid(process, &status, WNOHANG) == 0;) {
         if (const Result<void> waited = context.loop().pause(Deadline::after(exit_poll_interval)); !waited) {
             ::kill(process, SIGTERM);
-            ::waitpid(process, &status, 0);
+            wait_for_child(process);
             return fail(waited.error());
         }
         if (!next_poll.passed()) continue;

@@ -1,12 +1,12 @@
 #include "backup_store/private_folder.h"
 
+#include "base/child_process.h"
 #include "base/platform.h"
 #include "base/reasons.h"
 #include "base/text.h"
 
 #include <fmt/core.h>
 #include <sys/statvfs.h>
-#include <sys/wait.h>
 
 #include <array>
 #include <cerrno>
@@ -77,8 +77,7 @@ PrivateFolder::~PrivateFolder() {
     if (!path_.empty()) std::filesystem::remove_all(path_, gone);
     if (remover_ <= 0) return;
     ::kill(remover_, SIGKILL);
-    while (::waitpid(remover_, nullptr, 0) < 0 && errno == EINTR) {
-    }
+    wait_for_child(remover_);
 }
 
 Result<ScratchFile> ScratchFile::create(const std::string& directory) {

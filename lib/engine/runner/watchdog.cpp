@@ -1,5 +1,6 @@
 #include "runner/watchdog.h"
 
+#include "base/child_process.h"
 #include "base/platform.h"
 #include "base/time.h"
 #include "changes/plan/journal.h"
@@ -85,9 +86,7 @@ void put_on_stdin(const Secret& password) {
         if (words[1].empty()) break;
         const pid_t process = ::fork();
         if (process == 0) exec_redisctl(words, password);
-        int status = 0;
-        while (process > 0 && ::waitpid(process, &status, 0) < 0 && errno == EINTR) {
-        }
+        if (process > 0) wait_for_child(process);
         if (!recovery_command(journal).empty()) ::sleep(backoff);
     }
     ::_exit(0);

@@ -1,5 +1,6 @@
 #include "drain/evacuation_process.h"
 
+#include "base/child_process.h"
 #include "base/platform.h"
 #include "base/reasons.h"
 #include "base/text.h"
@@ -158,8 +159,7 @@ void EvacuationProcess::send(int signal) const {
 
 void EvacuationProcess::kill() const {
     send(SIGKILL);
-    while (::waitpid(process_, nullptr, 0) < 0 && errno == EINTR) {
-    }
+    wait_for_child(process_);
 }
 
 Result<void> restore_stdin(const Secret& password) {

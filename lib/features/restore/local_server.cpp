@@ -1,5 +1,6 @@
 #include "restore/local_server.h"
 
+#include "base/child_process.h"
 #include "base/fd.h"
 #include "base/new_password.h"
 #include "base/platform.h"
@@ -162,8 +163,7 @@ LocalServer::~LocalServer() {
     if (process_ <= 0) return;
     ::kill(-process_, SIGKILL);
     ::kill(process_, SIGKILL);
-    while (::waitpid(process_, &status_, 0) < 0 && errno == EINTR) {
-    }
+    wait_for_child(process_);
 }
 
 }  // namespace redisctl
