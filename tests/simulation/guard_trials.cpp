@@ -1,6 +1,7 @@
 #include "guard_trials.h"
 
 #include "guard.h"
+#include "seeds.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -10,7 +11,6 @@
 #include <iterator>
 #include <map>
 #include <random>
-#include <span>
 #include <utility>
 #include <vector>
 
@@ -223,9 +223,8 @@ class GuardTrial {
 }  // namespace
 
 bool guard_trials_pass(unsigned long first_seed, unsigned long count, const Environment& environment) {
-    constexpr size_t most_examples = 8;
-    std::map<std::string, std::vector<unsigned long>> violations;
-    std::vector<unsigned long> unrepaired;
+    SeedsByViolation violations;
+    Seeds unrepaired;
     for (unsigned long seed = first_seed; seed < first_seed + count; seed++) {
         GuardTrial trial(seed, count == 1, environment);
         if (seed % 2 == 0)
@@ -239,12 +238,8 @@ bool guard_trials_pass(unsigned long first_seed, unsigned long count, const Envi
         staggered.run_staggered_restarts();
         for (const std::string& violation : staggered.model().violations) violations[violation].push_back(seed);
     }
-    const auto examples = [&](const std::vector<unsigned long>& seeds) {
-        return fmt::to_string(fmt::join(std::span(seeds).first(std::min(seeds.size(), most_examples)), " "));
-    };
-    for (const auto& [violation, seeds] : violations)
-        fmt::print("{:5} x {}: seeds {}\n", seeds.size(), violation, examples(seeds));
-    fmt::print("guard: {} trials, {} left to a person [{}]\n", count, unrepaired.size(), examples(unrepaired));
+    print_violations(violations);
+    fmt::print("guard: {} trials, {} left to a person [{}]\n", count, unrepaired.size(), first_examples(unrepaired));
     return violations.empty();
 }
 

@@ -1,6 +1,7 @@
 #include "twin_trials.h"
 
 #include "guard.h"
+#include "seeds.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -10,7 +11,6 @@
 #include <map>
 #include <optional>
 #include <random>
-#include <span>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -259,8 +259,7 @@ struct Comparison {
 }  // namespace
 
 bool twin_trials_pass(unsigned long first_seed, unsigned long count, const Environment& environment) {
-    constexpr size_t most_examples = 8;
-    std::map<std::string, std::vector<unsigned long>> violations;
+    SeedsByViolation violations;
     std::map<std::string, Comparison> comparisons;
     for (unsigned long seed = first_seed; seed < first_seed + count; seed++) {
         const TwinScenario scenario = draw_scenario(seed);
@@ -295,9 +294,7 @@ bool twin_trials_pass(unsigned long first_seed, unsigned long count, const Envir
         fmt::print("{:28} {:5} events, {:4} longer than the twin's; mean downtime {:5.1f} s, the twin's {:5.1f} s\n",
                    name, sum.events, sum.longer, mean(sum.guarded), mean(sum.stock));
     }
-    for (const auto& [violation, seeds] : violations)
-        fmt::print("{:5} x {}: seeds {}\n", seeds.size(), violation,
-                   fmt::join(std::span(seeds).first(std::min(seeds.size(), most_examples)), " "));
+    print_violations(violations);
     return violations.empty();
 }
 
