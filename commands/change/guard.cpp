@@ -30,7 +30,7 @@ class GuardConsole final : public Console {
     Result<void> agree(const std::string& instance, const changes::Consent& consent) override {
         if (!failover_after_.empty())
             output_.note(
-                fmt::format("if the master of {} is down for {}, it is fenced and a replica becomes the master; "
+                fmt::format("if the master of {} is down for {} and has a replica, it is fenced and replaced; "
                             "any writes that have not reached a replica are lost",
                             instance, failover_after_));
         return ask(instance, consent, "",
