@@ -386,6 +386,18 @@ class StaleService(Hooked):
         self.master.wait_for_log("is left alone")
         self.assertTrue(any((self.master.folder / "redisctl").glob("saved/*")), self.master.hook_log())
 
+    def test_a_promotion_between_two_polls_is_no_resync(self):
+        self.started(*AOF)
+        self.master.stop()
+        self.first.command("REPLICAOF", "127.0.0.1", 1)
+        self.master.run().wait_for_log("has detached")
+        os.killpg(self.master.hook.pid, signal.SIGSTOP)
+        self.master.command("REPLICAOF", "NO", "ONE")
+        eventually("a replica has synced", lambda: self.second.info()["master_link_status"] == "up")
+        os.killpg(self.master.hook.pid, signal.SIGCONT)
+        self.master.wait_for_log("is already a master")
+        self.assertNotIn("stay in", self.master.hook_log())
+
     def test_the_files_of_a_returning_master_are_kept(self):
         self.started(*RDB)
         self.release.net.isolate(self.master)

@@ -439,7 +439,8 @@ poll() {
   # Only the history shows a full resync whose link has come and gone since the last poll.
   case ${own_replid:-$replid} in
     "$replid" | "$replid2") ;;
-    *) has_resynced=1 ;;
+    # A master that has never been a linked replica gets a new ID with its first replica.
+    *) [ "$role:$replid2" = "master:$(printf %040d 0)" ] || has_resynced=1 ;;
   esac
   own_run_id=$run_id own_link=$link own_keys=$keys own_replid=$replid own_offset=$offset own_master_port=$master_port
   [ "$aof" = 1 ] || has_offset=1
