@@ -364,10 +364,18 @@ reason_to_wait() {
   fi
 }
 
+# A server that loads large keys answers slowly, and must not pass for isolated.
+# Once this pod copies a peer, waiting for the others would only delay writes.
+awaits_silent_peer() {
+  [ -n "$silent" ] && ! is_overdue || return
+  case $following:$silent in
+    "$service":* | *" $following ("*) true ;;
+    *) false ;;
+  esac
+}
+
 become_master() {
-  # A server that loads large keys answers slowly, and must not pass for isolated.
-  peer_timeout=2
-  [ -z "$silent" ] || is_overdue || peer_timeout=10
+  if awaits_silent_peer; then peer_timeout=10; else peer_timeout=2; fi
   read_peers
   reason=$(reason_to_wait) overdue=$(is_overdue && echo 1)
   if [ -n "$master" ] && [ "$master_run_id" = "$source_run_id" ]; then
