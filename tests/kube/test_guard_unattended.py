@@ -6,7 +6,7 @@ import os
 import dying
 from api_server import Answer
 from changing import PASSWORD, is_master
-from cluster import NAME, POD_NAME, SERVICES
+from cluster import NAME, POD_NAME, SERVICES, meanwhile
 from instance import NAME as MASTER_NAME
 from servers import Sentinel, eventually
 from switching import FIRST, SECOND, THIRD
@@ -322,6 +322,19 @@ class Hardened(ServiceFollowers):
         guard.until_event("replicas-linked", "done", seconds=SECONDS)
         steps = steps_of(guard)
         self.assertLess(steps.index(f"move-clients-{FIRST}"), steps.index("replicas-linked"))
+
+    def test_a_repair_leaves_a_replica_that_cannot_link_to_the_polls(self):
+        def lock_out_replica():
+            for pod in PODS:
+                self.server(pod).command("CONFIG", "SET", "masterauth", "wrong")
+
+        self.cluster.on("PATCH", f"/services/{SERVICE}", meanwhile(lock_out_replica))
+        guard = self.restart_master()
+        guard.until_event("replicas-linked", "skipped", seconds=SECONDS)
+        guard.until_event("master", "done", seconds=SECONDS)
+        [result] = (event for event in guard.events() if event["kind"] == "OperationResult")
+        self.assertEqual((result["outcome"], result["errors"]), ("done", []))
+        eventually("an alarm names the link", lambda: any((event.get("error") or {}).get("code") == "NOT_LINKED" for event in guard.events()), SECONDS)
 
     def test_a_replica_takes_over_from_a_master_that_loads_its_data(self):
         master = self.server(FIRST)

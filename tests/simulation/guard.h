@@ -14,7 +14,9 @@ namespace redisctl::simulation {
 class SimulatedGuard {
   public:
     SimulatedGuard(SimulatedClient& client, const Environment& environment)
-        : client_(client), session_(client, environment) {}
+        : client_(client), session_(client, environment) {
+        session_.is_guard = true;
+    }
 
     // One poll with its repair, and the pause after it. After a kill, a standby guard has only the stored record.
     void step();

@@ -29,12 +29,14 @@ using namespace changes;
 
 class AfterEachStep final : public ChangeObserver {
   public:
-    explicit AfterEachStep(std::function<void()> action) : action_(std::move(action)) {}
+    AfterEachStep(bool is_guard, std::function<void()> action) : is_guard_(is_guard), action_(std::move(action)) {}
+    bool keeps_watching() const override { return is_guard_; }
     void step(const std::string&, int, const StepReport& report, const std::string&) override {
         if (report.status != StepStatus::started) action_();
     }
 
   private:
+    bool is_guard_;
     std::function<void()> action_;
 };
 
@@ -226,7 +228,7 @@ std::string Session::run_steps(const InstanceState& state, Plan plan, const std:
         was_rolled_back = false_claim(plan, Outcome::rolled_back, true).empty();
     };
     note_truth();
-    AfterEachStep observer([&] {
+    AfterEachStep observer(is_guard, [&] {
         read_saved_files();
         note_truth();
     });

@@ -49,6 +49,8 @@ class Session {
     // True once after a command that has left its operation to the watchdog.
     bool take_watchdog_request() { return std::exchange(wants_watchdog_, false); }
 
+    bool is_guard = false;
+
   private:
     struct Operation {
         changes::Plan plan;

@@ -61,6 +61,7 @@ class StepReporter final : public Observer {
         if (observer_.keeps_watching()) return sync_timeout_.value_or(Millis(30'000));
         return sync_timeout_;
     }
+    bool watches_links() const override { return observer_.keeps_watching(); }
 
     std::function<void()> after_commit, before_closing;
     std::function<void(const Step&)> after_failure;

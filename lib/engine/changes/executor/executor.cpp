@@ -38,6 +38,8 @@ constexpr Millis loading_timeout{30'000};  // without progress, or while other s
 // A failover does its other steps first if a replica's sync takes longer than this.
 constexpr Millis postpone_sync_after{3'000};
 constexpr const char* postponed_reason = "POSTPONED";  // never reported
+// A replica reconnects within a second, and a partial resync is immediate.
+constexpr Millis watched_link_timeout{2'000};
 constexpr Millis recheck_interval{500}, fast_recheck_interval{20};
 // After the switch: the time that a container needs to restart.
 constexpr Millis master_gone_after{4'000};
@@ -377,6 +379,11 @@ class PlanExecution {
 
     Result<void> run(const Step& step) {
         const auto took = [&] { return reported_time(step) + lap(); };
+        const auto is_left_to_observer = [&] { return has_left_links_ && needs_linked_replicas(plan_, step); };
+        if (is_left_to_observer()) {
+            notify(step, StepStatus::skipped, took(), {});
+            return {};
+        }
         if (!step.already.empty() && all_hold(client_, plan_, step.already, poll_deadline()).truth == Truth::yes) {
             report_.committed = report_.committed || step.commits;
             notify(step, StepStatus::already, took(), {});
@@ -385,11 +392,14 @@ class PlanExecution {
         notify(step, StepStatus::started, Micros(0), {});
         Result<void> done = attempt(step);
         if (!done && done.error().reason == postponed_reason) return done;
-        if (done && step.commits) report_.committed = true;
-        if (done) unanswered_.erase(step.id);
-        notify(step, done ? StepStatus::done : StepStatus::failed, took(),
-               done ? std::nullopt : std::optional(reported_error(step, done.error())));
-        return done;
+        if (!done) {
+            notify(step, StepStatus::failed, took(), reported_error(step, done.error()));
+            return done;
+        }
+        if (step.commits) report_.committed = true;
+        unanswered_.erase(step.id);
+        notify(step, is_left_to_observer() ? StepStatus::skipped : StepStatus::done, took(), {});
+        return {};
     }
 
     // A wait that a signal has cut short has an unmet condition, but nothing is wrong.
@@ -515,6 +525,9 @@ class PlanExecution {
             if (linked.truth == Truth::yes) return {};
             const Error unmet = unmet_condition_error(step, linked, "after");
             if (!client_.pause(Millis(1)) || has_lost_master(silent_since)) return fail(unmet);
+            // A guard that waits cannot react to the next fault.
+            has_left_links_ = observer_.watches_links() && SteadyClock::now() - began > watched_link_timeout;
+            if (has_left_links_) return {};
             TRY(watch_syncs(step, replicas, began, watch));
             if (awaits_second_master(client_, plan_, replicas)) return fail(unmet);
 
@@ -807,6 +820,7 @@ class PlanExecution {
     bool is_resumed_ = false;
     bool new_master_died_ = false, undo_unanswered_ = false, settings_reverted_ = false;
     bool has_postponed_ = false;
+    bool has_left_links_ = false;  // to the observer
     std::optional<Deadline> network_deadline_, sync_deadline_;
     Report report_;
     CheckedActions actions_{client_, plan_, report_};

@@ -56,6 +56,8 @@ class Observer {
     virtual void progress(const std::string& /*text*/) {}
     // Limits the wait for those, even while they advance.
     virtual std::optional<Millis> sync_timeout() const { return std::nullopt; }
+    // True if the observer's own polls follow the replicas' links, so that the run need not wait long for them.
+    virtual bool watches_links() const { return false; }
 };
 
 // `begun`: the steps of a killed run to resume; empty for a new run. Completed steps are skipped, and so are all steps

@@ -40,13 +40,17 @@ std::vector<std::string> recipients_of(const Step& step) {
     return nodes;
 }
 
-bool can_be_postponed(const Plan& plan, const Step& step) {
-    if (!plan.is_switch() || plan.kind() == PlanKind::migration_switch) return false;
-    if (std::holds_alternative<CloseClients>(step.action)) return false;
+bool needs_linked_replicas(const Plan& plan, const Step& step) {
     // With min-replicas-to-write, a write needs the replicas.
     if (std::holds_alternative<WriteProbe>(step.action) || std::holds_alternative<ServiceProbe>(step.action))
         return true;
-    if (!awaited_replicas(plan, step).empty() || service_move_of(step)) return true;
+    return !awaited_replicas(plan, step).empty() || service_move_of(step);
+}
+
+bool can_be_postponed(const Plan& plan, const Step& step) {
+    if (!plan.is_switch() || plan.kind() == PlanKind::migration_switch) return false;
+    if (std::holds_alternative<CloseClients>(step.action)) return false;
+    if (needs_linked_replicas(plan, step)) return true;
     if (step.id == "persist" || step.id == "persist-service") return true;
     if (step.id == "repoint" || step.id == "repoint-" + step.node) return true;
     // The steps that save a replica's data precede `repoint`, which any further replica would have to wait for.
