@@ -451,10 +451,15 @@ TEST_CASE("A write through a Service is found on the new master, or the cause is
         CHECK(bench.forward().warnings.empty());
         CHECK(bench.client.probed_addresses == Lines{"10.96.0.7:6379"});
     }
+    SUBCASE("the new master has stopped") {
+        std::get<ServiceProbe>(bench.at("e").action).timeout_ms = 5'000;
+        CHECK(bench.forward().warnings.at(0).code == ErrorCode::unreachable);
+        CHECK(bench.client.probed_addresses.size() == 1);
+    }
     std::string cause;
+    bench.client.direct = reply(Type::integer, "", 0);
     SUBCASE("somebody else took it") {
         bench.client.through = reply(Type::status, "OK");
-        bench.client.direct = reply(Type::integer, "", 0);
         cause = "another node accepted it";
     }
     SUBCASE("a replica refused it") {

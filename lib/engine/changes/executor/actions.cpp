@@ -289,6 +289,7 @@ class Performer {
             const Answer written = client_.ask_through(address, {probe.node, {probe_words(probe.key)}}, attempt);
             const Answer found = client_.ask_one({probe.node, {{"EXISTS", probe.key}}}, deadline);
             if (written && found && found->front().integer == 1) return {};
+            if (!found && is_node_unreachable(found.error())) return fail(found.error());
             if (deadline.passed())
                 return fail(ErrorCode::conflict,
                             fmt::format("a write through Service {} did not reach {}", probe.service, probe.node),
