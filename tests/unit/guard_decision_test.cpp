@@ -6,6 +6,7 @@
 #include "guard/decision.h"
 #include "guard/mode.h"
 #include "guard/older_copies.h"
+#include "guard/outage.h"
 #include "guard/retry_rule.h"
 #include "model/hardening.h"
 #include "observe/guard_record_format.h"
@@ -534,6 +535,36 @@ TEST_CASE("A master that fails during the repair that has promoted it keeps its 
     it.poll();
     CHECK(has_known_gap(it.record, *it.world.look().node("redis-2")));
     CHECK(has_only_complete_copy(it.record, it.world.look()));
+}
+
+TEST_CASE("If that master stays away, the replica that had reached it wins over the master that it had replaced") {
+    Guarded it(hardened_chart());
+    it.failover_after = seconds(10);
+    restart_from_aof(it, "redis-1", 1'000);
+    it.detach_replicas(1);
+    it.poll();
+    record_promotion(it.record, *it.world.look().node("redis-0"));
+    it.route_to("redis-0");
+    it.world.silence("redis-0");
+    it.world.view("redis-1").applied_offset = 14;  // from the repair's save
+    it.world.view("redis-2").replid2 = std::exchange(it.world.view("redis-2").replid, history_b);
+    it.poll();
+    const InstanceState state = it.world.look();
+    CHECK(failover_options({state, it.record, it.now, it.failover_after}, {}, SteadyClock::now()).promote == "redis-2");
+}
+
+TEST_CASE("A silent node that a killed guard may have promoted without a self-fence is not replaced") {
+    FailingOver it(true);
+    it.restart("redis-1");
+    it.detach_replicas(1);
+    it.poll();
+    it.record.nodes.at("redis-0").is_lowered = true;
+    it.record.nodes.at("redis-0").fence = {};
+    it.route_to("redis-0");
+    it.lose_worker("redis-0");
+    const Lines lines = it.poll(seconds(60));
+    CHECK(it.record.master == "redis-0");
+    CHECK(std::ranges::none_of(lines, [](const std::string& line) { return line.starts_with("keep"); }));
 }
 
 TEST_CASE("The guard does not wait for a start hook beside a master that a repair has left fenced") {

@@ -114,6 +114,10 @@ bool has_known_gap(const model::GuardRecord& record, const NodeState& node) {
     return entry == record.nodes.end() || entry->second.has_gap;
 }
 
+bool is_on_masters_history(const model::GuardRecord& record, const redis::NodeView& view) {
+    return view.replid == record.written_replid || is_on_unseen_history(record, view);
+}
+
 bool has_loaded_older_rdb(const model::GuardRecord& record, const NodeState& node) {
     if (node.name != record.master || !node.view) return false;
     if (node.view->run_id == record.master_run_id || node.view->loading == true) return false;

@@ -27,6 +27,9 @@ void record_unseen_writes(model::GuardRecord& record, const InstanceState& state
 // Whether the node was away while the master was seen to accept writes.
 bool has_known_gap(const model::GuardRecord& record, const NodeState& node);
 
+// Whether the replication ID is the last one that a poll has seen on the master, or the one that its promotion began.
+bool is_on_masters_history(const model::GuardRecord& record, const redis::NodeView& view);
+
 // Whether the node is the recorded master, and has restarted from an RDB that lacks writes which it was seen to accept.
 bool has_loaded_older_rdb(const model::GuardRecord& record, const NodeState& node);
 

@@ -132,8 +132,12 @@ void record_silent_successor(GuardRecord& record, const InstanceState& state) {
     const auto saw_its_promotion = [&](const NodeState& node) {
         return node.is_replica() && node.master_node == routed && node.view->replid2 == record.written_replid;
     };
-    if (!record.written_replid.empty() && record.outage_since && std::ranges::any_of(state.nodes, saw_its_promotion))
-        record_new_master(record, routed, record.nodes[routed].run_id);
+    // With its self-fence suspended for the promotion, it needs no replica to accept writes.
+    const model::RecordedNode& entry = record.nodes.at(routed);
+    const bool was_prepared = entry.is_lowered && !entry.was_master && !entry.has_gap;
+    const bool may_be_promoted = was_prepared || std::ranges::any_of(state.nodes, saw_its_promotion);
+    if (!record.written_replid.empty() && record.outage_since && may_be_promoted)
+        record_new_master(record, routed, entry.run_id);
 }
 
 // The master has failed before any guard saw it in that role.

@@ -49,9 +49,12 @@ std::string best_replica_of_recorded_history(const Situation& situation) {
     for (const NodeState& node : situation.state.nodes) {
         if (!node.is_replica() || node.name == record.master || !model::has_replication_history(*node.view)) continue;
         const bool has_gap = has_known_gap(record, node);
-        if (node.view->replid != record.written_replid) {
-            if (!has_gap) return {};
+        if (!is_on_masters_history(record, *node.view)) {
+            // A full resync from a new master also gives another ID. A repair's save does so without any link.
+            const bool has_had_link = node.view->link_up == true || node.view->link_down_seconds;
+            if (has_had_link && !has_gap) return {};
             has_conflict = true;
+            continue;
         }
         if (has_gap || node.terminating || node.view->priority == 0) continue;
         if (best == nullptr || node.view->applied_offset > best->view->applied_offset) best = &node;
