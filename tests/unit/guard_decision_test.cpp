@@ -553,6 +553,23 @@ TEST_CASE("If that master stays away, the replica that had reached it wins over 
     CHECK(failover_options({state, it.record, it.now, it.failover_after}, {}, SteadyClock::now()).promote == "redis-2");
 }
 
+TEST_CASE("A hardened master is replaced without waiting for the kubelet's back-off") {
+    const auto is_replaced_early = [](fleet::Listed chart, int64_t restarts, bool is_reported_by_kubelet) {
+        kube::Pod& pod = chart.pods.at(1);
+        pod.statuses = {{pod.containers.front().name, "", false, !is_reported_by_kubelet, restarts}};
+        Guarded it(std::move(chart));
+        it.failover_after = seconds(30);
+        it.world.silence("redis-1", {ErrorCode::unreachable, "cannot connect", "Connection refused", "", ""});
+        it.detach_replicas(1);
+        CHECK(it.poll() == Lines{"NO_MASTER redis-1"});
+        return it.poll(seconds(3)).front() == "delete and promote";
+    };
+    CHECK(is_replaced_early(hardened_chart(), 1, true));
+    CHECK_FALSE(is_replaced_early(hardened_chart(), 0, true));
+    CHECK_FALSE(is_replaced_early(hardened_chart(), 1, false));
+    CHECK_FALSE(is_replaced_early(sb_replica(), 1, true));
+}
+
 TEST_CASE("A silent node that a killed guard may have promoted without a self-fence is not replaced") {
     FailingOver it(true);
     it.restart("redis-1");

@@ -30,6 +30,8 @@ namespace {
 constexpr Millis link_margin{300'000};
 // Long enough for a volume to move, and for an image to be pulled.
 constexpr Millis longest_wait_for_pod{300'000};
+// The kubelet restarts a container within this time, unless it backs off for 10 s or more.
+constexpr Millis container_restart_time{3'000};
 // A master that has run for longer has too many new writes to be replaced without a person.
 constexpr int64_t replaceable_uptime_seconds = 900;
 
@@ -87,7 +89,23 @@ class OutageDecision {
     bool do_all_respond() const {
         return state_.missing_pods == 0 && std::ranges::none_of(state_.nodes, &NodeState::error);
     }
-    bool is_due(Millis lead = Millis(0)) const { return lasted_ + lead >= *situation_.failover_after; }
+    bool is_due(Millis lead = Millis(0)) const { return lasted_ + lead >= failover_delay(); }
+
+    // On a hardened release, a replica takes over at the master's restart anyway.
+    Millis failover_delay() const {
+        const bool awaits_only_restart = model::is_hardened(state_) && has_crashed_again() && has_ready_replica();
+        return awaits_only_restart ? std::min(*situation_.failover_after, container_restart_time)
+                                   : *situation_.failover_after;
+    }
+
+    // By the kubelet's report: a refused connection could also come from a firewall.
+    bool has_crashed_again() const {
+        if (!is_master_silent() || is_pod_gone() || !master_->not_running || !has_stopped() || !can_delete_pod())
+            return false;
+        const kube::Pod* pod = kube::pod_named(state_.pods, master_->pod);
+        const auto is_down_again = [](const kube::ContainerStatus& one) { return !one.running && one.restarts > 0; };
+        return pod != nullptr && std::ranges::any_of(pod->statuses, is_down_again);
+    }
 
     std::string what_happened() const {
         const std::vector<std::string>& masters = state_.masters.claimed;
@@ -199,7 +217,7 @@ class OutageDecision {
         const std::optional<Millis> fenced_in = awaits_fence ? time_until_fenced() : Millis(0);
         if (!fenced_in) return;
         // The checks of the repair run during this wait.
-        const Millis wait = std::max(*fenced_in, *situation_.failover_after - lasted_);
+        const Millis wait = std::max(*fenced_in, failover_delay() - lasted_);
         if (!state_.has_master())
             fail_over({.deletes_pod = !uses_fence, .fenced_in = wait});
         else if (uses_fence || has_stopped())
