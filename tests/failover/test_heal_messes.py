@@ -152,6 +152,17 @@ class Masterless(Healing):
         master.command("REPLICAOF", "127.0.0.1", 1)
         self.nobody(nodes, master)
 
+    def test_nodes_that_serve_no_stale_data(self):
+        master, *replicas = nodes = self.system("replica-serve-stale-data no")
+        master.command("SET", "a", 1)
+        for replica in replicas:
+            replica.wait_linked()
+        for node in nodes:
+            node.command("REPLICAOF", "127.0.0.1", 1)
+        self.heal("--keep", master.address, nodes=nodes, confirmed=True)
+        self.assert_one_master(nodes, master)
+        self.assertEqual(master.command("GET", "a"), b"1")
+
     def test_while_the_master_is_only_silent_nobody_is_promoted(self):
         master, one, other = nodes = self.system()
         master.freeze()

@@ -125,14 +125,17 @@ class Survey {
         }
     }
 
-    // A server that cannot save replies MISCONF even to PING, which still proves the login. A replica needs no
-    // permission for PING (redis src/replication.c syncWithMaster).
+    // A server that cannot save, or that serves no stale data, refuses even PING, which still proves the login. A
+    // replica needs no permission for PING (redis src/replication.c syncWithMaster).
     static Result<void> admitted(const Replies& replies) {
         TRY(replies);
-        for (const redis::Value& reply : *replies)
-            if (reply.is_error() && reply.error_word() != "MISCONF" &&
-                (reply.error_word() != "NOPERM" || &reply != &replies->front()))
-                return fail(redis::reply_error(reply, &reply == &replies->front() ? "PING" : "REPLCONF"));
+        for (const redis::Value& reply : *replies) {
+            if (!reply.is_error()) continue;
+            const bool is_ping = &reply == &replies->front();
+            const bool is_about_state = reply.error_word() == "MISCONF" || reply.error_word() == "MASTERDOWN";
+            if (is_about_state || (is_ping && reply.error_word() == "NOPERM")) continue;
+            return fail(redis::reply_error(reply, is_ping ? "PING" : "REPLCONF"));
+        }
         return {};
     }
 
