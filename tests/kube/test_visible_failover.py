@@ -11,6 +11,7 @@ from changing import PASSWORD
 from cluster import POD_NAME
 from five_systems import CHART, HEADLESS, RELEASE, WITH_SENTINELS, SystemCluster
 from instance import Instance
+from instance import master as master_seen_by
 from keyboard import Keyboard
 from program import REDISCTL, environment, redisctl
 from servers import Server, eventually
@@ -66,6 +67,9 @@ class Visible(unittest.TestCase):
         name = next(iter(self.nodes))
         self.nodes = {other: server for other, server in self.nodes.items() if other != name}
         eventually("the links are down", lambda: all(replica.info()["master_link_status"] == "down" for replica in self.instance.replicas))
+        # A Sentinel is not `disconnected` while it tries to reconnect. After a recent reply, redisctl would announce a second check.
+        eventually("the Sentinels' last replies are old",
+                   lambda: all(int(master_seen_by(sentinel)["last-ok-ping-reply"]) >= 3_000 for sentinel in self.instance.sentinels))
 
         def crash(pod: dict) -> None:
             pod["status"]["conditions"][0]["status"] = "False"
