@@ -70,7 +70,7 @@ class Context {
     bool reads_stalls = false;
     // Whether the nodes' addresses must stay valid when the master moves (observe/members/own_address.h).
     bool needs_own_addresses = false;
-    // Members that no server may report, such as the nodes of a resumed plan (observe/members/remembered_nodes.h).
+    // Added to the instance even if no server lists them, such as the nodes of a resumed plan.
     std::vector<net::HostPort> remembered_hosts;
     // For the next find(): see fleet::Selection::pod_scope.
     std::string pod_scope;

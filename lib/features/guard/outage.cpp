@@ -52,7 +52,8 @@ std::string best_replica_of_recorded_history(const Situation& situation) {
         if (!node.is_replica() || node.name == record.master || !model::has_replication_history(*node.view)) continue;
         const bool has_gap = has_known_gap(record, node);
         if (!is_on_masters_history(record, *node.view)) {
-            // A full resync from a new master also gives another ID. A repair's save does so without any link.
+            // A replica that has had a link may have this ID from a full resync with the new master. Without one, the
+            // ID is from its own time as a master, such as when a repair saved its data.
             const bool has_had_link = node.view->link_up == true || node.view->link_down_seconds;
             if (has_had_link && !has_gap) return {};
             has_conflict = true;
@@ -98,7 +99,7 @@ class OutageDecision {
                                    : *situation_.failover_after;
     }
 
-    // By the kubelet's report: a refused connection could also come from a firewall.
+    // Only the pod's status proves a crash: a refused connection could also come from a firewall.
     bool has_crashed_again() const {
         if (!is_master_silent() || is_pod_gone() || !master_->not_running || !has_stopped() || !can_delete_pod())
             return false;

@@ -820,7 +820,8 @@ class PlanExecution {
     bool is_resumed_ = false;
     bool new_master_died_ = false, undo_unanswered_ = false, settings_reverted_ = false;
     bool has_postponed_ = false;
-    bool has_left_links_ = false;  // to the observer
+    // The wait for the replicas' links was cut short, because the observer checks them itself.
+    bool has_left_links_ = false;
     std::optional<Deadline> network_deadline_, sync_deadline_;
     Report report_;
     CheckedActions actions_{client_, plan_, report_};
