@@ -42,6 +42,8 @@ class Tls(Asking):
     def test_another_name_is_refused(self):
         error = self.refused(*self.flags(sni="other.test"))
         self.assertIn("other.test", said(error))
+        self.assertIn("redis.test", error["cause"], "the names that the certificate has")
+        self.assertIn("--sni localhost", error["hint"])
 
     def test_another_authority_is_refused(self):
         error = self.refused(*self.flags(cacert=AUTHORITY["other.crt"]))

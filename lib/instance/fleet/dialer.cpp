@@ -3,31 +3,12 @@
 #include "kube/exec_tunnel.h"
 #include "kube/port_forward.h"
 #include "net/curl_stream.h"
+#include "net/direct_tls.h"
 #include "net/tls_stream.h"
-
-#include <fmt/core.h>
 
 namespace redisctl::fleet {
 
 namespace {
-
-// A CurlStream whose TLS options live as long as it does: libcurl uses certificates in place.
-class DirectTls final : public net::Stream {
-  public:
-    DirectTls(net::Loop& loop, net::TransferOptions options, net::TlsOptions tls)
-        : tls_(std::move(tls)), stream_(loop, (options.tls = &tls_, options)) {}
-
-    Result<void> pump(std::string& out, std::string& in) override { return stream_.pump(out, in); }
-    bool connected() const override { return stream_.connected(); }
-    net::Interest interest(bool sending) const override {
-        return static_cast<const net::Stream&>(stream_).interest(sending);
-    }
-    void set_owner(net::Task* owner) override { stream_.set_owner(owner); }
-
-  private:
-    net::TlsOptions tls_;
-    net::CurlStream stream_;
-};
 
 bool is_direct(const kube::Client* client, Via via) {
     return !client || via == Via::direct || (via == Via::automatic && client->config().in_cluster);
@@ -74,7 +55,7 @@ std::unique_ptr<net::Stream> Dialer::dial(const Node& node, const std::optional<
         const bool its_tls = tls && node.pod.empty();
         net::TransferOptions options;
         const net::HostPort& address = is_redirected(node) ? redirects_.at(node_key(node)) : node.address;
-        options.url = fmt::format("{}://{}", its_tls ? "https" : "http", net::to_string(address));
+        options.url = "http://" + net::to_string(address);
         options.connect_only = true;
         options.resolves_anew = true;  // a failover or a new pod gives a name another address
         // With `tls-session-caching no`, Redis still issues tickets, but aborts a handshake that presents one.
@@ -86,7 +67,7 @@ std::unique_ptr<net::Stream> Dialer::dial(const Node& node, const std::optional<
             options.unix_socket = node.name;
             return std::make_unique<net::CurlStream>(loop_, options);
         }
-        if (its_tls) return std::make_unique<DirectTls>(loop_, options, *tls);
+        if (its_tls) return std::make_unique<net::DirectTls>(loop_, options, address, *tls);
         tunnel = std::make_unique<net::CurlStream>(loop_, options);
     } else if (node.jump) {
         const kube::ExecQuestion jump{node.ns, node.jump->pod, node.jump->container, {}};
