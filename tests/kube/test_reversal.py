@@ -123,6 +123,16 @@ class SentinelManifests(unittest.TestCase):
                 verdicts = {check["name"]: check["verdict"] for check in plan["checks"]}
                 self.assertEqual((verdicts["headless-service"], verdicts.get("sentinels-forget")), ("warn", "warn" if forgets else None))
 
+    def test_a_role_that_the_command_chooses_without_sentinels(self):
+        api, instance = self.enterContext(RealApi()), self.enterContext(Instance(sentinels=0))
+        script = 'if [ "$(find-master)" = "$HOSTNAME" ]; then redis-server; else redis-server --replicaof $(find-master) 6379; fi'
+        owner = {"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "redis", "uid": "redis", "controller": True}
+        api.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "inline"}})
+        for i, server in enumerate([instance.master, *instance.replicas]):
+            api.pod(f"redis-{i}", server.port, {"app": "redis"}, owner, namespace="inline", container={"command": ["sh", "-c"], "args": [script]})
+        document = redisctl("doctor", "--kubeconfig", api.kubeconfig, "--via", "direct", "-n", "inline", "--json").document
+        self.assertIn("START_SCRIPT_UNKNOWN", [finding["code"] for finding in document["findings"]])
+
     def test_start_scripts_in_a_config_map(self):
         api, instance = self.enterContext(RealApi()), self.enterContext(Instance())
         asks = f"redis-cli -h redis-sentinel -p 26379 sentinel masters; {WRITES_FILE}; {STARTS}"

@@ -26,6 +26,17 @@ bool is_start_script(std::string_view word) {
     return word.ends_with(".sh") && !word.ends_with("docker-entrypoint.sh");
 }
 
+bool chooses_role_inline(const kube::Container& container) {
+    bool sets_role = false;
+    bool has_condition = false;
+    for (const std::string_view word : fleet::words(container)) {
+        const std::string text = lower(word);
+        sets_role |= text.find("replicaof") != std::string::npos || text.find("slaveof") != std::string::npos;
+        for (const std::string_view keyword : {"if", "case", "test", "[", "[["}) has_condition |= word == keyword;
+    }
+    return sets_role && has_condition;
+}
+
 std::string file_name_of(std::string_view path) {
     return std::string(path.substr(path.rfind('/') + 1));
 }
@@ -94,9 +105,12 @@ std::set<std::string> unknown_start_scripts(const InstanceState& state) {
         return {};
     std::set<std::string> names;
     for (const kube::Pod* pod : state.pods)
-        for (const kube::Container* container : starting_containers(*pod))
+        for (const kube::Container* container : starting_containers(*pod)) {
             for (const std::string_view word : fleet::words(*container))
                 if (is_start_script(word)) names.insert(printable(file_name_of(word)));
+            if (state.sentinels.empty() && chooses_role_inline(*container))
+                names.insert("the command of container " + container->name);
+        }
     return names;
 }
 
