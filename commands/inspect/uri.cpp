@@ -55,6 +55,7 @@ void client_settings_fields(Fields& out, const clients::Upstream& upstream, cons
     out.add("passwordVariable", known_if(access.password.used, access.password.variable),
             "null if no password is used");
     out.text_or_null("passwordSource", access.password.used ? upstream.redis.source : "");
+    out.text_or_null("sentinelUser", access.sentinel_user, "null for the default user");
     out.add("sentinelPasswordVariable", known_if(access.sentinel_password.used, access.sentinel_password.variable),
             "null if no password is used");
     out.text_or_null("sentinelPasswordSource", access.sentinel_password.used ? upstream.sentinel.source : "");

@@ -91,6 +91,7 @@ Result<ReachRequest> request_of(Context& context, const Observation& seen, const
     request.targets = clients::reach_targets(access);
     request.master_name = access.master_name;
     request.user = access.user;
+    request.sentinel_user = access.sentinel_user;
     request.tls = access.tls;
     request.sentinel_tls = access.sentinel_tls;
     request.ca = ca_for_client(context, state);

@@ -66,7 +66,9 @@ json from_secret(const char* variable, const std::string& secret, const char* ke
 json job_of(const ReachRequest& request, const std::string& name, const std::string& operation, Deadline deadline) {
     // The CA comes through a pipe, because the pod may have no writable directory.
     const char* tls_flags = request.ca.empty() ? "--tls --insecure" : "--tls --cacert /dev/fd/3";
-    const auto tls = [&](bool wanted) { return wanted ? tls_flags : ""; };
+    const auto client_flags = [&](bool uses_tls, const std::string& user) {
+        return std::string(uses_tls ? tls_flags : "") + (user.empty() ? "" : " --user " + user);
+    };
     kube::HelperJob job{name, "reach", operation};
     for (const std::string& label : request.labels)
         job.labels[label.substr(0, label.find('='))] = label.substr(label.find('=') + 1);
@@ -79,10 +81,10 @@ json job_of(const ReachRequest& request, const std::string& name, const std::str
         for (const std::string& word :
              {std::string(target.use), target.address.host, std::to_string(target.address.port)})
             command.push_back(word);
-    const std::string of_redis = tls(request.tls) + (request.user.empty() ? std::string() : " --user " + request.user);
-    json env = json::array({{{"name", "REDIS_TLS"}, {"value", of_redis}},
-                            {{"name", "SENTINEL_TLS"}, {"value", tls(request.sentinel_tls)}},
-                            {{"name", "MASTER_NAME"}, {"value", request.master_name}}});
+    json env =
+        json::array({{{"name", "REDIS_TLS"}, {"value", client_flags(request.tls, request.user)}},
+                     {{"name", "SENTINEL_TLS"}, {"value", client_flags(request.sentinel_tls, request.sentinel_user)}},
+                     {{"name", "MASTER_NAME"}, {"value", request.master_name}}});
     if (!request.ca.empty()) env.push_back(from_secret("CA", name, "ca"));
     if (!request.password.empty()) env.push_back(from_secret("REDIS_PASSWORD", name, "redis"));
     if (!request.sentinel_password.empty()) env.push_back(from_secret("SENTINEL_PASSWORD", name, "sentinel"));

@@ -20,7 +20,7 @@ struct ReachRequest {
     bool in_other_namespace = false;  // the Job runs outside the instance's namespace
     std::vector<std::string> labels;  // "key=value", as the application's pods have them
     std::vector<clients::ReachTarget> targets;
-    std::string master_name, user;
+    std::string master_name, user, sentinel_user;
     bool tls = false, sentinel_tls = false;
     Secret password, sentinel_password;  // empty: none
     std::string certificate;             // the client certificate, if the servers require one

@@ -9,6 +9,7 @@ from instance import Instance
 from program import redisctl
 
 PASSWORD = "of-the-application"
+SENTINEL_USER, SENTINEL_PASSWORD = "sentinel", "of-the-sentinels"
 JAVA_PROGRAM = """import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.*;
@@ -34,6 +35,15 @@ class Snippets(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.instance = cls.enterClassContext(Instance(password=PASSWORD, down_after=30_000))
+        cls.password_file = Path(cls.enterClassContext(tempfile.TemporaryDirectory())) / "password"
+        cls.password_file.write_text(SENTINEL_PASSWORD)
+        # As in Valkey's chart: a password alone does not log in.
+        for sentinel in cls.instance.sentinels:
+            sentinel.command("ACL", "SETUSER", SENTINEL_USER, "on", f">{SENTINEL_PASSWORD}", "~*", "&*", "+@all")
+        for sentinel in cls.instance.sentinels:
+            sentinel.command("SENTINEL", "CONFIG", "SET", "sentinel-user", SENTINEL_USER)
+            sentinel.command("SENTINEL", "CONFIG", "SET", "sentinel-pass", SENTINEL_PASSWORD)
+            sentinel.command("ACL", "SETUSER", "default", "off")
 
     def directory(self):
         return Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -42,13 +52,15 @@ class Snippets(unittest.TestCase):
         """With Sentinels, with the nodes' addresses, and with one address."""
         hosts = ["--host", self.instance.master.address]
         proxied = self.instance.replicas[0] if "--reads" in flags else self.instance.master
-        for target in self.instance.flags(), hosts, [*hosts, "--haproxy", proxied.address]:
+        login = ["--sentinel-user", SENTINEL_USER, "--sentinel-password-file", str(self.password_file)]
+        for target in [*self.instance.flags(), *login], hosts, [*hosts, "--haproxy", proxied.address]:
             answer = redisctl("uri", "--library", library, *target, *flags, env={"REDISCLI_AUTH": PASSWORD})
             self.assertEqual(answer.code, 0, answer)
             yield answer.out
 
     def assert_prints(self, command, expected):
-        done = subprocess.run(command, env={"REDIS_PASSWORD": PASSWORD}, capture_output=True, text=True, timeout=120)
+        env = {"REDIS_PASSWORD": PASSWORD, "REDIS_SENTINEL_PASSWORD": SENTINEL_PASSWORD}
+        done = subprocess.run(command, env=env, capture_output=True, text=True, timeout=120)
         self.assertEqual(done.stdout.split(), expected, done.stderr)
 
     def java(self, jars, packages, snippets):

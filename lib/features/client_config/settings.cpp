@@ -91,6 +91,7 @@ Access access_to(const Upstream& upstream, const SettingsWish& options) {
     access.client_certificate = upstream.tls && upstream.client_certificate;
     access.database = options.database;
     if (upstream.redis.login) access.user = upstream.redis.login->user;
+    if (upstream.sentinel.login) access.sentinel_user = upstream.sentinel.login->user;
     access.password = password_of(upstream.redis, options.password_variable, options.with_secrets);
     access.sentinel_password = password_of(upstream.sentinel, options.sentinel_password_variable, options.with_secrets);
     if (const auto& service = upstream.replica_service) access.reads = net::HostPort{service->host, service->port};

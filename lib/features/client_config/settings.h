@@ -47,7 +47,7 @@ struct Access {
     bool tls = false, sentinel_tls = false;
     bool client_certificate = false;  // the servers ask for one
     int database = 0;
-    std::string user;
+    std::string user, sentinel_user;  // empty: the default user
     Password password, sentinel_password;
 };
 

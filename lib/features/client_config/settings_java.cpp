@@ -29,9 +29,9 @@ std::string any_replica(const Access& access, std::string_view pattern, std::str
     return fmt::format(fmt::runtime(pattern), "replica.getHostString()", "replica.getPort()");
 }
 
-// `place`: the lines that name the server or the Sentinels.
+// `place`: a builder that names the server or the Sentinels.
 std::string lettuce_uri(const Access& access, const std::string& place) {
-    std::string out = "RedisURI uri = RedisURI.Builder\n" + place;
+    std::string out = "RedisURI uri = " + place;
     if (access.password.used && !access.user.empty())
         out += fmt::format("    .withAuthentication({}, {})\n", literal(access.user),
                            value_of(access.password, kJavaVariable));
@@ -80,7 +80,19 @@ ClientResources resources = ClientResources.builder()
 RedisClient client = RedisClient.create(resources, uri);
 )";
 
+// Only a URI of its own can give a Sentinel a user.
+std::string lettuce_sentinels_with_user(const Access& access) {
+    std::string out = fmt::format("RedisURI.builder()\n    .withSentinelMasterId({})\n", literal(access.master_name));
+    for (const net::HostPort& address : access.sentinels)
+        out += fmt::format(
+            "    .withSentinel(RedisURI.Builder.redis({}, {})\n        .withAuthentication({}, {}).build())\n",
+            literal(address.host), address.port, literal(access.sentinel_user),
+            value_of(access.sentinel_password, kJavaVariable));
+    return out;
+}
+
 std::string lettuce_sentinels(const Access& access) {
+    if (!access.sentinel_user.empty()) return lettuce_sentinels_with_user(access);
     const std::string password =
         access.sentinel_password.used ? ", " + value_of(access.sentinel_password, kJavaVariable) : std::string();
     std::string out;
@@ -90,16 +102,16 @@ std::string lettuce_sentinels(const Access& access) {
                                          literal(access.master_name), password)
                            : fmt::format("    .withSentinel({}, {}{})\n", host, address.port, password);
     }
-    return out;
+    return "RedisURI.Builder\n" + out;
 }
 
 }  // namespace
 
 std::string lettuce_text(const Access& access) {
-    return lettuce_uri(access,
-                       access.way == Way::sentinel
-                           ? lettuce_sentinels(access)
-                           : fmt::format("    .redis({}, {})\n", literal(access.writes.host), access.writes.port)) +
+    return lettuce_uri(access, access.way == Way::sentinel
+                                   ? lettuce_sentinels(access)
+                                   : fmt::format("RedisURI.Builder\n    .redis({}, {})\n", literal(access.writes.host),
+                                                 access.writes.port)) +
            (follows_master(access) ? kLettuceReconnectingClient : kLettuceClient);
 }
 
@@ -110,7 +122,7 @@ std::string lettuce_reads(const Access& access) {
                "    MasterReplica.connect(client, StringCodec.UTF8, uri);\n"
                "reads.setReadFrom(ReadFrom.REPLICA_PREFERRED);\n";
     std::string before;
-    const std::string place = any_replica(access, "    .redis({}, {})\n", before);
+    const std::string place = any_replica(access, "RedisURI.Builder\n    .redis({}, {})\n", before);
     return before + lettuce_uri(access, place) + kLettuceClient;
 }
 
@@ -121,7 +133,8 @@ std::string jedis_text(const Access& access) {
                          "UnifiedJedis jedis = RedisClient.builder()\n    .hostAndPort(new HostAndPort({}, {}))\n"
                          "    .clientConfig(config)\n    .build();\n",
                          literal(access.writes.host), access.writes.port);
-    out += jedis_config("sentinelConfig", access.sentinel_password, "", access.sentinel_tls, std::nullopt);
+    out += jedis_config("sentinelConfig", access.sentinel_password, access.sentinel_user, access.sentinel_tls,
+                        std::nullopt);
     return out + fmt::format(
                      "UnifiedJedis jedis = RedisSentinelClient.builder()\n    .masterName({})\n"
                      "    .sentinels(Set.of({}))\n    .sentinelClientConfig(sentinelConfig)\n"

@@ -15,6 +15,7 @@ std::string ioredis_host(const net::HostPort& address) {
 std::string ioredis_sentinels(const Access& access) {
     std::string out = fmt::format("  sentinels: [{}],\n  name: {},\n  sentinelCommandTimeout: 500,\n",
                                   address_list(access.sentinels, kNodeAddress), literal(access.master_name));
+    if (!access.sentinel_user.empty()) out += fmt::format("  sentinelUsername: {},\n", literal(access.sentinel_user));
     if (access.sentinel_password.used)
         out += fmt::format("  sentinelPassword: {},\n", value_of(access.sentinel_password, kNodeVariable));
     if (access.sentinel_tls) out += "  sentinelTLS: tls,\n";
@@ -56,6 +57,7 @@ std::string node_redis_sentinels(const Access& access) {
     std::string out = fmt::format("  name: {},\n  sentinelRootNodes: [{}],\n  sentinelClientOptions: {{\n",
                                   literal(access.master_name), address_list(access.sentinels, kNodeAddress));
     out += fmt::format("    socket: {{ {}connectTimeout: 500 }},\n", access.sentinel_tls ? "tls: true, ...tls, " : "");
+    if (!access.sentinel_user.empty()) out += fmt::format("    username: {},\n", literal(access.sentinel_user));
     if (access.sentinel_password.used)
         out += fmt::format("    password: {},\n", value_of(access.sentinel_password, kNodeVariable));
     return out + fmt::format("  }},\n  nodeClientOptions: {{\n{}  }},\n", node_redis_options(access, "    ", ""));

@@ -48,8 +48,12 @@ std::string_view php_connect_arguments(bool uses_tls) {
 // Sets $host and $port. The constructor of RedisSentinel differs between phpredis 5 and 6.
 std::string php_master_from_sentinels(const Access& access) {
     std::string login;
-    if (access.sentinel_password.used)
-        login = fmt::format("        $sentinel->auth({});\n", php_password(access.sentinel_password));
+    if (access.sentinel_password.used) {
+        std::string credentials = php_password(access.sentinel_password);
+        if (!access.sentinel_user.empty())
+            credentials = fmt::format("[{}, {}]", php_literal(access.sentinel_user), credentials);
+        login = fmt::format("        $sentinel->auth({});\n", credentials);
+    }
     return fmt::format(
         "$master = null;\n"
         "foreach ([{}] as [$host, $port]) {{\n"

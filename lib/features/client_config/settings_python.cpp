@@ -51,6 +51,7 @@ class RetryingConnection({2}):
 
 std::string sentinel_kwargs(const Access& access) {
     std::string out;
+    if (!access.sentinel_user.empty()) out += fmt::format("\"username\": {}, ", literal(access.sentinel_user));
     if (access.sentinel_password.used)
         out += fmt::format("\"password\": {}", value_of(access.sentinel_password, kPythonVariable));
     if (access.sentinel_tls)

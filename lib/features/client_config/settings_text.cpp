@@ -57,6 +57,7 @@ std::string go_failover(std::string_view name, const Access& access) {
         "{} := redis.NewFailoverClient(&redis.FailoverOptions{{\n\tMasterName: {},\n\tSentinelAddrs: "
         "[]string{{{}}},\n",
         name, literal(access.master_name), go_addresses(access.sentinels));
+    if (!access.sentinel_user.empty()) out += fmt::format("\tSentinelUsername: {},\n", literal(access.sentinel_user));
     if (access.sentinel_password.used)
         out += fmt::format("\tSentinelPassword: {},\n", value_of(access.sentinel_password, "os.Getenv(\"{}\")"));
     return out;
@@ -136,6 +137,8 @@ std::string env_text(const Access& access) {
         out += fmt::format("REDIS_SENTINEL_HOST={}\n", access.sentinels.front().host);
         out += fmt::format("REDIS_SENTINEL_PORT={}\n", access.sentinels.front().port);
         out += fmt::format("REDIS_SENTINEL_MASTER={}\n", shell_quoted(access.master_name));
+        if (!access.sentinel_user.empty())
+            out += fmt::format("REDIS_SENTINEL_USERNAME={}\n", shell_quoted(access.sentinel_user));
         out += env_password(access.sentinel_password);
     } else {
         out += fmt::format("REDIS_HOST={}\nREDIS_PORT={}\n", access.writes.host, access.writes.port);

@@ -80,6 +80,8 @@ UpstreamService service_inside(const kube::Service& service, uint16_t port, bool
     return out;
 }
 
+constexpr const char* release_label = "app.kubernetes.io/instance";
+
 // The Services of an instance, as seen from inside or outside the cluster.
 class Services {
   public:
@@ -87,16 +89,22 @@ class Services {
     Services(const InstanceState& state, From from, const std::vector<std::string>& names)
         : state_(state), from_(from), names_(names) {}
 
-    // The first Service of the type, preferring one that currently routes to `role`.
+    // The first Service of the type. Prefers one that currently routes to `role`, then one of the instance's release.
     std::optional<UpstreamService> of_type(std::string_view type, std::string_view role) const {
         std::optional<UpstreamService> best;
+        std::pair<bool, bool> best_rank;
         for (const ServiceState& seen : state_.routes) {
             if (seen.type != type) continue;
             const kube::Service* service = find(seen.name);
             const auto port = service ? model::redis_port(*service, state_) : std::nullopt;
+            if (!port) continue;
             const bool leads = seen.routes_to == role;
-            if (!port || (best && (!leads || best->leads_there))) continue;
-            if (auto found = see(*service, *port, leads, seen.ready)) best = std::move(found);
+            const std::pair rank{leads, !is_of_other_release(*service)};
+            if (best && rank <= best_rank) continue;
+            if (auto found = see(*service, *port, leads, seen.ready)) {
+                best = std::move(found);
+                best_rank = rank;
+            }
         }
         return best;
     }
@@ -123,6 +131,16 @@ class Services {
     }
 
   private:
+    // Such as the Service that a migration has moved here: it is deleted with the old release.
+    bool is_of_other_release(const kube::Service& service) const {
+        const auto release = service.meta.labels.find(release_label);
+        if (release == service.meta.labels.end()) return false;
+        return std::ranges::none_of(state_.nodes, [&](const NodeState& node) {
+            const auto own = node.labels.find(release_label);
+            return own != node.labels.end() && own->second == release->second;
+        });
+    }
+
     const kube::Service* find(const std::string& name) const {
         const auto found = std::find_if(state_.services.begin(), state_.services.end(),
                                         [&](const kube::Service& one) { return one.meta.name == name; });

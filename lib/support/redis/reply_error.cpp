@@ -175,7 +175,9 @@ Error reply_error(const Value& reply, std::string_view command) {
 
 Error as_sentinel_error(Error error) {
     if (error.reason == "NOAUTH" || error.reason == reasons::wrongpass)
-        error.hint = "use --sentinel-password-file FILE, or a Secret with --sentinel-password-secret NAME:KEY";
+        error.hint =
+            "use --sentinel-password-file FILE, or a Secret with --sentinel-password-secret NAME:KEY; "
+            "for an ACL user, add --sentinel-user NAME";
     if (error.reason == "NOAUTH") error.hint += "; a Sentinel is not sent the servers' password or REDISCLI_AUTH";
     if (error.reason == reasons::max_clients)
         error.hint =
