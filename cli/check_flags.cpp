@@ -129,6 +129,9 @@ Result<void> check_together(const TypedFlags& typed) {
         "only one password can be read from stdin"));
     TRY(check_password(typed.redis, ""));
     TRY(check_password(typed.sentinel, "sentinel-"));
+    TRY(needs({!typed.redis.to_user.empty(), "--to-user"}, {!typed.redis.to_file.empty(), "--to-password-file"}));
+    TRY(needs({!typed.sentinel.to_user.empty(), "--to-sentinel-user"},
+              {!typed.sentinel.to_file.empty(), "--to-sentinel-password-file"}));
     TRY(needs({!typed.cert.empty(), "--cert"}, {!typed.key.empty(), "--key"}));
     TRY(needs({!typed.key.empty(), "--key"}, {!typed.cert.empty(), "--cert"}));
     TRY(needs({!typed.as_groups.empty(), "--as-group"}, {!typed.as.empty(), "--as"}));
@@ -192,7 +195,6 @@ Result<CheckedFlags> check(const TypedFlags& typed) {
                                               : fleet::Via::automatic;
     globals.redis = typed.redis;
     globals.sentinel = typed.sentinel;
-    globals.to_password_file = typed.to_password_file;
     globals.insecure = typed.insecure;
     globals.cacert = typed.cacert;
     globals.cert = typed.cert;

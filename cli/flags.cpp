@@ -72,14 +72,20 @@ std::vector<FlagGroup> shared_flags(TypedFlags& typed, Uses uses, Group group) {
              {{"--user", "NAME", "Redis ACL user", &typed.redis.user},
               {"--password-file", "FILE", "Read Redis' password from a file", &typed.redis.file},
               {"--to-password-file", "FILE", "Read a fallback password from a file (for a migration's target)",
-               &typed.to_password_file},
+               &typed.redis.to_file},
+              {"--to-user", "NAME", "ACL user of that fallback password (default: --user)", &typed.redis.to_user},
               {"--password-stdin", "", "Read Redis' password from stdin", &typed.redis.from_stdin},
               {"--password-secret", "NAME:KEY", "Read Redis' password from this Secret", &typed.redis.secret},
               {"--sentinel-user", "NAME", "Sentinel ACL user", &typed.sentinel.user},
               {"--sentinel-password-file", "FILE", "Read Sentinel's password from a file", &typed.sentinel.file},
               {"--sentinel-password-stdin", "", "Read Sentinel's password from stdin", &typed.sentinel.from_stdin},
               {"--sentinel-password-secret", "NAME:KEY", "Read Sentinel's password from this Secret",
-               &typed.sentinel.secret}}});
+               &typed.sentinel.secret},
+              {"--to-sentinel-password-file", "FILE",
+               "Read a fallback password for Sentinels from a file (for a migration's target)",
+               &typed.sentinel.to_file},
+              {"--to-sentinel-user", "NAME", "ACL user of that fallback password (default: --sentinel-user)",
+               &typed.sentinel.to_user}}});
     }
     std::vector<Option> answer;
     if (uses != Uses::target) answer.push_back(config);

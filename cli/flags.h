@@ -25,7 +25,6 @@ struct TypedFlags {
     std::string context, kubeconfig, as, request_timeout, tls_server_name, via;
     bool insecure_skip_tls_verify = false;
     PasswordFlags redis, sentinel;
-    std::string to_password_file;
     bool tls = false, insecure = false, read_only = false;
     std::string cacert, cert, key, sni, timeout;
     std::string format, fail_on, color;

@@ -55,11 +55,14 @@ std::vector<TargetFlag> target_flags(const Globals& globals) {
     add(Where::both, "--deployment-type", globals.system);
     add(Where::both, "--user", globals.redis.user);
     add(Where::both, "--password-file", globals.redis.file);
-    add(Where::both, "--to-password-file", globals.to_password_file);
+    add(Where::both, "--to-password-file", globals.redis.to_file);
+    add(Where::both, "--to-user", globals.redis.to_user);
     add(Where::both, "--password-secret", globals.redis.secret);
     add(Where::both, "--sentinel-user", globals.sentinel.user);
     add(Where::both, "--sentinel-password-file", globals.sentinel.file);
     add(Where::both, "--sentinel-password-secret", globals.sentinel.secret);
+    add(Where::both, "--to-sentinel-password-file", globals.sentinel.to_file);
+    add(Where::both, "--to-sentinel-user", globals.sentinel.to_user);
     add_if(globals.tls, Where::both, "--tls");
     add(Where::both, "--cacert", globals.cacert);
     add(Where::both, "--cert", globals.cert);

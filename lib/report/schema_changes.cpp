@@ -51,8 +51,9 @@ Members plan_members() {
                         {"opensWindow", boolean("true if writes are paused or refused from this step on")},
                         {"pointOfNoReturn", boolean()},
                         {"achieved", text("description of the state after the step; may be empty")},
-                        {"essential", boolean()},
-                        {"reroutes", boolean("true if the step moves clients to the target before its promotion")}});
+                        {"essential", boolean("false if a failure of the step stops and undoes nothing")},
+                        {"reroutes", boolean("true if the step moves clients to the target before its promotion")},
+                        {"bestEffort", boolean("true if a failure of the step is only a warning")}});
     return {{"command", text()},
             {"instance", text()},
             {"namespace", text()},

@@ -132,7 +132,8 @@ class Migrate(Migrating):
         neighbours, = self.needed(systems.NEIGHBOURS)
         self.between(Side(neighbours, "old", "old-0"), Side(neighbours, "new", "new-0"))
         self.old.ask("old-0", "HSET", "hash", *(word for i in range(300) for word in (f"f{i}", i)))
-        self.assertIn("redisctl migrate relay", self.migrate("start", "--via", "port-forward", code=6).answer.err)
+        self.migrate("start", "--via", "port-forward")
+        self.migrate("cancel")
         self.migrate("start", "--via", "direct")
         self.assertEqual(self.new.ask("new-0", "HGET", "hash", "f299"), b"299")
         self.ask("migrate", "switch", *self.target, *LATE, "--engine", "fenced", "--yes", code=dying.KILLED, XDG_STATE_HOME=state_folder("lost"),

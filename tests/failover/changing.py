@@ -26,6 +26,16 @@ FAILOVER_SENT = "FAILOVER\r\n$2\r\nTO"
 BORROWED = ("min-replicas-to-write", "min-replicas-max-lag", "replica-priority", "replica-read-only", "repl-backlog-size")
 
 
+def needed_steps_that_failed(result: dict) -> list:
+    """A full resync that is still running has not failed."""
+    failed = [step["step"] for step in result["steps"] if step["status"] == "failed" and step["error"]["code"] != "STILL_SYNCING"]
+    if not failed or result["outcome"] == "rolled-back" or not Path(result["journal"] or "").is_file():
+        return []
+    records = [json.loads(line) for line in Path(result["journal"]).read_text().splitlines() if line.endswith("}")]
+    plan = next(record["plan"] for record in records if record["record"] == "plan")
+    return [step["id"] for step in plan["steps"] if step["id"] in failed and not step.get("bestEffort")]
+
+
 class Running(RunningProcess):
     """redisctl at work: it can be stopped, interrupted and killed meanwhile."""
 
@@ -209,6 +219,8 @@ class Changing(unittest.TestCase):
             self.assertIs(documents[-1], results[0], f"something comes after the result\n{answer}")
         self.assertEqual([event["seq"] for event in events], sorted({event["seq"] for event in events}), f"seq does not rise\n{answer}")
         self.assertLessEqual(len({document["operation"] for document in documents}), 1, f"more than one operation\n{answer}")
+        if results and answer.code == 0:
+            self.assertEqual(needed_steps_that_failed(results[0]), [], f"a success with failed steps\n{answer}")
         return Change(answer, events, results[0] if results else None)
 
     def fits(self, document: dict, kind: str, answer: Answer) -> None:

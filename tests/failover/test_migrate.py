@@ -283,6 +283,14 @@ class There(Migrating):
             self.assertEqual(replica.info()["master_port"], str(master.port))
             eventually("it has the write", lambda replica=replica: replica.command("GET", "behind") == b"1")
 
+    def test_start_waits_for_the_new_replicas(self):
+        _, target = pair = self.pair()
+        replica = self.enterContext(Server(BACKLOG, replica_of=target)).wait_linked()
+        target.command("CONFIG", "SET", "repl-diskless-sync", "yes")
+        target.command("CONFIG", "SET", "repl-diskless-sync-delay", "2")
+        self.migrate("start", pair)
+        self.assertEqual((replica.info()["master_link_status"], replica.command("GET", "key:7")), ("up", b"7"))
+
     def test_each_has_its_own_password(self):
         source = self.enterContext(Server(BACKLOG, password="pa55-old"))
         target = self.enterContext(Server(BACKLOG, "masterauth pa55-new", password="pa55-new"))

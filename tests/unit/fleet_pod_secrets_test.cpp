@@ -197,7 +197,7 @@ TEST_CASE("The ACL user is named when it is not default") {
     auto user = [](std::string value) {
         auto one = plain();
         one.containers[0].env = {env("REDIS_USER", std::move(value))};
-        return fleet::acl_user_of(fleet::processes(one).at(0));
+        return fleet::acl_user_of(one, fleet::processes(one).at(0));
     };
     CHECK(user("default") == "");
     CHECK(user("app") == "app");

@@ -3,6 +3,7 @@
 #include "model/addresses.h"
 #include "model/join.h"
 #include "model/replication.h"
+#include "model/replication_login.h"
 #include "net/own_address.h"
 #include "observe/command_entries.h"
 #include "observe/details.h"
@@ -107,8 +108,20 @@ class Survey {
         calls.push_back({&state_.nodes[to], {{"PING"}, {"REPLCONF", "capa", "psync2"}}, std::move(login)});
     }
 
+    void add_instance_logins(std::vector<fleet::Call>& calls, std::vector<Take>& take) {
+        const NodeState* source = model::replication_login_source(state_);
+        if (source == nullptr || std::ranges::none_of(state_.nodes, model::lacks_replication_login)) return;
+        for (const size_t i : present()) {
+            NodeState& node = state_.nodes[i];
+            add_login(calls, *source, i);
+            take.emplace_back(
+                [&node](const Replies& replies) { node.admits_instance_login = admitted(replies).has_value(); });
+        }
+    }
+
     // Both directions are tested: the master logs in to the node, and the node to the master.
     void add_logins(std::vector<fleet::Call>& calls, std::vector<Take>& take) {
+        add_instance_logins(calls, take);
         const auto master = state_.index_of(state_.masters.current);
         if (!master || !state_.nodes[*master].view) return;
         for (const size_t i : present()) {

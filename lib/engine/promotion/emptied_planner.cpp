@@ -80,7 +80,7 @@ class EmptiedMasterPlanner : SwitchSteps {
                               old_.name, send_to(old_.name, {pause_writes(emptied_master_pause)}));
         step.already = {RoleIs{old_.name, "replica"}};
         step.undo = {send_to(old_.name, {{"CLIENT", "UNPAUSE"}})};
-        step.essential = false;  // CLIENT may be disabled too
+        make_best_effort(step);  // CLIENT may be disabled too
     }
 
     void block_emptied_master() {

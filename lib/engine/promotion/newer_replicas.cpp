@@ -49,7 +49,7 @@ void stop_endangered_replicas(const InstanceState& state, const std::vector<std:
     Step step = stop_replication_step(state, stopped);
     for (const std::string& name : stopped) step.before.emplace_back(RoleIs{name, "replica"});
     step.already = {RoleIs{plan.to, "master"}};
-    step.essential = false;  // clients need a master
+    make_best_effort(step);  // clients need a master, and the save reports a loss
     plan.steps.insert(plan.steps.begin(), std::move(step));
 }
 
@@ -59,7 +59,7 @@ std::optional<Step> repoint_replicas_first(const Plan& plan) {
     if (repoint == plan.steps.end() || plan.others.empty()) return std::nullopt;
     Step step = *repoint;
     step.id = "repoint-replicas";
-    step.essential = false;  // the later step reports a failure
+    make_best_effort(step);  // the later step reports a failure
     std::erase_if(std::get<Send>(step.action).to, [&](const Send::To& to) { return to.node == plan.from; });
     std::erase_if(step.after, [&](const Condition& condition) {
         const auto* follows = std::get_if<FollowsAddress>(&condition);

@@ -107,10 +107,9 @@ void move_clients_early(const InstanceState& state, Plan& plan) {
     for (const Step& step : std::ranges::subrange(first_slow, steps.end())) {
         const auto* save = std::get_if<SaveDivergentWrites>(&step.action);
         if (save == nullptr || !reports_master_role(state, save->node)) continue;
-        add_step(disconnections, "disconnect-" + save->node,
-                 "Disconnect applications, so that they do not wait for the save.", save->node,
-                 CloseClients{save->node})
-            .essential = false;
+        make_best_effort(add_step(disconnections, "disconnect-" + save->node,
+                                  "Disconnect applications, so that they do not wait for the save.", save->node,
+                                  CloseClients{save->node}));
     }
     steps.insert(first_slow, disconnections.steps.begin(), disconnections.steps.end());
 }

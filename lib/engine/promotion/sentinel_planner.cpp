@@ -108,7 +108,7 @@ class SentinelPlanner : SwitchSteps {
                      "", Wait{});
         step.after = {SentinelsName{watch_.sentinels, watch_.master, input_.target.name, 1}};
         step.timeout_ms = 5'000;
-        step.essential = false;
+        make_best_effort(step);  // a later step notifies the Sentinels, which then run their scripts
     }
 
     Plan finished() {
@@ -172,8 +172,8 @@ class SentinelPlanner : SwitchSteps {
         // Another Sentinel may start a failover during this one. With old priorities it would promote a second node.
         // The leader is checked again, because it may read a priority that was reset during this wait.
         if (plan_.mode != Mode::planned || watch_.sentinels.size() < 2) return;
-        await_priorities("preferred-by-all", "Wait until all Sentinels have read the priorities.", watch_.sentinels)
-            .essential = false;
+        make_best_effort(await_priorities("preferred-by-all", "Wait until all Sentinels have read the priorities.",
+                                          watch_.sentinels));
     }
 
     Step& await_priorities(std::string id, std::string why, const std::vector<std::string>& sentinels) {

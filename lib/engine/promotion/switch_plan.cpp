@@ -6,12 +6,14 @@
 #include "model/candidacy.h"
 #include "model/home.h"
 #include "model/replication.h"
+#include "model/replication_login.h"
 #include "model/services.h"
 #include "promotion/candidates.h"
 #include "promotion/checks/pre_checks_parts.h"
 #include "promotion/election.h"
 #include "promotion/emptied_planner.h"
 #include "promotion/engine_choice.h"
+#include "promotion/login_steps.h"
 #include "promotion/master_address.h"
 #include "promotion/newer_replicas.h"
 #include "promotion/planner.h"
@@ -142,6 +144,7 @@ std::optional<rules::LinkFault> login_fault_at_target(const InstanceState& state
     const NodeState* from = state.node(replica);
     const NodeState* to = state.node(target);
     if (mode_of(state) != Mode::emergency || !to->users) return std::nullopt;
+    if (model::needs_instance_login(state, replica, target)) return std::nullopt;
     const rules::Link link{{from, from, from}, {to, to, to}, rules::LinkState::standby, "", 0};
     const rules::Findings hints(state);
     return rules::login_fault({state, link, *from, *to, hints});
@@ -362,6 +365,7 @@ Plan plan_switch(const InstanceState& state, const SwitchRequest& request, const
             "is observer");
     add_alternatives(state, request, plan);
     if (request.options.postpones_saves) postpone_saves(plan);
+    add_replication_logins(state, plan);
     return plan;
 }
 

@@ -221,7 +221,7 @@ void SwitchSteps::known_as_replica() {
     known.after = {SentinelsSeeReplica{input_.watch->mistaken, input_.watch->master, target}};
     known.already = {RoleIs{target, "master"}};
     known.timeout_ms = seen_within_ms;
-    known.essential = plan_.mode == Mode::planned;
+    if (plan_.mode != Mode::planned) make_best_effort(known);  // the final observation sees a demotion
 }
 
 Step& SwitchSteps::last_look() {
@@ -377,7 +377,7 @@ void SwitchSteps::redirect_clients() {
                      "Point replicas older than Redis 7.0.1 at the new master now, to avoid a full resync.", "", early);
         for (const Send::To& to : early.to)
             step.already.push_back(FollowsAddress{to.node, input_.target.host, input_.target.port});
-        step.essential = false;
+        make_best_effort(step);  // a later step repeats it
     }
     // An operator may have pointed the Sentinels back meanwhile. A precondition would only see that, and skip the step.
     if (input_.has_operator) notify_sentinels("-check");
@@ -402,7 +402,7 @@ void SwitchSteps::confirm_redirection() {
                                "", std::move(notice));
         if (planned) agree.after = {sentinels_name(input_.target.name, true)};
         agree.timeout_ms = three_hellos_ms;
-        agree.essential = false;
+        make_best_effort(agree);  // the final observation requires a majority, which informs the rest
     }
     if (!planned) return;
     // If the Sentinels promote the target while redisctl is interrupted, `resume` skips the earlier steps.
@@ -416,6 +416,8 @@ void SwitchSteps::confirm_redirection() {
     for (const MovedLabel& label : input_.labels)
         if (input_.has_operator || label.is_reconciled) move_label(label, "-again");
     if (!input_.watch && input_.proxy_interval_ms == 0 && services_that_lead().empty()) return;
+    const auto first_close = std::ranges::find(plan_.steps, "move-clients", &Step::id);
+    if (first_close != plan_.steps.end()) make_best_effort(*first_close);
     CloseClients close{input_.old.name, input_.watch ? 0 : late_clients_ms};
     if (!services_that_lead().empty()) close.repeat_ms = slowest_proxy_ms;
     Step& late = add_step(plan_, "move-late-clients",
@@ -475,17 +477,17 @@ void SwitchSteps::probe_after() {
         ServiceProbe probe{name, address->second, input_.target.name, second_probe() + ":" + name};
         // An emergency has not waited for kube-proxy.
         if (plan_.mode == Mode::emergency) probe.timeout_ms = 5'000;
-        add_step(plan_, "write-through-" + name, "Check that clients of the Service reach the new master.", "",
-                 std::move(probe))
-            .essential = false;
+        // The Service may be closed to this machine. The final observation checks its endpoints.
+        make_best_effort(add_step(plan_, "write-through-" + name,
+                                  "Check that clients of the Service reach the new master.", "", std::move(probe)));
     }
 }
 
 void SwitchSteps::annotate() {
     for (const std::string& service : input_.restored)
-        add_step(plan_, "forget-" + service, "Remove the record of the Service's selector, which is restored.", "",
-                 Annotate{service, {{fleet::original_selector_annotation, ""}}})
-            .essential = false;
+        make_best_effort(add_step(plan_, "forget-" + service,
+                                  "Remove the record of the Service's selector, which is restored.", "",
+                                  Annotate{service, {{fleet::original_selector_annotation, ""}}}));
     const bool at_home = input_.home.empty() || input_.home == input_.target.pod;
     const size_t first = plan_.steps.size();
     for (const std::string& service : at_home ? input_.annotated : names_of_services())
@@ -512,6 +514,8 @@ void SwitchSteps::add_rewrite(std::string id, std::string why, const std::vector
 // Before any wait: a new master that restarts with its old file would replicate from its own replica.
 void SwitchSteps::persist_promotion() {
     add_rewrite("persist-promotion", "Save the promotion in the configuration files.", {});
+    // persist() repeats it.
+    if (plan_.steps.back().id == "persist-promotion") make_best_effort(plan_.steps.back());
 }
 
 void SwitchSteps::persist() {
@@ -541,7 +545,7 @@ void SwitchSteps::repoint_broken() {
                               fmt::format("Try to point {} at the new master, without waiting for its sync.", name),
                               name, send_to(name, std::move(commands)));
         step.already = step.after = {FollowsAddress{name, master.host, master.port}};
-        step.essential = false;
+        make_best_effort(step);  // it was broken before, and the result says so
     }
 }
 

@@ -12,6 +12,7 @@
 #include "observe/operations.h"
 #include "rules/codes/named_checks.h"
 #include "runner/change_event.h"
+#include "runner/failed_steps.h"
 #include "runner/field_ownership.h"
 #include "runner/final_state.h"
 #include "runner/gitops_watch.h"
@@ -265,6 +266,7 @@ Result<Ended> Change::run(Plan plan, const Proposal& proposal, const std::vector
     check_findings(plan, proposal);
     const bool has_new_master = result_.report.committed || result_.report.outcome == Outcome::done;
     if (has_new_master && sets_master(plan)) record_home_drift(context_, before_, plan.to);
+    report_failed_steps(plan);
     if (proposal.describe) proposal.describe(result_);
     if (!plan.is_switch() && parent_ == nullptr)
         observe_master_afterwards(client, before_, proposal.restarts_nodes, result_);
@@ -391,6 +393,17 @@ void Change::check_findings(const Plan& plan, const Proposal& proposal) {
                                  finding.hint.empty() ? Hint("status").text() : finding.hint, finding.code});
         result_.new_findings.push_back(report.errors.back());
     }
+}
+
+void Change::report_failed_steps(const Plan& plan) {
+    // A guard repairs or reports what is left at its next poll.
+    if (observer_.keeps_watching()) return;
+    std::vector<Error> failures = take_needed_failures(plan, result_.report);
+    // The operation is over, so there is nothing to resume.
+    for (Error& failure : failures)
+        if (failure.hint.empty() || failure.hint == Hint("resume").text()) failure.hint = Hint("status");
+    if (parent_ == nullptr) return report_as_incomplete(std::move(failures), result_.report);
+    for (Error& failure : failures) parent_->add_error(std::move(failure));
 }
 
 Error refused_by(std::string_view what, const std::vector<Check>& checks) {

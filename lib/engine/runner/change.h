@@ -109,6 +109,7 @@ class Change {
     Result<void> acquire(const Plan& plan, const Proposal& proposal, bool has_tasks, Held& held);
     Result<void> open_journal(const Plan& plan, const Proposal& proposal, bool has_tasks, Held& held);
     void check_findings(const Plan& plan, const Proposal& proposal);
+    void report_failed_steps(const Plan& plan);
 
     Context& context_;
     ChangeObserver& observer_;

@@ -41,7 +41,8 @@ Json step_json(const Task& step) {
             {"pointOfNoReturn", step.no_return},
             {"achieved", ""},
             {"essential", true},
-            {"reroutes", false}};
+            {"reroutes", false},
+            {"bestEffort", false}};
 }
 
 }  // namespace
@@ -68,7 +69,7 @@ ExitCode exit_of(const Report& report) {
 Json plan_document(const ShownPlan& shown) {
     Json json = envelope("Plan");
     json.update(to_json(shown.plan));
-    for (const char* journal_only : {"instead", "wanted", "otherSystem", "newNodes", "identity"})
+    for (const char* journal_only : {"instead", "wanted", "otherSystem", "newNodes", "identity", "unmovedServices"})
         json.erase(journal_only);
     for (const Task& step : shown.steps) json["steps"].push_back(step_json(step));
     if (!shown.baseline.is_null()) json["baseline"] = shown.baseline;

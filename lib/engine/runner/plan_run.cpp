@@ -11,6 +11,7 @@
 #include "changes/executor/sync/sync_steps.h"
 #include "rules/emergency_findings.h"
 #include "runner/client_impact.h"
+#include "runner/failed_steps.h"
 #include "runner/final_state.h"
 #include "runner/other_choice.h"
 #include "runner/proof.h"
@@ -241,6 +242,34 @@ bool has_nothing_to_resume(const Plan& plan, const Report& report, const FinalSt
     return failed_waits + (has_final_error ? 1 : 0) == report.errors.size();
 }
 
+// Only its journal has the settings that a migration must restore, so the operation stays open for `resume`. A file
+// that could not be rewritten has a hint of its own.
+void leave_failed_steps_to_resume(const Plan& plan, Report& report) {
+    std::vector<Error> failures;
+    for (Error& failure : take_needed_failures(plan, report)) {
+        if (failure.reason == not_saved_reason) {
+            report.warnings.push_back(std::move(failure));
+            continue;
+        }
+        const bool has_remedy = !failure.hint.empty() && failure.hint != Hint("resume").text();
+        failure.hint = has_remedy ? fmt::format("{}\nthen: {}", failure.hint, Hint("resume")) : Hint("resume").text();
+        failures.push_back(std::move(failure));
+    }
+    report_as_incomplete(std::move(failures), report);
+}
+
+// The pause that was measured on the new master says nothing about these clients.
+void report_unmoved_services(const Plan& plan, OperationResult& result) {
+    if (plan.unmoved_services.empty() || !result.report.committed) return;
+    result.outage_ms.reset();
+    result.outage_is_bound = false;
+    for (const std::string& service : plan.unmoved_services)
+        result.report.warnings.push_back(
+            {ErrorCode::conflict,
+             fmt::format("Service {} still routes to {}, so writes through it fail with READONLY", service, plan.from),
+             "", fmt::format("point its clients at {} now, or switch back", plan.to), "SERVICE_NOT_MOVED"});
+}
+
 bool deletes_pod(const Plan& plan) {
     return std::ranges::any_of(plan.steps,
                                [](const Step& step) { return std::holds_alternative<DeletePod>(step.action); });
@@ -314,6 +343,9 @@ StepsEnded run_plan_steps(const PlanRun& run, Plan& plan, OperationResult& resul
     if (plan.kind() == PlanKind::emergency_switch && report.committed && !deletes_pod(plan))
         if (std::optional<Error> warning = hanging_clients_warning(run.state, plan.from))
             report.warnings.push_back(std::move(*warning));
+
+    report_unmoved_services(plan, result);
+    if (!plan.new_nodes.empty()) leave_failed_steps_to_resume(plan, report);
 
     // Only heal can choose between two masters, and resume would refuse.
     const bool has_only_final_error = report.errors.size() == 1;

@@ -63,6 +63,11 @@ Result<fleet::GivenLogin> given_login(const PasswordFlags& flags, const Environm
         login.secret = fleet::SecretRef{flags.secret.substr(0, colon), flags.secret.substr(colon + 1),
                                         "flag --password-secret", false};
     }
+    if (!flags.to_file.empty()) {
+        TRY_ASSIGN(std::string text, text_of_file(flags.to_file));
+        login.other = Secret(without_line_end(std::move(text)));
+        login.other_user = flags.to_user;
+    }
     if (with_environment)
         if (std::optional<std::string> value = environment("REDISCLI_AUTH"); value && !value->empty())
             login.from_environment = Secret(std::move(*value));
@@ -187,10 +192,6 @@ Result<void> Context::wire() {
     auto wiring = std::make_unique<Wiring>();
     wiring->progress_timer.emplace(wiring->loop, messages());
     TRY_ASSIGN(fleet::GivenLogin redis, given_login(globals_.redis, environment_, true));
-    if (!globals_.to_password_file.empty()) {
-        TRY_ASSIGN(std::string text, text_of_file(globals_.to_password_file));
-        redis.other = Secret(without_line_end(std::move(text)));
-    }
     TRY_ASSIGN(fleet::GivenLogin sentinel, given_login(globals_.sentinel, environment_, false));
     for (const auto& [flags, login] : {std::pair{&globals_.redis, &redis}, {&globals_.sentinel, &sentinel}})
         if (flags->from_stdin) from_stdin_ = *login->password;
@@ -363,6 +364,10 @@ std::string_view Context::route() const {
 
 std::string Context::password_source(const fleet::Node& node) const {
     return wiring_->keyring->password_source(node);
+}
+
+void Context::explain_rejection(const fleet::Node& node, Error& error) const {
+    wiring_->keyring->explain_rejection(node, error);
 }
 
 bool Context::uses_other_password(const fleet::Node& node) const {

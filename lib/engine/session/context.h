@@ -122,6 +122,8 @@ class Context {
     // The value of another key of that Secret; nullptr: none.
     const Secret* beside_password(const fleet::Node& node, std::string_view key) const;
     bool has_refused_a_password(const fleet::Node& node) const;
+    // See fleet::Keyring::explain_rejection.
+    void explain_rejection(const fleet::Node& node, Error& error) const;
     // It refused the first password, and accepted that of --to-password-file.
     bool uses_other_password(const fleet::Node& node) const;
     // What --password-stdin read; empty without it.

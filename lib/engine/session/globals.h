@@ -19,6 +19,8 @@ struct PasswordFlags {
     std::string file;
     bool from_stdin = false;
     std::string secret;  // NAME:KEY
+    // --to-user and --to-password-file, for servers that refuse the login above: a migration has two instances.
+    std::string to_user = {}, to_file = {};
     bool given() const { return !file.empty() || from_stdin || !secret.empty(); }
 };
 
@@ -57,7 +59,6 @@ struct Globals {
 
     // The way in.
     PasswordFlags redis, sentinel;
-    std::string to_password_file;  // of servers that refuse the first password: during a migration two systems are one
     bool tls = false, insecure = false;
     std::string cacert, cert, key, sni;
     std::optional<Millis> timeout;  // --timeout; without it 10 s for looking

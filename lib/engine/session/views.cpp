@@ -227,10 +227,14 @@ void ask_views(Context& context, std::vector<fleet::Instance>& instances, std::v
     for (size_t i = 0; i < instances.size(); i++) {
         while (views[i].nodes.size() < instances[i].nodes.size()) {
             const fleet::Node& node = instances[i].nodes[views[i].nodes.size()];
-            views[i].nodes.push_back(node_view(std::move(outcomes[next++]), node));
+            auto& view = views[i].nodes.emplace_back(node_view(std::move(outcomes[next++]), node));
+            if (!view) context.explain_rejection(node, view.error());
         }
-        while (views[i].sentinels.size() < instances[i].sentinels.size())
-            views[i].sentinels.push_back(sentinel_view(outcomes[next++], expected));
+        while (views[i].sentinels.size() < instances[i].sentinels.size()) {
+            const fleet::Node& sentinel = instances[i].sentinels[views[i].sentinels.size()];
+            auto& view = views[i].sentinels.emplace_back(sentinel_view(outcomes[next++], expected));
+            if (!view) context.explain_rejection(sentinel, view.error());
+        }
     }
 }
 

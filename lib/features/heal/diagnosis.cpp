@@ -7,6 +7,7 @@
 #include "model/data_ranking.h"
 #include "model/graph.h"
 #include "model/replication.h"
+#include "model/replication_login.h"
 #include "model/surviving_data.h"
 #include "model/system.h"
 #include "promotion/checks/pre_checks_parts.h"
@@ -503,6 +504,7 @@ void check_logins(const InstanceState& state, Diagnosis& diagnosis, bool knows_d
         const NodeState& node = *state.node(name);
         const bool has_wrong_tls = tls == "no" && node.settings && tls_replication(node) == "yes";
         const std::optional<Result<void>>& tried = node.admitted_by_master;
+        if (!has_wrong_tls && model::needs_instance_login(state, name, diagnosis.survivor)) continue;
         const bool is_refused = tried && !*tried && !model::is_gone(tried->error());
         // The hints of the checks below would repair its link, and so erase the writes.
         if (node.is_replica() && diagnosis.has_lost_writes(name) &&

@@ -11,6 +11,7 @@
 #include "model/services.h"
 #include "model/system_traits.h"
 #include "promotion/election.h"
+#include "promotion/login_steps.h"
 #include "promotion/master_address.h"
 #include "promotion/planner.h"
 #include "promotion/postponed_saves.h"
@@ -90,6 +91,7 @@ class HealPlanner {
         persist();
         follow_service();
         if (options_.postpones_saves) postpone_saves(plan_, options_.saved);
+        add_replication_logins(state_, plan_);
         return std::move(plan_);
     }
 

@@ -60,11 +60,12 @@ Check silent_node_check(std::string value, std::string hint) {
             std::move(hint)};
 }
 
-// A node that replies with an error, such as BUSY, or with a certificate, is running.
+// A node that replies with an error, such as BUSY, or with a certificate or a TLS alert, is running.
 std::optional<Check> check_error_replies(const InstanceState& state) {
     for (const NodeState& node : state.nodes) {
         if (node.view) continue;
-        if (node.error()->code != ErrorCode::server && node.error()->reason != reasons::certificate) continue;
+        const bool has_answered_tls = node.error()->code == ErrorCode::unreachable && !model::is_gone(*node.error());
+        if (node.error()->code != ErrorCode::server && !has_answered_tls) continue;
         return silent_node_check(
             fmt::format("{} cannot be queried ({}), and could be the master", node.name, node.error()->message),
             node.error()->hint);

@@ -10,12 +10,14 @@
 #include "model/data_difference.h"
 #include "model/lag.h"
 #include "model/replication.h"
+#include "model/replication_login.h"
 #include "model/system.h"
 #include "model/system_traits.h"
 #include "observe/measurements.h"
 #include "observe/observe.h"
 #include "promotion/access_needed.h"
 #include "promotion/checks/pre_checks_parts.h"
+#include "promotion/login_steps.h"
 #include "promotion/master_address.h"
 #include "promotion/planner.h"
 #include "promotion/save_steps.h"
@@ -132,6 +134,8 @@ void check_replica_login(const ReplicaState& pair, const std::string& node, Chec
         login.warn("not tested, because its settings could not be read");
     else if (*tried)
         login.good_if(true, "logged in");
+    else if (model::needs_instance_login(pair.state, node, pair.state.masters.current))
+        login.good_if(true, "it gets the instance's replication login");
     else
         login.block(model::shown(tried->error()));
 }
@@ -143,6 +147,8 @@ void check_replica_link(const InstanceState& state, const std::string& node, Che
             link.to.name() != state.masters.current)
             continue;
         const std::optional<rules::LinkFault> fault = rules::diagnose(state, link);
+        const bool gets_login = model::needs_instance_login(state, node, link.to.name());
+        if (fault && fault->layer == rules::Layer::login && gets_login) continue;
         if (fault && fault->layer != rules::Layer::unknown && fault->layer != rules::Layer::login)
             Verdicts(out, "link", fault->node, "no fault that prevents replication", fault->fix).block(fault->why);
     }
@@ -286,15 +292,16 @@ Plan plan_resync(const InstanceState& state, const ResyncOptions& options) {
     linked.timeout_ms = options.timeout.value_or(idle_link_timeout).count();
     const auto has_counted = [&](const char* field) { return redis::count_of(pair.node.info, field) > 0; };
     if (options.full && (has_counted("unexpected_error_replies") || has_counted("evicted_keys")))
-        add_step(plan, "reset-statistics",
-                 "Reset the replica's statistics, because the error and eviction counts refer to the replaced data.",
-                 options.node, send_to(options.node, {{"CONFIG", "RESETSTAT"}}))
-            .essential = false;
+        make_best_effort(add_step(
+            plan, "reset-statistics",
+            "Reset the replica's statistics, because the error and eviction counts refer to the replaced data.",
+            options.node, send_to(options.node, {{"CONFIG", "RESETSTAT"}})));
     if (moves && state.config_stays() && replica.has_config_file)
         add_step(plan, "persist", "Save the role in the configuration file, so that a restart keeps it.", options.node,
                  send_to(options.node, {{"CONFIG", "REWRITE"}}))
             .essential = false;
     add_service_following(state, {options.node}, plan);
+    add_replication_logins(state, plan);
     return plan;
 }
 

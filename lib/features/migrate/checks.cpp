@@ -83,11 +83,11 @@ void check_format(const StartFacts& start, const NodeState& source, const NodeSt
     Verdicts format(out, "format", start.sides.target, "can load the source's data",
                     "choose a target whose version is not older than the source's");
     if (start.untranslated) {
-        if (const auto& why = *start.untranslated)
-            format.hint(by_relay(start.sides)).block(model::shown(*why));
-        else
-            format.good_if(true, fmt::format("redisctl converts the RDB for {}", release(target)));
-        return;
+        const std::optional<Error>& why = *start.untranslated;
+        if (!why) return format.good_if(true, fmt::format("redisctl converts the RDB for {}", release(target)));
+        const std::string obstacle = why->cause.empty() ? why->message : why->cause;
+        return format.hint(why->hint.empty() ? by_relay(start.sides) : why->hint)
+            .block(fmt::format("{} needs the RDB converted by redisctl, but {}", release(target), obstacle));
     }
     const redis::Release reader = release_of(target);
     redis::Release writer = release_of(source);
@@ -201,7 +201,8 @@ void check_login(const StartFacts& start, Checks& out) {
 // promote one of the target's replicas, which detaches that node.
 void check_sentinels(const StartFacts& start, const NodeState& target, Checks& out) {
     Verdicts sentinels(out, "target-sentinels", start.sides.target, "all reachable",
-                       "specify each of the target's Sentinels: --to-sentinel HOST:PORT");
+                       "specify each of the target's Sentinels with --to-sentinel HOST:PORT, and their login with "
+                       "--to-sentinel-user and --to-sentinel-password-file");
     if (!target.connections) return sentinels.unknown(target.connections.error());
     const size_t connected = target.connections->sentinels.size(),
                  known = watchers_of(start.state, start.sides.target).size();
@@ -335,6 +336,8 @@ Result<std::vector<Check>> switch_checks(const InstanceState& state, const std::
             check.hint = way_out;
         else if (check.name == failover::check_names::users)
             check.hint.clear();
+        else if (check.name == failover::check_names::features && check.hint.find("loadmodule") != std::string::npos)
+            check.hint = "make sure that no client uses these modules; the commands in use: " + Hint("stats");
     const NodeState *next = state.node(target), *master = state.node(state.masters.current);
     if (next == nullptr || !next->view || master == nullptr || !master->view) return checks;
     const auto refused = refused_commands(next->info);

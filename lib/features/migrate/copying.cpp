@@ -4,13 +4,21 @@
 #include "redis/info_fields.h"
 #include "redis/node_view.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include <string>
 #include <vector>
 
 namespace redisctl::migrate {
 
 namespace {
+
+// Empty if the server does not answer, as while it loads.
+redis::InfoFields replication_of(const fleet::Outcome& outcome) {
+    if (!outcome.replies) return {};
+    return redis::read_info(outcome.replies->front(), "replication").value_or(redis::InfoFields());
+}
 
 constexpr Millis look_every{50}, report_interval{500};
 // A full resync is retried after a transient failure. Repeated failures indicate a permanent cause.
@@ -67,6 +75,34 @@ Result<Copy> await_copy(Context& context, const fleet::Node& source, const fleet
         report(fmt::format("full resync: {} (Ctrl-C stops waiting; the resync continues)", progress));
     } while (context.loop().pause(Deadline::after(look_every)));
     if (silence) return fail(*silence);
+    return Copy::left_alone;
+}
+
+Result<Copy> await_replicas(Context& context, const fleet::Node& target, const std::vector<fleet::Node>& replicas,
+                            std::optional<Millis> timeout, const Hint& diagnosis) {
+    std::vector<fleet::Call> calls{{&target, {{"INFO"}}}};
+    for (const fleet::Node& replica : replicas) calls.push_back({&replica, {{"INFO"}}});
+    auto watch = changes::SyncWatch::with_timeout(timeout, changes::idle_link_timeout);
+    Deadline report_at = Deadline::after(report_interval);
+    do {
+        const std::vector<fleet::Outcome> outcomes = context.ask(calls);
+        std::vector<std::string> unlinked;
+        for (size_t i = 0; i < replicas.size(); i++) {
+            const redis::InfoFields info = replication_of(outcomes[i + 1]);
+            if (redis::text_of(info, "master_link_status") != "up") unlinked.push_back(replicas[i].name);
+            if (info.empty()) continue;
+            watch.record(replicas[i].name, changes::read_sync_progress(info, replication_of(outcomes.front())));
+        }
+        if (unlinked.empty()) return Copy::complete;
+        const std::string names = fmt::format("{}", fmt::join(unlinked, ", "));
+        if (watch.has_expired() || watch.failure())
+            return fail(ErrorCode::timeout, fmt::format("the data has reached {}, but not {}", target.name, names),
+                        "the replicas of the new instance need a full resync of their own", diagnosis.text());
+        if (report_at.passed()) {
+            context.messages().progress(fmt::format("full resync of {} (Ctrl-C stops waiting)", names));
+            report_at = Deadline::after(report_interval);
+        }
+    } while (context.loop().pause(Deadline::after(look_every)));
     return Copy::left_alone;
 }
 

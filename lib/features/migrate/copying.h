@@ -7,6 +7,7 @@
 #include "session/context.h"
 
 #include <optional>
+#include <vector>
 
 namespace redisctl::migrate {
 
@@ -16,5 +17,10 @@ namespace redisctl::migrate {
 enum class Copy { complete, left_alone };
 Result<Copy> await_copy(Context& context, const fleet::Node& source, const fleet::Node& target, const Sides& sides,
                         int64_t followers, std::optional<Millis> timeout);
+
+// The target's replicas lose their link when it loads the data, and each needs a full resync of its own. A switch
+// before they have it would restart that resync, and leave the new master without a replica. Errors: timeout.
+Result<Copy> await_replicas(Context& context, const fleet::Node& target, const std::vector<fleet::Node>& replicas,
+                            std::optional<Millis> timeout, const Hint& diagnosis);
 
 }  // namespace redisctl::migrate

@@ -61,19 +61,32 @@ void add_relay_aliases(fleet::Instance& instance, const Views& views) {
     }
 }
 
-std::vector<kube::Service> movable_services(const InstanceState& old, const fleet::Instance& other) {
-    std::vector<kube::Service> movable;
+std::vector<kube::Service> services_to_master(const InstanceState& old) {
+    std::vector<kube::Service> services;
     for (const ServiceState& seen : old.routes) {
         const kube::Service& service =
             *std::ranges::find(old.services, seen.name, [](const kube::Service& one) { return one.meta.name; });
         const bool to_master = seen.type == "master" || (seen.type == "all" && old.nodes.size() == 1);
         // A headless Service gives the pods their DNS names, so it must stay.
         if (to_master && service.cluster_ip != "None" && !model::sentinel_port(service, old))
-            movable.push_back(service);
+            services.push_back(service);
     }
+    return services;
+}
+
+void note_services(fleet::Instance& old, const InstanceState& state, const fleet::Instance& other,
+                   bool in_one_namespace) {
+    if (!in_one_namespace) {
+        for (const kube::Service& service : services_to_master(state))
+            old.unmovable_services.push_back(service.meta.name);
+        return;
+    }
+    old.movable_services = services_to_master(state);
     for (const kube::Service& service : other.services)
-        if (service.meta.annotations.contains(migrated_annotation)) movable.push_back(service);
-    return movable;
+        if (service.meta.annotations.contains(migrated_annotation))
+            old.movable_services.push_back(service);
+        else if (other.nodes.size() == 1 && other.sentinels.empty())
+            old.other_selector = service.selector;
 }
 
 // Services, pods and labels are dropped: they assign nodes to an instance, and that is about to change.
@@ -108,9 +121,9 @@ Result<void> join_instances(const Context& context, std::vector<fleet::Instance>
     }
     if (own == 1) {
         const bool in_one_cluster = !instances[0].ns.empty() && context.other_system().in_same_cluster();
-        if (in_one_cluster && instances[0].ns == instances[1].ns)
-            instances[0].movable_services =
-                movable_services(observe::state_of(context, instances[0], views[0]), instances[1]);
+        if (!instances[0].ns.empty())
+            note_services(instances[0], observe::state_of(context, instances[0], views[0]), instances[1],
+                          in_one_cluster && instances[0].ns == instances[1].ns);
         append_instance(instances[0], std::move(instances[1]), in_one_cluster);
         std::ranges::move(views[1].nodes, std::back_inserter(views[0].nodes));
         std::ranges::move(views[1].sentinels, std::back_inserter(views[0].sentinels));

@@ -110,12 +110,12 @@ SetBootstrapNode OperatorSteps::bootstrap(const net::HostPort& outside, bool sen
     return {ns_, failover_, outside.host, outside.port, sentinels, side_.front()};
 }
 
-// The step is not essential: a stopped operator never confirms the spec, but cannot interfere either.
+// A stopped operator never confirms the spec, but cannot interfere either.
 void OperatorSteps::await(Plan& plan, Condition sign) const {
     Step& step = add_step(plan, id("operator-knows"), "Wait until the operator has read the new spec.", "", Wait{});
     step.after = {std::move(sign)};
     step.timeout_ms = operator_reads_in_ms;
-    step.essential = false;
+    make_best_effort(step);
 }
 
 std::vector<kube::Access> access_to_led(const InstanceState& state, bool of_other_system) {

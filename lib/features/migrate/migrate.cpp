@@ -17,6 +17,7 @@
 #include "migrate/led_systems.h"
 #include "migrate/logins.h"
 #include "migrate/move_plan.h"
+#include "migrate/new_sentinels.h"
 #include "migrate/places.h"
 #include "migrate/plans.h"
 #include "migrate/relay_ports.h"
@@ -145,7 +146,7 @@ class Migration {
         if (options_.relayed) {
             TRY_ASSIGN(start_.relay_address, relay_address_for(node(sides_.target), fleet::relay_port_to_old));
         } else if (translated) {
-            auto begun = Translation::start(context_, node(sides_.source), node(sides_.target));
+            auto begun = Translation::start(context_, node(sides_.source), node(sides_.target), change_.is_dry_run());
             if (begun)
                 start_.copied_through = (translation = std::move(*begun))->address();
             else
@@ -155,6 +156,8 @@ class Migration {
         std::vector<Check> checks = start_checks({then, sides_, lacking, start_.masterauth_change, options_.replace_all,
                                                   translated ? &untranslated : nullptr, options_.relayed,
                                                   start_.over_tls, has_tls(sides_.target), rules.refused});
+        TRY_ASSIGN(const Routes routes, routes_to(node(sides_.target)));
+        check_services(routes, flags_to(context_, state, node(sides_.target)), checks);
         TRY(override_start_checks(checks, options_.of_switch.overrides));
         Plan plan = plan_start(state, sides_, start_);
         const int64_t keys = redis::count_keys(target.info);
@@ -179,10 +182,15 @@ class Migration {
         using enum changes::Outcome;
         if (!started || change_.is_dry_run()) return started;
         changes::Report& report = started->report;
-        if (report.outcome != done && report.outcome != noop) return started;
+        const auto is_unsaved = [](const Error& error) { return error.reason == changes::not_saved_reason; };
+        const bool is_only_unsaved = report.outcome == incomplete && std::ranges::all_of(report.errors, is_unsaved);
+        if (report.outcome != done && report.outcome != noop && !is_only_unsaved) return started;
         const int64_t followers = is_led(state_, sides_.target) ? std::ssize(side_of(state_, sides_.target)) : 1;
-        const Result<Copy> copy =
+        Result<Copy> copy =
             await_copy(context_, node(sides_.source), node(sides_.target), sides_, followers, options_.copied_in);
+        if (copy && *copy == Copy::complete)
+            copy = await_replicas(context_, node(sides_.target), new_replicas(), options_.copied_in,
+                                  Hint("replication-info", flags_to(context_, state_, node(sides_.target))));
         if (!copy) {
             report.outcome = incomplete;
             report.errors.push_back(copy.error());
@@ -192,6 +200,17 @@ class Migration {
                                                             : "the full resync continues");
         started->achieved.push_back("next: " + sides_.line(*copy == Copy::complete ? "switch" : "status"));
         return started;
+    }
+
+    // Leaves out one whose link was broken before the migration.
+    std::vector<fleet::Node> new_replicas() const {
+        std::vector<fleet::Node> replicas;
+        for (const std::string& name : replicas_of(state_, sides_.target)) {
+            const NodeState& replica = *state_.node(name);
+            const bool was_broken = sides_.stage == Stage::apart && replica.view->link_up != true;
+            if (replica.master_node == sides_.target && !was_broken) replicas.push_back(node(name));
+        }
+        return replicas;
     }
 
     // The hand-over of `migrate switch` and `migrate back`.
@@ -212,6 +231,7 @@ class Migration {
         const std::string way_out = input.back ? fmt::format("{} is missing data: keep using {}", to, from)
                                                : sides_.line("cancel") + "\n" + sides_.line("start");
         failover::SwitchOptions options = options_.of_switch;
+        const bool ignores_new_sentinels = std::erase(options.overrides, new_sentinels_check) > 0;
         options.probe = options.probe && replicates_own_keys();
         if (model::watched_by_sentinels(state)) options.engine = failover::choose_migration_engine(state, to, options);
         TRY_ASSIGN(std::vector<Check> checks, switch_checks(state, to, options, input.masterauth_change, way_out));
@@ -220,7 +240,11 @@ class Migration {
                     (all_left_out || (input.back && !input.groups.new_ones.empty()))) ||
                    (check.name == failover::check_names::tls_replication && input.relay_address);
         });
-        if (!input.back) check_way_back(state, sides_, checks);
+        if (!input.back) {
+            check_way_back(state, sides_, checks);
+            check_services(input.routes, input.target_flags, checks);
+            TRY(add_sentinel_checks(input.groups, ignores_new_sentinels, checks));
+        }
         // Behind NAT the master knows no usable address of its replica, so it could not replicate from it after the
         // switch.
         for (Check& check : checks)
@@ -232,6 +256,16 @@ class Migration {
             if (again) return run();
         }
         return run_plan(plan_move(state, history_, input, options), checks, "the switch");
+    }
+
+    Result<void> add_sentinel_checks(const SentinelGroups& groups, bool is_overridden, std::vector<Check>& checks) {
+        // An operator makes its Sentinels monitor the master by itself.
+        if (is_led(state_, sides_.target)) return {};
+        TRY_ASSIGN(std::vector<Check> found, check_new_sentinels(context_, state_, groups.new_ones));
+        if (is_overridden)
+            TRY(failover::apply_overrides(found, {std::string(new_sentinels_check)}, {new_sentinels_check}));
+        std::ranges::move(found, std::back_inserter(checks));
+        return {};
     }
 
     Result<MoveInput> move_input(const std::string& from, const std::string& to) {
@@ -269,31 +303,40 @@ class Migration {
         if (!input.back && !is_led(state, to) && input.groups.new_ones.empty() &&
             std::ranges::any_of(state.sentinels, &fleet::Node::of_other_system))
             input.next.push_back("the new instance's Sentinels are not monitoring the master yet: " +
-                                 Hint("status", input.target_flags));
+                                 Hint("sentinel sync", input.target_flags));
         return input;
     }
 
     Result<Routes> routes_to(const fleet::Node& to) {
-        const InstanceState& state = state_;
-        if (!options_.of_switch.move_services || state.movable_services.empty()) return Routes();
-        kube::Client& client = *context_.client();
-        const Deadline deadline = Deadline::after(Millis(10'000));
-        TRY_ASSIGN(const kube::Pod pod, kube::await(client, kube::read_pod(client, to.ns, to.pod, deadline), deadline));
-        if (verb_ == Verb::back) return routes_back(state, pod);
-        const bool tls = has_tls(sides_.source) || has_tls(sides_.target);
-        return routes_there(state, to, pod,
-                            other_password() ? "the new instance has a different password"
-                            : tls            ? "clients may not accept the new instance's certificate"
-                                             : "");
+        const bool moves = options_.of_switch.move_services;
+        kube::Labels labels;
+        if (!state_.movable_services.empty()) {
+            kube::Client& client = *context_.client();
+            const Deadline deadline = Deadline::after(Millis(10'000));
+            TRY_ASSIGN(const kube::Pod pod,
+                       kube::await(client, kube::read_pod(client, to.ns, to.pod, deadline), deadline));
+            labels = pod.meta.labels;
+        }
+        if (verb_ == Verb::back) return moves ? routes_back(state_, labels) : Routes();
+        return routes_there(state_, to, labels, moves ? obstacle_for_clients() : "--keep-services is set");
+    }
+
+    // Why the old instance's clients could not use the new one as they are; empty if they can.
+    std::string obstacle_for_clients() const {
+        if (other_password()) return "the new instance has a different password";
+        const bool has_certificates = has_tls(sides_.source) || has_tls(sides_.target);
+        return has_certificates ? "clients may not accept the new instance's certificate" : "";
     }
 
     Result<changes::Ended> finish() {
         if (sides_.stage == Stage::follows)
             return not_now(fmt::format("{} is still the master", sides_.source), "switch");
         if (sides_.stage == Stage::apart && !returned_) return nothing_to_end();
-        const std::vector<changes::Monitor> sentinels = sentinel_groups_of(state_, history_).old_ones;
-        TRY_ASSIGN(std::vector<Check> checks,
-                   check_sentinel_clients(context_, state_, sentinels, options_.of_switch.overrides));
+        const SentinelGroups groups = sentinel_groups_of(state_, history_);
+        std::vector<std::string> overrides = options_.of_switch.overrides;
+        const bool ignores_new_sentinels = std::erase(overrides, new_sentinels_check) > 0;
+        TRY_ASSIGN(std::vector<Check> checks, check_sentinel_clients(context_, state_, groups.old_ones, overrides));
+        TRY(add_sentinel_checks(groups, ignores_new_sentinels, checks));
         return run_plan(
             plan_finish(state_, sides_, history_, own_logins()), std::move(checks), finish_command,
             returned_ ? fmt::format("Writes that {} accepted since its restart will not be migrated. ", sides_.source)

@@ -48,6 +48,11 @@ class MovePlanner {
         if (const auto follows = step("old-follows"); follows != plan_.steps.end())
             for (const std::string& sentence : input_.next)
                 follows->achieved += (follows->achieved.empty() ? "" : "\n") + sentence;
+        for (const auto& [service, why] : input_.routes.unmoved) {
+            plan_.unmoved_services.push_back(service);
+            plan_.expected_outage +=
+                fmt::format("; writes through Service {} fail until its clients have the new address", service);
+        }
         return std::move(plan_);
     }
 

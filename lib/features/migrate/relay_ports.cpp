@@ -40,6 +40,16 @@ Result<net::HostPort> relay_address_for(const fleet::Node& node, uint16_t port) 
     return net::HostPort{std::move(route.own), port};
 }
 
+Result<std::unique_ptr<PodRelay>> open_pod_relay(Context& context, const fleet::Node& beside,
+                                                 const fleet::Node& leads_to, uint16_t port,
+                                                 std::function<std::unique_ptr<fleet::Passage>()> passage) {
+    kube::Client& client = *context.dialer().client_of(beside);
+    TRY_ASSIGN(std::vector<std::string> containers, containers_of(client, beside));
+    return std::make_unique<PodRelay>(context.dialer(), client,
+                                      PodPort{beside.ns, beside.pod, std::move(containers), port}, leads_to,
+                                      context.tls(leads_to), std::move(passage), connected_in);
+}
+
 Result<std::unique_ptr<RelayPorts>> RelayPorts::open(Context& context, const InstanceState& state, const Sides& sides) {
     const fleet::Node &source = node_named(state, sides.source), &target = node_named(state, sides.target);
     auto relay_ports = std::make_unique<RelayPorts>();
@@ -55,11 +65,8 @@ Result<void> RelayPorts::add(Context& context, const fleet::Node& beside, const 
     relay.state = {beside.name, leads_to.name, address};
     const auto passage = [translated] { return carried(translated); };
     fleet::Dialer& dialer = context.dialer();
-    if (kube::Client* client = dialer.client_of(beside)) {
-        TRY_ASSIGN(std::vector<std::string> containers, containers_of(*client, beside));
-        relay.in_pod =
-            std::make_unique<PodRelay>(dialer, *client, PodPort{beside.ns, beside.pod, std::move(containers), port},
-                                       leads_to, context.tls(leads_to), passage, connected_in);
+    if (dialer.client_of(beside) != nullptr) {
+        TRY_ASSIGN(relay.in_pod, open_pod_relay(context, beside, leads_to, port, passage));
         return {};
     }
     TRY_ASSIGN(const net::Route route, net::route_to(beside.address));

@@ -11,6 +11,7 @@
 #include "session/context.h"
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -19,6 +20,11 @@ namespace redisctl::migrate {
 
 // The address at which this node reaches the relay port. Errors: unreachable.
 Result<net::HostPort> relay_address_for(const fleet::Node& node, uint16_t port);
+
+// Opens a relay port in the pod of `beside`. Errors: forbidden, unreachable and timeout for a pod that cannot be read.
+Result<std::unique_ptr<PodRelay>> open_pod_relay(Context& context, const fleet::Node& beside,
+                                                 const fleet::Node& leads_to, uint16_t port,
+                                                 std::function<std::unique_ptr<fleet::Passage>()> passage);
 
 class RelayPorts {
   public:

@@ -1,5 +1,6 @@
 #include "migrate/services.h"
 
+#include "checks/verdicts.h"
 #include "migrate/joined_instance.h"
 #include "model/services.h"
 #include "redis/info_fields.h"
@@ -9,6 +10,8 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
+#include <utility>
 
 namespace redisctl::migrate {
 
@@ -24,48 +27,79 @@ std::string selector_text(const Selector& selector) {
     return fmt::format("{}", fmt::join(pairs, ","));
 }
 
-// A targetPort is a number, or the name of a container's port.
-bool reaches_server(const kube::ServicePort& port, const kube::Pod& pod, uint16_t server) {
-    if (port.target_port == std::to_string(server)) return true;
-    for (const kube::Container& container : pod.containers)
-        for (const kube::ContainerPort& own : container.ports)
-            if (own.name == port.target_port && own.port == server) return true;
-    return false;
-}
-
-std::string why_it_stays(const InstanceState& state, const kube::Service& service, const fleet::Node& node,
-                         const kube::Pod& pod) {
-    const std::string& name = service.meta.name;
-    if (std::ranges::any_of(service.meta.owners, &kube::OwnerReference::controller))
-        return "it is owned by a controller";
-    if (!pod.meta.labels.contains(kube::pod_name_label)) return fmt::format("pod {} has no unique label", node.pod);
-    for (const NodeState& one : state.nodes)
-        if (one.view && (one.view->master_host + ".").starts_with(name + "."))
-            return "replicas use it as their master's address";
+// The index of the port that leads to the servers. The joined state has no pods that could resolve a port's name, so a
+// Service with a single port has that one.
+std::optional<size_t> server_port_of(const InstanceState& state, const kube::Service& service) {
+    if (service.ports.size() == 1) return 0;
     const auto port =
         std::ranges::find(service.ports, model::redis_port(service, state).value_or(0), &kube::ServicePort::port);
-    if (port == service.ports.end()) return "it has no Redis port";
-    if (reaches_server(*port, pod, node.address.port)) return {};
-    return fmt::format("its targetPort {} does not match the server in pod {}; it should be the port number {}",
-                       port->target_port, node.pod, node.address.port);
+    if (port == service.ports.end()) return std::nullopt;
+    return port - service.ports.begin();
+}
+
+std::string why_it_stays(const InstanceState& state, const kube::Service& service) {
+    if (std::ranges::any_of(service.meta.owners, &kube::OwnerReference::controller))
+        return "it is owned by a controller";
+    for (const NodeState& one : state.nodes)
+        if (one.view && (one.view->master_host + ".").starts_with(service.meta.name + "."))
+            return "replicas use it as their master's address";
+    return server_port_of(state, service) ? "" : "it has no Redis port";
+}
+
+MovedService moved_to(const InstanceState& state, const kube::Service& service, const fleet::Node& node,
+                      const kube::Labels& labels) {
+    MovedService moved{service.meta.name,
+                       {service.selector.begin(), service.selector.end()},
+                       {{std::string(kube::pod_name_label), node.pod}}};
+    // A Deployment's pod has no name label, and its successor has another name.
+    if (!labels.contains(kube::pod_name_label)) {
+        if (state.other_selector.empty())
+            moved.pod_to_label = node.pod;
+        else
+            moved.to = {state.other_selector.begin(), state.other_selector.end()};
+    }
+    // Each chart has its own name for the port, but the number fits any pod.
+    const size_t index = server_port_of(state, service).value_or(0);
+    const kube::ServicePort& port = service.ports[index];
+    moved.target_port = {static_cast<int64_t>(index), port.port, port.target_port, std::to_string(node.address.port)};
+    return moved;
+}
+
+redis::InfoFields annotated_pairs(const kube::Service& service, const char* annotation) {
+    const auto found = service.meta.annotations.find(annotation);
+    return found == service.meta.annotations.end() ? redis::InfoFields() : redis::parse_assignments(found->second);
+}
+
+TargetPortChange original_target_port(const kube::Service& service) {
+    const redis::InfoFields original = annotated_pairs(service, migrated_port_annotation);
+    for (size_t i = 0; i < service.ports.size(); i++) {
+        const kube::ServicePort& port = service.ports[i];
+        if (const auto found = original.find(std::to_string(port.port)); found != original.end())
+            return {static_cast<int64_t>(i), port.port, port.target_port, found->second};
+    }
+    return {};
+}
+
+Annotate without_notes(const std::string& service) {
+    return {service, {{migrated_annotation, ""}, {migrated_port_annotation, ""}}};
 }
 
 }  // namespace
 
-Routes routes_there(const InstanceState& state, const fleet::Node& node, const kube::Pod& pod,
+Routes routes_there(const InstanceState& state, const fleet::Node& node, const kube::Labels& labels,
                     const std::string& obstacle) {
     Routes routes;
-    const Selector to{{std::string(kube::pod_name_label), node.pod}};
+    for (const std::string& name : state.unmovable_services)
+        routes.unmoved[name] = "it cannot select a server outside its namespace";
     for (const kube::Service& service : state.movable_services) {
         const std::string& name = service.meta.name;
-        const Selector from(service.selector.begin(), service.selector.end());
-        if (from == to) continue;
-        if (const std::string why = obstacle.empty() ? why_it_stays(state, service, node, pod) : obstacle;
-            !why.empty()) {
-            routes.notes.push_back(fmt::format("Service {} keeps routing to the old instance: {}", name, why));
+        const kube::LabelSelector selector{true, service.selector, {}};
+        if (service.meta.annotations.contains(migrated_annotation) && selector.selects(labels)) continue;
+        if (const std::string why = obstacle.empty() ? why_it_stays(state, service) : obstacle; !why.empty()) {
+            routes.unmoved[name] = why;
             continue;
         }
-        routes.ahead.push_back({name, from, to});
+        routes.ahead.push_back(moved_to(state, service, node, labels));
         routes.notes.push_back(
             fmt::format("Service {} will keep selecting pod {}, even after a Sentinel failover. Running helm upgrade "
                         "on the old release resets this Service, and helm uninstall deletes it",
@@ -74,29 +108,38 @@ Routes routes_there(const InstanceState& state, const fleet::Node& node, const k
     return routes;
 }
 
-Routes routes_back(const InstanceState& state, const kube::Pod& pod) {
+Routes routes_back(const InstanceState& state, const kube::Labels& labels) {
     Routes routes;
     for (const kube::Service& service : state.movable_services) {
-        const auto noted = service.meta.annotations.find(migrated_annotation);
-        if (noted == service.meta.annotations.end()) continue;
-        const redis::InfoFields pairs = redis::parse_assignments(noted->second);
-        const Selector own(pairs.begin(), pairs.end());
-        if (own.empty()) continue;
-        const kube::LabelSelector selector{true, {own.begin(), own.end()}, {}};
-        (selector.selects(pod.meta.labels) ? routes.ahead : routes.behind)
-            .push_back({service.meta.name, {service.selector.begin(), service.selector.end()}, own});
+        const redis::InfoFields pairs = annotated_pairs(service, migrated_annotation);
+        if (pairs.empty()) continue;
+        MovedService moved{
+            service.meta.name, {service.selector.begin(), service.selector.end()}, {pairs.begin(), pairs.end()}};
+        moved.target_port = original_target_port(service);
+        const kube::LabelSelector selector{true, {pairs.begin(), pairs.end()}, {}};
+        (selector.selects(labels) ? routes.ahead : routes.behind).push_back(std::move(moved));
     }
     return routes;
+}
+
+void check_services(const Routes& routes, const Hint::Words& target_flags, std::vector<Check>& out) {
+    for (const auto& [name, why] : routes.unmoved)
+        failover::Verdicts(out, "service-moves", {}, "a Service that follows the switch",
+                           "to give its clients the new address at the switch: " + Hint("uri", target_flags))
+            .warn(fmt::format("writes through Service {} will fail after the switch: {}", name, why));
 }
 
 void add_own_selectors(Plan& plan, const Routes& routes) {
     for (const MovedService& service : routes.ahead) {
         const std::string own = selector_text(service.from);
+        const TargetPortChange& change = service.target_port;
+        const std::string port = change.given() ? fmt::format("{}={}", change.port, change.from) : "";
         Step& step = add_step(plan, "note-" + service.name,
-                              "Annotate the Service with its original selector, for `migrate back`.", "",
-                              Annotate{service.name, {{migrated_annotation, own}}});
-        step.already = step.after = {AnnotationIs{service.name, migrated_annotation, own}};
-        step.undo = {Annotate{service.name, {{migrated_annotation, ""}}}};
+                              "Annotate the Service with its original selector and port, for `migrate back`.", "",
+                              Annotate{service.name, {{migrated_annotation, own}, {migrated_port_annotation, port}}});
+        step.already = step.after = {AnnotationIs{service.name, migrated_annotation, own},
+                                     AnnotationIs{service.name, migrated_port_annotation, port}};
+        step.undo = {without_notes(service.name)};
         step.undone = {AnnotationIs{service.name, migrated_annotation, ""}};
     }
 }
@@ -106,9 +149,9 @@ void add_no_own_selectors(Plan& plan, const InstanceState& state) {
         if (!service.meta.annotations.contains(migrated_annotation)) continue;
         const std::string& name = service.meta.name;
         Step& step = add_step(plan, "unnote-" + name, "Remove the annotation with the Service's original selector.", "",
-                              Annotate{name, {{migrated_annotation, ""}}});
+                              without_notes(name));
         step.already = step.after = {AnnotationIs{name, migrated_annotation, ""}};
-        step.essential = false;
+        make_best_effort(step);
     }
 }
 

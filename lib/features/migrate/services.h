@@ -1,29 +1,35 @@
 // Within one namespace, the old instance's Services can route to the new master, so clients need no new address. Pure.
 #pragma once
 
+#include "changes/plan/check.h"
 #include "changes/plan/plan.h"
 #include "changes/plan/steps.h"
 #include "kube/objects.h"
 #include "model/instance_state.h"
 
+#include <map>
 #include <string>
 #include <vector>
 
 namespace redisctl::migrate {
 
 struct Routes {
-    std::vector<changes::MovedService> ahead;   // moved before the hand-over, as in any switch
-    std::vector<changes::MovedService> behind;  // moved after it: they select a label that only the master gets
+    std::vector<changes::MovedService> ahead;    // moved before the hand-over, as in any switch
+    std::vector<changes::MovedService> behind;   // moved after it: they select a label that only the master gets
+    std::map<std::string, std::string> unmoved;  // the reason, by Service
     std::vector<std::string> notes;
 };
 
-// The routes to `node`, whose pod is `pod`. `obstacle`: why the old instance's clients cannot use the new one; empty if
-// they can.
-Routes routes_there(const InstanceState& state, const fleet::Node& node, const kube::Pod& pod,
+// The routes to `node`, whose pod has these labels. `obstacle`: why no Service can move; empty if there is none.
+Routes routes_there(const InstanceState& state, const fleet::Node& node, const kube::Labels& labels,
                     const std::string& obstacle);
-Routes routes_back(const InstanceState& state, const kube::Pod& pod);
+Routes routes_back(const InstanceState& state, const kube::Labels& labels);
 
-// Appends steps that store each Service's original selector in an annotation, so that any machine can restore it.
+// Warns of each Service that stays with the old instance. `target_flags` select the new one.
+void check_services(const Routes& routes, const Hint::Words& target_flags, std::vector<changes::Check>& out);
+
+// Appends steps that store each Service's original selector and targetPort in annotations, so that any machine can
+// restore them.
 void add_own_selectors(changes::Plan& plan, const Routes& routes);
 // Removes those annotations.
 void add_no_own_selectors(changes::Plan& plan, const InstanceState& state);

@@ -4,6 +4,7 @@
 #include "base/result.h"
 #include "fleet/node.h"
 #include "fleet/relay.h"
+#include "migrate/pod_relay.h"
 #include "net/endpoint.h"
 #include "net/loop.h"
 #include "session/context.h"
@@ -22,10 +23,10 @@ std::unique_ptr<fleet::Passage> carried(bool translated, uint64_t* passed = null
 // the new instance has all data, it follows the old one directly.
 class Translation final : private net::Task {
   public:
-    // Listens where the target reaches this machine, and lets nobody else in. Errors: refused, when it cannot be
-    // reached from there, or the source wants TLS.
+    // Listens where the target reaches this machine, and lets nobody else in. From outside its cluster, that is a port
+    // in its pod, which a dry run does not open. Errors: refused, if there is no such place or the source uses TLS.
     static Result<std::unique_ptr<Translation>> start(Context& context, const fleet::Node& source,
-                                                      const fleet::Node& target);
+                                                      const fleet::Node& target, bool is_dry_run);
     ~Translation() override;
 
     const net::HostPort& address() const { return address_; }
@@ -35,6 +36,9 @@ class Translation final : private net::Task {
   private:
     Translation(Context& context, net::HostPort address);
 
+    Result<void> listen_here(const fleet::Node& source, const fleet::Node& target);
+    Result<void> listen_in_pod(const fleet::Node& source, const fleet::Node& target);
+
     void advance() override;
     net::Interest interest() const override { return {}; }
     Deadline deadline() const override { return look_at_; }
@@ -42,6 +46,7 @@ class Translation final : private net::Task {
     Context& context_;
     net::HostPort address_;
     std::unique_ptr<fleet::Relay> relay_;
+    std::unique_ptr<PodRelay> pod_relay_;
     uint64_t passed_ = 0;  // bytes to the target
     Deadline look_at_, report_at_;
     std::optional<Error> error_;

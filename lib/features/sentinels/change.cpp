@@ -172,8 +172,15 @@ Result<changes::Ended> sync_sentinels(Context& context, const SentinelChangeOpti
                                       changes::ChangeObserver& observer) {
     SentinelChange change(context, options, observer, "sentinel sync");
     TRY_ASSIGN(const InstanceState state, change.observe());
-    const Agreement agreement =
-        agreement_of(state, options.sentinels.empty() ? std::string() : options.sentinels.back());
+    Agreement agreement = agreement_of(state, options.sentinels.empty() ? std::string() : options.sentinels.back());
+    if (monitor_nothing(state) && state.node(state.masters.expected) != nullptr) {
+        const std::string& name = context.globals().master_name;
+        if (name.empty())
+            return fail(Error{ErrorCode::refused, "no Sentinel monitors a master, so the master's name is unknown",
+                              "clients ask the Sentinels for that name", Hint::again("--master-name", "mymaster"),
+                              "CHECK_FAILED"});
+        agreement = first_agreement(state, name);
+    }
     if (in_sync(state, agreement)) return change.nothing_to_do();
     const SyncOptions request{options.overrides, options.timeout, renamed_commands(context, state)};
     TRY_ASSIGN(std::vector<Check> checks, sync_checks(state, agreement, request));

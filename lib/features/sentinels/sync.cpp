@@ -239,6 +239,24 @@ Agreement agreement_of(const InstanceState& state, const std::string& like) {
     return agreement;
 }
 
+bool monitor_nothing(const InstanceState& state) {
+    const auto answers = [](const SentinelState& sentinel) { return sentinel.view.has_value(); };
+    const auto monitors = [](const SentinelState& sentinel) {
+        return sentinel.view && !sentinel.view->masters.empty();
+    };
+    return std::ranges::any_of(state.sentinels, answers) && std::ranges::none_of(state.sentinels, monitors);
+}
+
+Agreement first_agreement(const InstanceState& state, const std::string& name) {
+    const net::HostPort& address = expected_master(state)->address;
+    Agreement agreement;
+    agreement.name = name;
+    agreement.host = address.host;
+    agreement.port = address.port;
+    agreement.settings["quorum"] = std::to_string(state.sentinels.size() / 2 + 1);
+    return agreement;
+}
+
 bool in_sync(const InstanceState& state, const Agreement& agreement) {
     return agreement.undecided.empty() && corrections(state, agreement).empty();
 }
@@ -248,7 +266,7 @@ Result<std::vector<Check>> sync_checks(const InstanceState& state, const Agreeme
     std::vector<Check> checks;
     check_stable(state, checks);
     check_one_master(state, checks);
-    check_majority(state, agreement, checks);
+    if (!monitor_nothing(state) || agreement.name.empty()) check_majority(state, agreement, checks);
     const auto agreeing = std::ranges::find_if(state.sentinels, &model::GroupMember::on_master, &SentinelState::group);
     Verdicts(checks, "settings", "", "a majority of the Sentinels that monitor the master must agree on each value",
              agreeing == state.sentinels.end() ? Hint("sentinel") : Hint("sentinel sync", "--like", agreeing->name))
@@ -332,6 +350,9 @@ Plan plan_sync(const InstanceState& state, const Agreement& agreement, const Syn
                         "is disabled), because its auth-user and auth-pass cannot be read back",
                         name));
     }
+    // The first Sentinel has no peer to find until the others monitor the master too.
+    if (monitor_nothing(state))
+        std::ranges::stable_partition(plan.steps, [](const Step& step) { return is_changing(step.action); });
     add_master_announcement(plan, state, agreement, fixes);
     if (state.traits().has_operator())
         plan.notes.emplace_back(

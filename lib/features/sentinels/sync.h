@@ -31,6 +31,11 @@ struct Agreement {
 // `like`: the Sentinel whose settings decide where there is no majority; may be empty.
 Agreement agreement_of(const InstanceState& state, const std::string& like = {});
 
+// True if Sentinels answer, and none of them monitors any master. They then have no name or settings to agree on.
+bool monitor_nothing(const InstanceState& state);
+// For such Sentinels: the real master under this name, with a majority as the quorum. Requires masters.expected.
+Agreement first_agreement(const InstanceState& state, const std::string& name);
+
 // True if no Sentinel needs a change.
 bool in_sync(const InstanceState& state, const Agreement& agreement);
 

@@ -8,7 +8,6 @@
 #include "promotion/save_steps.h"
 #include "redis/history.h"
 #include "redis/keyspace.h"
-#include "redis/reply_error.h"
 #include "redis/sentinel_view.h"
 #include "runner/data_replacement.h"
 
@@ -29,14 +28,6 @@ Result<std::vector<redis::Value>> ask_replaced_node(fleet::Fleet& fleet, const f
                                                     std::vector<redis::Request> requests) {
     const fleet::Call call{&node, std::move(requests)};
     return std::move(fleet.exec(std::span(&call, 1), Deadline::after(Millis(2'000))).front().replies);
-}
-
-Result<void> change_replaced_node(fleet::Fleet& fleet, const fleet::Node& node,
-                                  const std::vector<redis::Request>& requests) {
-    TRY_ASSIGN(const std::vector<redis::Value> replies, ask_replaced_node(fleet, node, requests));
-    for (const redis::Value& reply : replies)
-        if (reply.is_error()) return fail(redis::reply_error(reply, requests.front().front()));
-    return {};
 }
 
 // The node with the settings that a fence must restore.
@@ -111,24 +102,6 @@ bool may_attach_to(const InstanceState& state, const std::string& master) {
         is_named = true;
     }
     return is_named;
-}
-
-std::optional<ReplicationLogin> read_replication_login(fleet::Fleet& fleet, const fleet::Node& node) {
-    const auto replies =
-        ask_replaced_node(fleet, node, {{"CONFIG", "GET", "masteruser"}, {"CONFIG", "GET", "masterauth"}});
-    if (!replies) return std::nullopt;
-    const auto value = [](const redis::Value& reply) {
-        return reply.elements.size() == 2 ? reply.elements[1].text : std::string();
-    };
-    ReplicationLogin login{value(replies->front()), Secret(value(replies->back()))};
-    if (login.password.empty()) return std::nullopt;
-    return login;
-}
-
-Result<void> set_replication_login(fleet::Fleet& fleet, const fleet::Node& node, const ReplicationLogin& login) {
-    std::vector<redis::Request> requests{{"CONFIG", "SET", "masterauth", std::string(login.password.reveal())}};
-    if (!login.user.empty()) requests.push_back({"CONFIG", "SET", "masteruser", login.user});
-    return change_replaced_node(fleet, node, requests);
 }
 
 Result<void> save_unlinked_replica(Context& context, const InstanceState& state, const std::string& node,

@@ -2,7 +2,6 @@
 #pragma once
 
 #include "base/result.h"
-#include "base/secret.h"
 #include "base/time.h"
 #include "fleet/fleet.h"
 #include "fleet/node.h"
@@ -25,17 +24,6 @@ Millis masterless_limit(const InstanceState& state);
 
 // True if no operator assigns the roles, and every Sentinel that answers names this master and runs no failover.
 bool may_attach_to(const InstanceState& state, const std::string& master);
-
-struct ReplicationLogin {
-    std::string user;
-    Secret password;
-};
-
-// masteruser and masterauth of this node; nullopt if it has no password, or it is unreadable.
-std::optional<ReplicationLogin> read_replication_login(fleet::Fleet& fleet, const fleet::Node& node);
-
-// Errors: those of the node and its connection.
-Result<void> set_replication_login(fleet::Fleet& fleet, const fleet::Node& node, const ReplicationLogin& login);
 
 // Saves the data of a replica without a link, unless the master is known to have all of it. The replica is a fenced
 // master meanwhile, because only a master can send its data. Errors: conflict (DATA_AT_RISK), interrupted.

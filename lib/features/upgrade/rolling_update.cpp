@@ -5,6 +5,7 @@
 #include "attachment/master_tracking.h"
 #include "base/interrupt.h"
 #include "changes/executor/live_instance_client.h"
+#include "changes/executor/replication_login.h"
 #include "health/complaints.h"
 #include "kube/changes.h"
 #include "model/home.h"
@@ -273,16 +274,16 @@ class Roll {
                 failover::follow_service(context_, state(), name, master->name);
             if (replaced.repaired_run_id == seen->view->run_id) continue;
             const fleet::Node& node = node_called(name);
-            const bool lacks_login =
-                replaced.login && seen->view->link_up != true && !read_replication_login(context_.fleet(), node);
+            const bool lacks_login = replaced.login && seen->view->link_up != true && !replication_login_of(name);
             const bool follows_another = seen->master_node != master->name;
             if (!lacks_login && !follows_another) continue;
-            const std::optional<ReplicationLogin>& login = replaced.login;
+            const std::optional<redis::Login>& login = replaced.login;
             const bool was_in_sync = replaced.was_in_sync;
             const auto repair = [&](changes::TaskRun&) -> Result<void> {
                 TRY(changes::check_data_replacement(context_, state(), node.name));
                 if (!was_in_sync) TRY(save_unlinked_replica(context_, state(), node.name, master->name));
-                if (lacks_login) TRY(set_replication_login(context_.fleet(), node, *login));
+                changes::LiveInstanceClient client(context_.loop(), context_.fleet(), state(), context_.client());
+                if (lacks_login) TRY(changes::set_replication_login(client, node.name, *login));
                 if (!follows_another) return {};
                 TRY(failover::attach_to_master(context_, state(), node.name, master->name));
                 return {};
@@ -293,6 +294,12 @@ class Roll {
                              .run = repair}))
                 replaced.repaired_run_id = seen->view->run_id;
         }
+    }
+
+    // nullopt also if it is unreadable.
+    std::optional<redis::Login> replication_login_of(const std::string& node) {
+        changes::LiveInstanceClient client(context_.loop(), context_.fleet(), state(), context_.client());
+        return changes::read_replication_login(client, node).value_or(std::nullopt);
     }
 
     // Before replacing a pod, wait until the controller has seen the new template and the replaced pods are in sync.
@@ -331,7 +338,7 @@ class Roll {
         if (interrupt::count() > 0) return fail(ErrorCode::interrupted, "interrupted before replacing " + node);
         const interrupt::Patience until_second_signal(2);
         const std::string uid = pod_of(state(), node)->meta.uid, pod = pod_of(state(), node)->meta.name;
-        replaced_[node] = {uid, read_replication_login(context_.fleet(), node_called(node))};
+        replaced_[node] = {uid, replication_login_of(node)};
         TRY(run.lock().check());
         TRY(changes::check_data_replacement(context_, state(), node));
         compared_ = state().node(node)->is_connected_replica() ? node : std::string();
@@ -441,7 +448,7 @@ class Roll {
     changes::ChangeObserver& observer_;
     struct ReplacedPod {
         std::string uid;  // of the old pod
-        std::optional<ReplicationLogin> login;
+        std::optional<redis::Login> login;
         std::string repaired_run_id = {};
         bool was_in_sync = false;  // the old pod
         bool has_tried_service = false;

@@ -44,7 +44,7 @@ Node make_node(const kube::Pod& pod, const Process& process, std::string name) {
     node.other_secrets = other_secrets_of(pod, process, node.password);
     // A Secret that is only looked for by a chart's habit may not be there.
     if (!node.password || node.password->optional) node.spelled_password = spelled_password_of(process);
-    node.acl_user = acl_user_of(process);
+    node.acl_user = acl_user_of(pod, process);
     node.labels = pod.meta.labels;
     node.not_running = why_not_running(pod, process);
     node.terminating = pod.meta.terminating;

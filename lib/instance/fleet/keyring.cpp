@@ -119,6 +119,11 @@ std::optional<SecretRef> Keyring::secret_of(const Node& node) const {
     return node.password;
 }
 
+const std::string& Keyring::user_of(const Node& node) const {
+    const bool names_own_user = node.of_other_system && !node.acl_user.empty();
+    return trusted_ && !given(node).user.empty() && !names_own_user ? given(node).user : node.acl_user;
+}
+
 Keyring::PendingLogin Keyring::login(const Node& node, net::Task& waiter) {
     const std::string key = node_key(node);
     const auto previous = previous_.find(key);
@@ -172,8 +177,7 @@ Keyring::PendingLogin Keyring::next_choice(const Node& node, Search& search, con
     if (search.exhausted) return Result<std::optional<redis::Login>>(first);
     const Candidate& next = all[search.refusals - 1];
     in_use_.insert_or_assign(node_key(node), next.ref);
-    const std::string& user = trusted_ && !given(node).user.empty() ? given(node).user : node.acl_user;
-    return Result<std::optional<redis::Login>>(redis::Login{user, next.password, true});
+    return Result<std::optional<redis::Login>>(redis::Login{user_of(node), next.password, true});
 }
 
 // `value` is not empty.
@@ -201,7 +205,8 @@ bool Keyring::try_next_reading(const Node& node) {
 Keyring::PendingLogin Keyring::first_choice(const Node& node, net::Task& waiter) {
     using Answer = Result<std::optional<redis::Login>>;
     const GivenLogin& flags = given(node);
-    if (uses_other(node)) return Answer(redis::Login{flags.user, *flags.other, true});
+    if (uses_other(node))
+        return Answer(redis::Login{flags.other_user.empty() ? flags.user : flags.other_user, *flags.other, true});
     in_use_.erase(node_key(node));
     // One of the two instances of a migration may have no password.
     if (trusted_ && flags.password && !beside_hosts(node))
@@ -228,10 +233,9 @@ Keyring::PendingLogin Keyring::first_choice(const Node& node, net::Task& waiter)
                                      fmt::format("referenced by {}", ref.why),
                                      "choose another Secret with --password-secret NAME:KEY", "PASSWORD_SECRET"}));
         if (!absent && !lookup.object.data.at(ref.key).empty()) {
-            const std::string user = trusted_ && !flags.user.empty() ? flags.user : node.acl_user;
             in_use_.insert_or_assign(node_key(node), ref);
             const Secret password = current_reading(node, lookup.object.data.at(ref.key), stored_in(ref));
-            return Answer(redis::Login{user, password, true});
+            return Answer(redis::Login{user_of(node), password, true});
         }
         // An empty password in the Secret means that there is none: charts write it so.
     }
@@ -293,6 +297,12 @@ void Keyring::forget(net::Task& waiter) {
 
 void Keyring::explain_rejection(const Node& node, Error& error) const {
     const GivenLogin& flags = given(node);
+    const bool is_withheld = !trusted_ && (flags.password || flags.secret);
+    if (is_withheld && error.code == ErrorCode::unauthenticated) {
+        if (error.reason == "NOAUTH") error.message = "the node needs a password, but none was found";
+        error.hint =
+            "a login from the flags is used only if one instance is selected: " + Hint::again("--instance", "NAME");
+    }
     if (error.reason != reasons::wrongpass || !trusted_) return;
     // The default hint suggests the flags, which is no help to someone who has used one.
     const std::string user = node.kind == NodeKind::sentinel ? "check --sentinel-user" : "check --user";

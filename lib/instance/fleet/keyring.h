@@ -32,6 +32,7 @@ struct GivenLogin {
     std::optional<Secret> from_environment;  // REDISCLI_AUTH
     std::optional<Secret> other;             // --to-password-file, for those who refuse all of these
     std::string password_file = {};          // of `password`
+    std::string other_user = {};             // of `other`; empty: `user`
 };
 
 struct GivenTls {
@@ -64,7 +65,7 @@ class Keyring {
     // Whether a Secret is unknown because its request has failed.
     bool has_failed_read() const;
 
-    // Replaces the hint of a rejected password if its file has a likely mistake.
+    // Replaces the hint of a refused login if the flags were withheld, or if the password file has a likely mistake.
     void explain_rejection(const Node& node, Error& error) const;
 
     // The Secret that login() took the node's password from; nullptr: none.
@@ -126,6 +127,8 @@ class Keyring {
     std::optional<std::optional<SecretRef>> secret_for(const Node& node, net::Task& waiter);
     const GivenLogin& given(const Node& node) const { return node.kind == NodeKind::sentinel ? sentinel_ : redis_; }
     std::optional<SecretRef> secret_of(const Node& node) const;
+    // The user for a password that was read from a Secret.
+    const std::string& user_of(const Node& node) const;
 
     kube::Client *client_, *others_;
     GivenLogin redis_, sentinel_;

@@ -65,7 +65,7 @@ struct Node {
     std::optional<SecretRef> password;     // nullopt: no Secret is named anywhere
     std::vector<SecretRef> other_secrets;  // tried when the node refuses the login; an empty key means every key
     Secret spelled_password;  // the spec spells it out (env REDIS_PASSWORD=…, --requirepass …); empty else
-    std::string acl_user;     // from the spec's env where it names one other than default
+    std::string acl_user;     // from the pod's spec; empty for the default user
     kube::Labels labels;
     // Why the pod cannot be asked at all ("pod default/redis-1 is Pending: ImagePullBackOff"), code unreachable, reason
     // NOT_RUNNING or DIAGNOSTIC_MODE; nullopt when it can be.
@@ -131,6 +131,10 @@ struct InstanceResources {
     std::string other_system;  // the name of the one whose nodes joined these; empty: none (other_system.h)
     // Of joined systems in one namespace: the old one's Services that lead to the master, or that a switch has moved.
     std::vector<kube::Service> movable_services;
+    // Of joined systems that share no namespace: the names of the old one's Services that lead to the master.
+    std::vector<std::string> unmovable_services;
+    // The selector of the new one's own Service, if it is a single server.
+    kube::Labels other_selector;
     bool services_known = true;  // false when listing Services or EndpointSlices was not permitted: no witness then,
                                  // rather than a false one
 

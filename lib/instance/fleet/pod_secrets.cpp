@@ -110,6 +110,15 @@ std::optional<SecretRef> from_valkey_chart(const kube::Pod& pod) {
     return first_with_others(places);
 }
 
+// From version 1.0 on, that chart's Sentinels have only the user `sentinel`, whose password is one file of a volume.
+// Source: valkey.sentinel.authVolume in valkey/templates/_helpers.tpl.
+std::optional<SecretRef> from_valkey_chart_sentinel(const kube::Pod& pod, const kube::Container& container) {
+    if (std::ranges::count(container.mounts, "sentinel-auth", &kube::VolumeMount::volume) == 0) return std::nullopt;
+    const std::optional<SecretKey> found = behind_file(pod, container, "/sentinel-auth/password");
+    if (!found) return std::nullopt;
+    return SecretRef{found->name, found->key, "volume sentinel-auth"};
+}
+
 std::optional<SecretRef> from_env_from(const kube::Container& container) {
     constexpr std::string_view variable = "REDIS_PASSWORD";
     std::vector<SecretRef> places;
@@ -195,6 +204,7 @@ std::string_view tls_file(const Process& process, const std::vector<std::string_
 std::optional<SecretRef> password_of(const kube::Pod& pod, const Process& process) {
     const auto& container = *process.container;
     if (process.kind == NodeKind::sentinel) {
+        if (auto ref = from_valkey_chart_sentinel(pod, container)) return ref;
         if (auto ref = from_env(container, sentinel_passwords)) return ref;
         if (auto ref = from_file(pod, container, sentinel_passwords)) return ref;
         if (!is_bitnami(pod, container)) return std::nullopt;
@@ -217,7 +227,9 @@ std::optional<SecretRef> password_of(const kube::Pod& pod, const Process& proces
 
 std::vector<SecretRef> other_secrets_of(const kube::Pod& pod, const Process& process,
                                         const std::optional<SecretRef>& first) {
-    const auto is_likely = [](const SecretRef& ref) { return mentions(ref, "pass") || mentions(ref, "auth"); };
+    const auto is_likely = [](const SecretRef& ref) {
+        return mentions(ref, "pass") || mentions(ref, "auth") || mentions(ref, "users");
+    };
     std::vector<SecretRef> found = secrets_referenced_by(pod, *process.container);
     for (const kube::Container& init : pod.init_containers)
         for (const SecretRef& ref : secrets_referenced_by(pod, init))
@@ -266,7 +278,8 @@ Secret spelled_password_of(const Process& process) {
     return Secret(std::string(process.kind == NodeKind::sentinel ? first(sentinel_passwords) : first(redis_passwords)));
 }
 
-std::string acl_user_of(const Process& process) {
+std::string acl_user_of(const kube::Pod& pod, const Process& process) {
+    if (process.kind == NodeKind::sentinel && from_valkey_chart_sentinel(pod, *process.container)) return "sentinel";
     auto variables = process.kind == NodeKind::sentinel
                          ? std::array{"REDIS_SENTINEL_USER", "REDIS_SENTINEL_USERNAME", "VALKEY_SENTINEL_USER"}
                          : std::array{"REDIS_USER", "REDIS_USERNAME", "VALKEY_USER"};

@@ -15,8 +15,8 @@ namespace redisctl::fleet {
 
 // First hit: env of the container that names a Secret (REDIS_PASSWORD …), a password file that comes from a mounted
 // Secret, any other env with PASSWORD in its name, the same of the init containers, a Secret volume that holds
-// redis-password, envFrom; else the chart's own Secret. A Sentinel: its own env, or the Redis password where the
-// container carries it and Bitnami's scripts run; operators and hand-written ones: none.
+// redis-password, envFrom; else the chart's own Secret. A Sentinel: the volume of Valkey's chart, its own env, or the
+// Redis password where the container carries it and Bitnami's scripts run; operators and hand-written ones: none.
 std::optional<SecretRef> password_of(const kube::Pod& pod, const Process& process);
 
 // Marks a reference to a ConfigMap, in kubectl's notation. No Secret has a slash in its name.
@@ -41,8 +41,8 @@ StoredIn stored_in(const SecretRef& ref);
 // A password that stands in the spec itself: env REDIS_PASSWORD=…, --requirepass …; empty when there is none.
 Secret spelled_password_of(const Process& process);
 
-// The ACL user that the container's env names, when it is not "default".
-std::string acl_user_of(const Process& process);
+// The ACL user that the container's env names, or that its chart uses; empty for the default user.
+std::string acl_user_of(const kube::Pod& pod, const Process& process);
 
 TlsHint tls_of(const kube::Pod& pod, const Process& process);
 

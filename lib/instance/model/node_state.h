@@ -113,6 +113,8 @@ struct NodeState : ProcessState {
     // Logins with masteruser and masterauth: the master's at this node, and this node's at the master. nullopt if they
     // were not tried.
     std::optional<Result<void>> admits_master, admitted_by_master;
+    // Whether it accepts the instance's replication login; tried only if a node has none (replication_login.h).
+    bool admits_instance_login = false;
 
     const Error* error() const { return view ? nullptr : &view.error(); }
     // These are false if it did not respond.

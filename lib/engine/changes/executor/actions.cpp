@@ -8,8 +8,10 @@
 #include "changes/executor/conditions.h"
 #include "changes/executor/divergent_writes.h"
 #include "changes/executor/passwords.h"
+#include "changes/executor/replication_login.h"
 #include "changes/executor/script_patch.h"
 #include "changes/executor/switch_record.h"
+#include "changes/plan/selector_patch.h"
 #include "kube/changes.h"
 #include "net/endpoint.h"
 #include "redis/reply_error.h"
@@ -37,10 +39,6 @@ Error with_uncertainty(Error error) {
 Error at_node(const std::string& node, Error error) {
     error.message = fmt::format("{}: {}", node, error.message);
     return error;
-}
-
-std::string selector_json(const std::map<std::string, std::string>& selector) {
-    return kube::json_object(kube::Labels(selector.begin(), selector.end()));
 }
 
 // A short pause of all clients only avoids a race. After a temporary setting, CONFIG REWRITE only cleans up, and a
@@ -228,9 +226,8 @@ class Performer {
 
     Result<void> operator()(const PatchSelector& patch) {
         const auto replace = [&](const auto& expected) {
-            return client_.patch(ObjectKind::service, patch.service,
-                                 {{"test", "/spec/selector", selector_json(expected)},
-                                  {"replace", "/spec/selector", selector_json(patch.to)}});
+            const PatchSelector checked{patch.service, expected, patch.to, patch.target_port};
+            return client_.patch(ObjectKind::service, patch.service, patch_operations(checked));
         };
         Result<void> done = replace(patch.from);
         // A client-side apply adds its selector to the one that an undo expects, and the result selects no pod.
@@ -346,15 +343,16 @@ class Performer {
 
     Result<void> operator()(const LogInAs& login) {
         TRY_ASSIGN(const auto credentials, login.of.empty() ? std::nullopt : client_.login(login.of));
-        const std::string user = credentials ? credentials->user : "",
-                          password = credentials ? std::string(credentials->password.reveal()) : "";
-        const Ask ask{login.node, {{"CONFIG", "SET", "masterauth", password}, {"CONFIG", "SET", "masteruser", user}}};
-        TRY_ASSIGN(const auto replies, send_change(ask));
-        // masteruser does not exist before 6.0.
-        for (size_t i = 0; i < replies.size(); i++)
-            if (replies[i].is_error() && (i == 0 || !user.empty()))
-                return fail(at_node(login.node, redis::reply_error(replies[i], "CONFIG SET")));
-        return {};
+        return set_login(login.node, credentials.value_or(redis::Login()));
+    }
+
+    Result<void> operator()(const CopyReplicationLogin& copy) {
+        const Result<std::optional<redis::Login>> login = read_replication_login(client_, copy.from);
+        if (!login) return fail(at_node(copy.from, login.error()));
+        if (!*login)
+            return fail(ErrorCode::conflict, fmt::format("{} no longer has a masterauth", copy.from), {},
+                        Hint("doctor"));
+        return set_login(copy.node, **login);
     }
 
     Result<void> operator()(const KeepPassword& keep) { return client_.keep_password(keep); }
@@ -374,6 +372,14 @@ class Performer {
     Result<void> operator()(const CopyKeys& copy) { return client_.copy_keys(copy); }
 
   private:
+    Result<void> set_login(const std::string& node, const redis::Login& login) {
+        const Result<void> done = set_replication_login(client_, node, login);
+        if (done) return {};
+        const Error& error = done.error();
+        const bool is_unanswered = error.code == ErrorCode::timeout || error.code == ErrorCode::unreachable;
+        return fail(at_node(node, is_unanswered ? with_uncertainty(error) : error));
+    }
+
     Answer send_change(const Ask& ask) { return client_.ask_one(ask, action_timeout).map_error(with_uncertainty); }
 
     // While writes are refused, the timeout counts from the start of the outage.

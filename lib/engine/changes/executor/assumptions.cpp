@@ -33,8 +33,8 @@ struct AssumptionTable {
         return {RoleAssumption::not_superseded, false};
     }
 
-    Assumptions operator()(
-        const AnyAction<LogInAs, KeepPassword, SendPassword, CopyKeys, CopyUsers, SetBootstrapNode> auto&) const {
+    Assumptions operator()(const AnyAction<LogInAs, CopyReplicationLogin, KeepPassword, SendPassword, CopyKeys,
+                                           CopyUsers, SetBootstrapNode> auto&) const {
         return {RoleAssumption::not_superseded, true};
     }
 

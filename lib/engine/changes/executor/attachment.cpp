@@ -1,6 +1,7 @@
 #include "changes/executor/attachment.h"
 
 #include "changes/executor/conditions.h"
+#include "changes/executor/replication_login.h"
 #include "changes/executor/supersession.h"
 #include "changes/plan/steps.h"
 #include "model/replication.h"
@@ -185,6 +186,8 @@ class ServiceMover {
 Result<LinkState> attach_replica(InstanceClient& client, const Plan& plan, const std::string& node,
                                  const net::HostPort& address, const std::vector<Words>& with) {
     TRY(send_attachment(client, node, address, with));
+    // After REPLICAOF, so that the node cannot sync from its previous master. A failure shows as a link that is down.
+    (void)supply_replication_login(client, plan, node);
     const Deadline end = Deadline::after(attach_link_timeout);
     for (LinkState previous = LinkState::down;;) {
         const LinkState link = read_link_state(client, plan, node);

@@ -24,6 +24,7 @@ enum class LinkState {
 };
 
 // Points `node` at `address`, and waits up to 3 s for its link to plan.to. `with`: commands for the same transaction.
+// A node without a replication login gets the instance's.
 // Errors: those of the node or its connection, after which it may be attached all the same; interrupted.
 Result<LinkState> attach_replica(InstanceClient& client, const Plan& plan, const std::string& node,
                                  const net::HostPort& address, const std::vector<Words>& with = {});

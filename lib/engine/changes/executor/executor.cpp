@@ -100,8 +100,10 @@ class PlanExecution {
         for (const Step& step : plan_.steps) order.push_back(&step);
         for (size_t i = first; i < order.size(); i++) {
             const Step& step = *order[i];
-            // A node that was not attached will never be in sync.
-            if (actions_.has_data_at_risk() && std::holds_alternative<Wait>(step.action)) continue;
+            // A node that was not attached will never be in sync, and a login could let it resync all the same.
+            const bool needs_attachment =
+                std::holds_alternative<Wait>(step.action) || std::holds_alternative<CopyReplicationLogin>(step.action);
+            if (actions_.has_data_at_risk() && needs_attachment) continue;
             if (unneeded_.contains(step.id)) continue;
             std::optional<Error> stop = report_.committed ? std::nullopt : asked_to_stop(step);
             Result<void> done = stop ? fail(*stop) : run(step);

@@ -41,7 +41,7 @@ struct Report {
     std::string successor;  // the only master after a superseded plan that has left no temporary setting
     std::vector<StepReport> steps;
     std::vector<Error> errors;    // the first one is the cause of the outcome
-    std::vector<Error> warnings;  // unessential steps that failed
+    std::vector<Error> warnings;  // also of steps that are not essential (runner/failed_steps.h)
     Readings readings;
 };
 

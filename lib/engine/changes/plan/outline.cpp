@@ -218,6 +218,10 @@ class OutlineBuilder {
              fmt::format("SENTINEL MONITOR {} {}", shell_word(monitor.master), master)});
     }
 
+    void add_action(const CopyReplicationLogin& copy) {
+        add_command(Purpose::configure, copy.node, "CONFIG SET masterauth");
+    }
+
     void add_action(const LogInAs& login) { add_command(Purpose::configure, login.node, "CONFIG SET masterauth"); }
 
     void add_action(const WriteProbe& /*probe*/) {}

@@ -262,9 +262,18 @@ struct CatchUp {
     int64_t timeout_ms = 3'000;
     bool once = false;
 };
+// The targetPort of one port of a Service: a number, or the name of a container's port.
+struct TargetPortChange {
+    int64_t index = 0, port = 0;  // in spec.ports, and that entry's port
+    std::string from, to;
+
+    bool given() const { return from != to; }
+    TargetPortChange reversed() const { return {index, port, to, from}; }
+};
 struct PatchSelector {
     std::string service;
     std::map<std::string, std::string> from, to;
+    TargetPortChange target_port = {};  // in the same patch, because the old value may not fit the new pod
 };
 // Waits until the Service routes only to the pod, and then `settle_ms` for kube-proxy. Before the promotion that second
 // wait ends as soon as the target refuses a write (changes/executor/rerouting.h).
@@ -338,6 +347,10 @@ struct Monitor {
 struct LogInAs {
     std::string node, of;
 };
+// Gives the node the masteruser and masterauth of `from`. They are read at run time and never stored in a plan.
+struct CopyReplicationLogin {
+    std::string node, from;
+};
 // Stores a new password at `at`. `from`: a file, "-" for stdin, or empty for a random one. In a Secret it is added
 // beside the key `used`, whose value is copied to `before`; `since` gets the time.
 struct KeepPassword {
@@ -381,10 +394,11 @@ struct PatchScripts {
     std::string annotation, value;  // an empty value removes the annotation
     int64_t settle_ms = 0;
 };
-using Action = std::variant<Wait, Send, HandOver, TakeBack, SentinelFailover, SentinelsAgree, NotifySentinels, Promote,
-                            CatchUp, PatchSelector, AwaitEndpoints, PatchLabel, Annotate, WriteProbe, ServiceProbe,
-                            DeletePod, SaveDivergentWrites, Monitor, LogInAs, KeepPassword, SendPassword, CopyKeys,
-                            AwaitFullSync, SetBootstrapNode, CopyUsers, CloseClients, WatchLogins, PatchScripts>;
+using Action =
+    std::variant<Wait, Send, HandOver, TakeBack, SentinelFailover, SentinelsAgree, NotifySentinels, Promote, CatchUp,
+                 PatchSelector, AwaitEndpoints, PatchLabel, Annotate, WriteProbe, ServiceProbe, DeletePod,
+                 SaveDivergentWrites, Monitor, LogInAs, KeepPassword, SendPassword, CopyKeys, AwaitFullSync,
+                 SetBootstrapNode, CopyUsers, CloseClients, WatchLogins, PatchScripts, CopyReplicationLogin>;
 
 // A JSON merge patch (RFC 7386) of any Kubernetes object. Actions for a particular operator are translated to this by
 // an overload of merge_patch_of, so that the executor needs no knowledge of operators.
@@ -412,7 +426,8 @@ struct Step {
     bool opens_window = false;   // from here on writers wait or are refused
     bool commits = false;        // the point of no return: later failures never cause an undo
     std::string achieved;        // a sentence that is true once it is done: "s1 forgot 10.0.0.7:26379"; may be empty
-    bool essential = true;       // false: a failure is only a warning
+    bool essential = true;       // false: a failure stops and undoes nothing, but the result is incomplete
+    bool best_effort = false;    // if not essential: nothing depends on the step, so a failure is only a warning
     bool reroutes = false;       // from here on new connections can reach the target, which is still a replica
 };
 
@@ -470,6 +485,8 @@ struct Plan {
     std::vector<std::string> identity;   // see session/identity.h; empty on plain hosts and in older journals
     fleet::OtherSystem other;            // the second instance of a migration, if one of the two is in Kubernetes
     std::vector<std::string> new_nodes;  // the nodes of a migration's new instance
+    // The old master's Services that a migration's switch cannot move. Writes through them fail afterwards.
+    std::vector<std::string> unmoved_services;
     Mode mode = Mode::planned;
     std::string engine;    // failover-command | fenced | sentinel | sentinel-coordinated | sentinel-ahead | emergency;
                            // empty when only repairing

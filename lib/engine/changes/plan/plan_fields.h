@@ -81,7 +81,8 @@ REDISCTL_ALTERNATIVE(NotifySentinels, "tellSentinels", f("words", x.words), f("m
 REDISCTL_ALTERNATIVE(Promote, "promote", f("node", x.node), f("probeKey", x.probe_key))
 REDISCTL_ALTERNATIVE(CatchUp, "catchUp", f("master", x.master), f("replica", x.replica), f("timeoutMs", x.timeout_ms),
                      f("once", x.once))
-REDISCTL_ALTERNATIVE(PatchSelector, "patchSelector", f("service", x.service), f("from", x.from), f("to", x.to))
+REDISCTL_ALTERNATIVE(PatchSelector, "patchSelector", f("service", x.service), f("from", x.from), f("to", x.to),
+                     f("targetPort", x.target_port))
 REDISCTL_ALTERNATIVE(AwaitEndpoints, "awaitEndpoints", f("service", x.service), f("pod", x.pod),
                      f("settleMs", x.settle_ms), f("timeoutMs", x.timeout_ms))
 REDISCTL_ALTERNATIVE(PatchLabel, "patchLabel", f("pod", x.pod), f("key", x.key), f("from", x.from), f("to", x.to))
@@ -97,6 +98,7 @@ REDISCTL_ALTERNATIVE(SaveDivergentWrites, "saveUnshared", f("node", x.node), f("
 REDISCTL_ALTERNATIVE(Monitor, "monitor", f("node", x.node), f("forget", x.forget), f("master", x.master),
                      f("host", x.host), f("port", x.port), f("settings", x.settings), f("authOf", x.auth_of))
 REDISCTL_ALTERNATIVE(LogInAs, "logInAs", f("node", x.node), f("of", x.of))
+REDISCTL_ALTERNATIVE(CopyReplicationLogin, "copyReplicationLogin", f("node", x.node), f("from", x.from))
 REDISCTL_ALTERNATIVE(KeepPassword, "keepPassword", f("at", x.at), f("from", x.from), f("used", x.used),
                      f("before", x.before), f("since", x.since))
 REDISCTL_ALTERNATIVE(SendPassword, "sendPassword", f("to", x.to), f("password", x.password), f("spared", x.spared))
@@ -117,6 +119,7 @@ REDISCTL_ALTERNATIVE(PatchScripts, "patchScripts", f("namespace", x.ns), f("conf
 REDISCTL_FIELDS(NotifySentinels::Hello, f("sentinel", x.sentinel), f("byHost", x.by_host), f("byPort", x.by_port),
                 f("byId", x.by_id), f("fromHost", x.from_host), f("fromPort", x.from_port), f("host", x.host),
                 f("port", x.port))
+REDISCTL_FIELDS(TargetPortChange, f("index", x.index), f("port", x.port), f("from", x.from), f("to", x.to))
 REDISCTL_FIELDS(Send::To, f("node", x.node), f("commands", x.commands))
 REDISCTL_FIELDS(PasswordAt, f("node", x.node), f("setting", x.setting), f("secret", x.secret), f("key", x.key),
                 f("file", x.file))
@@ -132,7 +135,8 @@ REDISCTL_FIELDS(Baseline, f("replid", x.replid), f("runIds", x.run_ids), f("sync
 REDISCTL_FIELDS(Step, f("id", x.id), f("why", x.why), f("node", x.node), f("before", x.before), f("action", x.action),
                 f("after", x.after), f("undo", x.undo), f("undone", x.undone), f("already", x.already),
                 f("patienceMs", x.timeout_ms), f("opensWindow", x.opens_window), f("pointOfNoReturn", x.commits),
-                f("achieved", x.achieved), f("essential", x.essential), f("reroutes", x.reroutes))
+                f("achieved", x.achieved), f("essential", x.essential), f("reroutes", x.reroutes),
+                f("bestEffort", x.best_effort))
 REDISCTL_FIELDS(fleet::OtherSystem, f("context", x.context), f("kubeconfig", x.kubeconfig), f("namespace", x.ns),
                 f("instance", x.instance), f("hosts", x.hosts), f("sentinels", x.sentinels))
 REDISCTL_FIELDS(Plan, f("command", x.command), f("instance", x.instance), f("namespace", x.ns), f("system", x.system),
@@ -143,7 +147,7 @@ REDISCTL_FIELDS(Plan, f("command", x.command), f("instance", x.instance), f("nam
                 f("expectedOutage", x.expected_outage), f("lossBoundBytes", x.loss_bound),
                 f("lossReason", x.loss_reason), f("baseline", x.baseline), f("unshared", x.unshared),
                 f("steps", x.steps), f("instead", x.instead), f("wanted", x.wanted), f("newNodes", x.new_nodes),
-                f("identity", x.identity))
+                f("identity", x.identity), f("unmovedServices", x.unmoved_services))
 
 #undef REDISCTL_ALTERNATIVE
 #undef REDISCTL_FIELDS

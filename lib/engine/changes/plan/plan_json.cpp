@@ -55,7 +55,7 @@ struct Writer {
 
     template <class T>
     void operator()(const char* name, const T& value) {
-        // Only a migration has a second instance.
+        // Only a migration has a second instance, or changes a target port.
         if constexpr (requires { value.given(); })
             if (!value.given()) return;
         json[name] = of(value);

@@ -1,6 +1,7 @@
 #include "base/json_values.h"
 #include "base/shell_words.h"
 #include "changes/plan/plan.h"
+#include "changes/plan/selector_patch.h"
 #include "changes/plan/steps.h"
 
 #include <fmt/core.h>
@@ -203,9 +204,12 @@ std::vector<std::string> lines_of(const Action& action) {
                                          catch_up.timeout_ms, catch_up.replica, catch_up.master)};
             },
             [](const PatchSelector& patch) {
-                return Lines{fmt::format(
-                    R"(kubectl patch service {} --type=json -p '[{{"op":"test","path":"/spec/selector","value":{}}},{{"op":"replace","path":"/spec/selector","value":{}}}]')",
-                    patch.service, json_of(patch.from), json_of(patch.to))};
+                Lines operations;
+                for (const kube::PatchOp& one : patch_operations(patch))
+                    operations.push_back(
+                        fmt::format(R"({{"op":"{}","path":"{}","value":{}}})", one.op, one.path, one.value));
+                return Lines{fmt::format("kubectl patch service {} --type=json -p '[{}]'", patch.service,
+                                         fmt::join(operations, ","))};
             },
             [](const AwaitEndpoints& wait) {
                 return Lines{fmt::format("wait until Service {} routes only to {}, then another {} ms", wait.service,
@@ -259,6 +263,10 @@ std::vector<std::string> lines_of(const Action& action) {
                                  ? command_line(login.node, {"CONFIG", "SET", "masterauth", ""})
                                  : fmt::format("{}> CONFIG SET masterauth …: the password that redisctl uses for {}",
                                                login.node, login.of)};
+            },
+            [](const CopyReplicationLogin& copy) {
+                return Lines{fmt::format("{}> CONFIG SET masteruser … masterauth …: the values that {} has", copy.node,
+                                         copy.from)};
             },
             [](const KeepPassword& keep) {
                 const std::string at = password_location(keep.at);

@@ -111,6 +111,11 @@ Step& add_step(Plan& plan, std::string id, std::string why, std::string node, Ac
     return plan.steps.emplace_back(std::move(step));
 }
 
+void make_best_effort(Step& step) {
+    step.essential = false;
+    step.best_effort = true;
+}
+
 Step& add_enable_setting(Plan& plan, std::string id, std::string why, const std::string& node, const char* setting) {
     Step& step = add_step(plan, std::move(id), std::move(why), node, send_to(node, {config_set(setting, "yes")}));
     step.already = step.after = {SettingIs{node, setting, "yes"}};
@@ -159,10 +164,10 @@ Step& add_route(Plan& plan, const MovedService& service, const std::string& targ
     }
     Step& step = add_step(plan, "route-" + service.name,
                           fmt::format("Route new connections through Service {} to {}.", service.name, target), "",
-                          PatchSelector{service.name, service.from, service.to});
+                          PatchSelector{service.name, service.from, service.to, service.target_port});
     step.already = step.after = {SelectorIs{service.name, service.to}};
     step.before = step.undone = {SelectorIs{service.name, service.from}};
-    step.undo = {PatchSelector{service.name, service.to, service.from}};
+    step.undo = {PatchSelector{service.name, service.to, service.from, service.target_port.reversed()}};
     step.timeout_ms = api_step_timeout_ms;
     return step;
 }
@@ -209,7 +214,7 @@ void add_drift(Plan& plan, const std::string& service, const std::string& text) 
                      : "Annotate the Service to record that the master differs from the chart's initial master.",
         "", Annotate{service, {{drift_annotation, text}}});
     step.already = step.after = {AnnotationIs{service, drift_annotation, text}};
-    step.essential = false;
+    make_best_effort(step);
 }
 
 void add_endpoints(Plan& plan, const std::string& service, const std::string& pod, int64_t settle_ms) {

@@ -45,6 +45,7 @@ struct MovedService {
     std::map<std::string, std::string> from, to;  // selectors
     std::string pod_to_label = {};  // the pod that `to` selects by name, if it does not have that label yet
     std::string original = {};      // the selector to record on the Service, if `to` drops a part of it
+    TargetPortChange target_port = {};
 };
 
 using model::drift_annotation;
@@ -94,6 +95,9 @@ Plan plan_about(const InstanceState& state, std::string command);
 
 // Appends a step. The reference is valid until the next one is added.
 Step& add_step(Plan& plan, std::string id, std::string why, std::string node, Action action);
+
+// For a step on which nothing depends, such as one that a later step repeats. Its failure is only a warning.
+void make_best_effort(Step& step);
 
 // Changes a setting from no to yes; the undo reverts it.
 Step& add_enable_setting(Plan& plan, std::string id, std::string why, const std::string& node, const char* setting);

@@ -1,5 +1,6 @@
 #include "checks/check_names.h"
 #include "model/replication.h"
+#include "model/replication_login.h"
 #include "promotion/checks/pre_checks_parts.h"
 #include "promotion/switch_steps.h"
 #include "rules/broken_replicas.h"
@@ -60,7 +61,9 @@ void check_logins(const Pair& pair, Checks& out) {
         else
             login.unknown(tried->error());
     };
-    report(check_names::reverse_login, pair.target_name, pair.master_name(), pair.target.admits_master,
+    const bool gets_login = model::needs_instance_login(pair.state, pair.master_name(), pair.target_name);
+    report(check_names::reverse_login, pair.target_name, pair.master_name(),
+           gets_login ? std::optional(Result<void>()) : pair.target.admits_master,
            rules::login_repair(pair.master, pair.master_name()));
     report("rollback-login", pair.master_name(), pair.target_name, pair.target.admitted_by_master,
            rules::login_repair(pair.target, pair.target_name));

@@ -124,6 +124,7 @@ std::span<const NamedCheck> named_checks() {
 
         {"format", "migrate", "the new instance may be unable to load the data of the old one"},
         {"sentinel-clients", "migrate", "clients still use the old instance's Sentinels"},
+        {"target-sentinels", "migrate", "a Sentinel of the new instance cannot be told what to monitor"},
 
         {"clients", "drill", "the instance has more clients or writes than a test instance usually has"},
         {"healthy", "drill", "the instance is not healthy"},
