@@ -24,13 +24,14 @@ class Target(NamedTuple):
     asks_sentinels: bool
     sentinels_need_password: bool
     old_password: str | None = None  # tried if the other is rejected
+    sentinel_login: tuple[str, str] | None = None  # if it is not the servers' password
 
     def connect(self) -> Client:
         host = self.service_ip
         if self.asks_sentinels:
             with Client(socket.create_connection((host, 26379), TIMEOUT_SECONDS)) as sentinel:
                 if self.sentinels_need_password:
-                    sentinel.command("AUTH", self.password)
+                    sentinel.command("AUTH", *(self.sentinel_login or [self.password]))
                 master = sentinel.command("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster")
             if not master:
                 raise ConnectionError("the Sentinel monitors no master")

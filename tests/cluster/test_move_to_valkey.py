@@ -1,0 +1,156 @@
+"""Types the commands of docs/valkey.md from outside the cluster, while an application writes.
+
+Only the namespace and CHART are replaced. The old release is Bitnami's real chart. The new one is the directory `valkey` of
+REDISCTL_TEST_CHARTS; with Sentinel it is charts/valkey-1, unless that directory has version 1.x.
+"""
+import base64
+import json
+import re
+import socket
+import subprocess
+import sys
+import tempfile
+import textwrap
+import time
+import unittest
+from pathlib import Path
+
+import yaml
+from failures import setting_up
+from manual import DOCS, Reader
+from resp import Client
+from testbed import helm
+from testbed.places import SOURCE
+from world import application, real_charts, systems, volumes
+from world.kubectl import eventually, get, pods
+from world.program import REDISCTL, environment, redisctl
+
+REAL_CHART = Path(real_charts.FOLDER or "", "valkey")
+REDIS_8 = {f"{part}image.tag": "8.0" for part in ("", "sentinel.", "kubectl.")}
+VALKEY_IMAGE = "--set image.repository=local/valkey --set-string image.tag=8.1 --set image.pullPolicy=Never"
+
+
+def blocks_of(title):
+    section = (DOCS / "valkey.md").read_text(encoding="utf-8").split(f"\n## {title}")[1].split("\n## ")[0]
+    return [textwrap.dedent(block) for block in re.findall(r"(?:^    .*\n)+", section, re.MULTILINE)]
+
+
+def is_version_1(chart):
+    return not yaml.safe_load((chart / "Chart.yaml").read_text())["version"].startswith("0.")
+
+
+@unittest.skipUnless(real_charts.FOLDER and REAL_CHART.is_dir(), "REDISCTL_TEST_CHARTS has no directory valkey")
+class MoveToValkey(unittest.TestCase):
+    def install_bitnami(self, name, values):
+        system = systems.System(name, 3)
+        self.addCleanup(systems.end, system)
+        self.namespace = system.namespace
+        with setting_up():
+            chart = Path(real_charts.FOLDER, "bitnami-redis")
+            real_charts.install(system, "redis", chart, real_charts.BITNAMI | REDIS_8 | values)
+        self.directory = Path(tempfile.mkdtemp(dir=systems.FOLDER))
+        for program, target in {"redisctl": REDISCTL, "helm": helm.program(3)}.items():
+            (self.directory / program).symlink_to(target)
+        self.shell = self.enterContext(Reader(environment(HOME=str(self.directory)), "redis"))
+        self.shell.run("cd && PATH=$PWD:$PATH && set -o pipefail")
+        self.logs = []
+
+    def type(self, block, chart=""):
+        for command in re.sub(r"\|\n +", "| ", block).splitlines():
+            typed = self.shell.run(command.replace("shop", self.namespace).replace("CHART", chart))
+            # One late reply of a busy machine refuses a switch, and changes nothing.
+            if typed.code == 6 and re.search(r"preflight checks: latency\s*$", typed.screen, re.MULTILINE):
+                typed = self.shell.run(command.replace("shop", self.namespace) + " --override latency")
+            self.assertEqual(typed.code, 0, typed.screen)
+
+    def install_valkey(self, chart, with_sentinel):
+        secret, values, values_of_0x, sentinel, install = blocks_of("1.")
+        self.type(secret)
+        if not is_version_1(chart):
+            values = values.partition("replica:")[0] + values_of_0x
+        (self.directory / "valkey.yaml").write_text(values)
+        if with_sentinel:
+            self.type(sentinel)
+        storage = "persistence" if is_version_1(chart) else "replica.persistence"
+        self.type(install, f"{chart} {VALKEY_IMAGE} --set {storage}.storageClass={volumes.CLASS}")
+
+    def start_application(self, service, **sentinel_login):
+        spec = get("service", service, "-n", self.namespace)["spec"]
+        asks_sentinels = any(port["port"] == 26379 for port in spec["ports"])
+        target = application.Target(spec["clusterIP"], real_charts.PASSWORD, asks_sentinels, True, **sentinel_login)
+        self.logs.append(self.directory / f"application-{len(self.logs)}.jsonl")
+        with self.logs[-1].open("w") as log:
+            process = subprocess.Popen([sys.executable, application.__file__, json.dumps(target), service], stdout=log)
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+        return process
+
+    def acknowledged(self, log):
+        lines = [json.loads(line) for line in log.read_text().splitlines(keepends=True) if line.endswith("\n")]
+        return [(at, key, server) for at, key, server, failure in lines if not failure]
+
+    def ask(self, pod, *words):
+        with Client(socket.create_connection((pods(self.namespace)[pod]["status"]["podIP"], 6379), 5)) as client:
+            client.command("AUTH", real_charts.PASSWORD)
+            return client.command(*words)
+
+    def assert_writes_to(self, pod):
+        """The newest application, which also proves that the pod is the master."""
+        since, run_id = time.monotonic(), re.search(r"run_id:(\w+)", self.ask(pod, "INFO", "server").decode())[1]
+        eventually(f"the application writes to {pod}", lambda: any(
+            at > since and server == run_id for at, _, server in self.acknowledged(self.logs[-1])), 20, 0.2)
+        keys = [key for log in self.logs for _, key, _ in self.acknowledged(log)]
+        self.assertEqual(self.ask(pod, "EXISTS", *keys), len(keys))
+
+    def move(self, old_master, old_service):
+        """Returns the application, which still uses the old address."""
+        old_application = self.start_application(old_service)
+        self.assert_writes_to(old_master)
+        self.ask(old_master, "XADD", "jobs", "*", "kind", "mail")
+        service = get("service", old_service, "-n", self.namespace)
+        for title, master in (("2.", old_master), ("3.", "valkey-0"), ("The way back", old_master)):
+            self.type(*blocks_of(title))
+            self.assert_writes_to(master)
+        restored = get("service", old_service, "-n", self.namespace)
+        self.assertEqual(restored["spec"], service["spec"])
+        self.assertEqual(restored["metadata"]["annotations"], service["metadata"]["annotations"])
+        self.type(*blocks_of("3."))
+        self.assert_writes_to("valkey-0")
+        return old_application
+
+    def printed_address(self):
+        self.type(*blocks_of("4."))
+        return redisctl("uri", "-n", self.namespace, "--instance", "valkey", "--json").document["items"][0]
+
+    def finish(self, old_application):
+        self.assert_writes_to("valkey-0")
+        old_application.kill()
+        self.type(*blocks_of("5."))
+        self.assert_writes_to("valkey-0")
+        self.assertEqual(self.ask("valkey-0", "XLEN", "jobs"), 1)
+
+    def fail_over(self):
+        """The new release is whole: it needs no repair before its first failover."""
+        moved = redisctl("failover", "-n", self.namespace, "--instance", "valkey", "--promote", "valkey-1", "--yes",
+                         "--override", "latency", timeout=180)
+        self.assertEqual(moved.code, 0, moved)
+        self.assert_writes_to("valkey-1")
+
+    def test_without_sentinel(self):
+        self.install_bitnami("move", real_charts.TWO_REPLICAS)
+        self.install_valkey(REAL_CHART, with_sentinel=False)
+        old_application = self.move("redis-master-0", "redis-master")
+        self.assertEqual(self.printed_address()["writes"], f"valkey.{self.namespace}.svc:6379")
+        self.start_application("valkey")
+        self.finish(old_application)
+        self.fail_over()
+
+    def test_with_sentinel(self):
+        self.install_bitnami("move-sentinel", real_charts.WITH_SENTINEL)
+        self.install_valkey(REAL_CHART if is_version_1(REAL_CHART) else SOURCE / "charts/valkey-1", with_sentinel=True)
+        old_application = self.move("redis-node-0", "redis")
+        address = self.printed_address()
+        password = base64.b64decode(get("secret", "valkey-sentinel", "-n", self.namespace)["data"]["password"]).decode()
+        self.start_application(address["sentinels"][0].split(".")[0], sentinel_login=(address["sentinelUser"], password))
+        self.finish(old_application)
+        self.fail_over()
