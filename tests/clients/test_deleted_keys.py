@@ -101,6 +101,15 @@ class DeletedKeys(Procedure):
         self.assertEqual([self.server.command(*words, "a", "b") for words in (("HMGET", "h"), ("ZMSCORE", "z"))], [[b"2", b"1"]] * 2)
         self.assertEqual(self.server.command("KEYS", "restored:*"), [])
 
+    def test_the_preview_warns_of_a_reissued_id(self):
+        target = "--host", self.server.address, "--dir", self.home
+        self.server.command("MSET", "order:1", "old", "config", "old")
+        self.ask("backup", "rdb", *target)
+        for key, is_warned in ("config", False), ("order:1", True):
+            self.server.command("SET", key, "new")
+            preview = self.ask("restore", "rdb", "latest", *target, "--only-missing", "--dry-run")
+            self.assertEqual("do not merge" in " ".join(preview.out.split()), is_warned, preview)
+
     def test_a_set_gets_back_its_members(self):
         self.server.command("SADD", "restored:queues", "default", "mail")
         self.server.command("SADD", "queues", "default", "new")

@@ -31,6 +31,13 @@ std::string conflict_side_text(const KeyConflict::Side& side) {
     return fmt::format("{} of {}", printable(side.type), counted(static_cast<int64_t>(*side.length), unit));
 }
 
+// Such as order:17. A deleted counter starts over, so the same name can mean two records.
+bool may_be_reissued(const KeyConflict& conflict) {
+    const size_t colon = conflict.name.rfind(':');
+    const bool ends_with_id = colon != std::string::npos && parse_int(conflict.name.substr(colon + 1)).has_value();
+    return ends_with_id && conflict.live.type != "none";
+}
+
 // A byte that cannot be pasted becomes a wildcard.
 std::string pattern_for_key(std::string_view name) {
     constexpr std::string_view special = "*?[]\\";
@@ -68,6 +75,12 @@ std::vector<std::string> conflict_lines(const KeyConflicts& conflicts) {
     }
     if (conflicts.count > lines.size())
         lines.push_back(fmt::format("and {} more, which --dry-run --json -v lists", conflicts.count - lines.size()));
+    const auto numbered = std::ranges::find_if(conflicts.largest, may_be_reissued);
+    if (conflicts.prefix.empty() && numbered != conflicts.largest.end())
+        lines.push_back(
+            fmt::format("if a deleted counter has issued IDs again, keys such as {} are other records than "
+                        "in the backup: do not merge them",
+                        key_text(numbered->name, numbered->database)));
     return lines;
 }
 
