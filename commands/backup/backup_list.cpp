@@ -24,7 +24,9 @@ struct BackupListOptions {
 std::string listed_contents(const backup::Manifest& manifest) {
     const bool is_recording = manifest.aof && manifest.aof->version >= backup::recording_version;
     if (is_recording) return fmt::format("{} (to {})", manifest.contents(), manifest.aof->time);
-    return manifest.contents() + (manifest.safety ? " (safety)" : "");
+    const char* safety = manifest.safety ? " (safety)" : "";
+    const char* scan = manifest.scan ? " (not one instant)" : "";
+    return manifest.contents() + safety + scan;
 }
 
 // This command has no target flags, so the manifest supplies them.

@@ -2,6 +2,7 @@
 #include "backup_store/backup_save.h"
 #include "backup_store/backup_source.h"
 #include "backup_store/manifest.h"
+#include "backup_store/scan_warnings.h"
 #include "base/text.h"
 #include "commands/backup/save_flags.h"
 #include "commands/command.h"
@@ -57,9 +58,10 @@ class BackupRdb {
         TRY_ASSIGN(const BackupSource source, source_of(seen, 0, wanted));
         note_of_source(context_, seen.state(), source);
         storage::FileWriter file(storage::standard_output(), settings_.encodings.data);
-        fleet::Snapshot snapshot = context_.fleet().snapshot(*source.node, settings_.waiting);
         Manifest manifest;
-        TRY(receive_rdb(context_, source, snapshot, fleet::SnapshotOf::rdb, file, manifest));
+        TRY(copy_data(context_, source, settings_.waiting, file, manifest));
+        for (const Error& warning : backup::scan_warnings(manifest.scan, "the backup"))
+            context_.messages().warn(warning);
         context_.output().note(fmt::format("wrote {} from {} to stdout, sha256 {}", human_bytes(manifest.bytes),
                                            printable(manifest.node), manifest.sha256));
         if (manifest.not_restorable.empty()) return ExitCode::ok;

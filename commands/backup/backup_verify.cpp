@@ -3,6 +3,7 @@
 #include "backup_store/catalog.h"
 #include "backup_store/check.h"
 #include "backup_store/find.h"
+#include "backup_store/scan_warnings.h"
 #include "base/interrupt.h"
 #include "base/text.h"
 #include "commands/backup/restore_flags.h"
@@ -150,6 +151,9 @@ Result<ExitCode> run(Context& context, const BackupVerifyOptions& options) {
         document.add_item(
             fields_of(verification_fields, target.path, or_empty(target.manifest), checked.checks, whole).json);
         document.add_name(target.path);
+        const auto scan = backup::scan_of(target.manifest, or_empty(checked.facts));
+        for (const Finding& finding : backup::scan_findings(scan, target.path, or_empty(target.manifest).full_name()))
+            document.add_finding(finding);
         document.add_table(tabulate(target.path, backup_check_fields, checked.checks));
     }
     add_server_findings(context, targets, options.server, document);

@@ -1,6 +1,7 @@
 #include "commands/backup/save_flags.h"
 
 #include "backup_store/catalog.h"
+#include "backup_store/scan_warnings.h"
 #include "base/json_values.h"
 #include "runner/read_only.h"
 
@@ -31,6 +32,11 @@ Result<backup::BackupWriter::Encodings> encodings_of(const SaveFlags& flags) {
     encodings.settings.passphrase = passphrase;
     if (flags.encrypt) encodings.data.passphrase = passphrase;
     return encodings;
+}
+
+void add_scan_findings(output::Document& document, const backup::Manifest& manifest) {
+    for (const Finding& finding : backup::scan_findings(manifest.scan, "the backup", manifest.full_name()))
+        document.add_finding(finding);
 }
 
 void add_missing_parts(output::Document& document, const backup::Manifest& manifest) {
@@ -92,6 +98,7 @@ void add_saved(output::Document& document, const Saved& saved) {
     item["manifest"] = saved.manifest_path;
     item["deleted"] = saved.deleted;
     document.add_item(std::move(item));
+    add_scan_findings(document, manifest);
     for (const Finding& finding : saved.findings) document.add_finding(finding);
     if (saved.not_deleted) document.add_error({manifest.full_name(), "", *saved.not_deleted});
     add_missing_parts(document, manifest);
@@ -114,6 +121,7 @@ Result<void> print_backup_plans(Context& context, const std::vector<Saved>& plan
                            {"deletes", plan.deleted}});
         const std::string prefix = plans.size() > 1 && !manifest.ns.empty() ? manifest.ns + "/" : "";
         document.add_name(manifest.has_rdb() ? prefix + manifest.node : plan.path);
+        add_scan_findings(document, manifest);
         for (const Finding& finding : plan.findings) document.add_finding(finding);
         add_missing_parts(document, manifest);
         table.rows.push_back(

@@ -80,6 +80,7 @@ spec:
             - secretRef: {name: redisctl-s3, optional: true}
             volumeMounts:
             - {name: passphrase, mountPath: /secret, readOnly: true}
+            - {name: tmp, mountPath: /tmp}
             securityContext:
               allowPrivilegeEscalation: false
               readOnlyRootFilesystem: true
@@ -91,3 +92,5 @@ spec:
           volumes:
           - name: passphrase
             secret: {secretName: redisctl-backup}
+          - name: tmp
+            emptyDir: {}

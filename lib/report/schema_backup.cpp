@@ -43,6 +43,10 @@ Json with_manifest(const Members& more) {
         {"compressed", boolean_or_null("true if compressed with zstd")},
         {"encrypted", boolean_or_null("whether RDB and AOF are encrypted")},
         {"tookMs", integer_or_null()},
+        {"scan",
+         or_null(object({{"until", text("RFC 3339; the keys were read one by one between time and then, so the backup "
+                                        "is not from one instant, and has no replid or offset")},
+                         {"functionsNotRead", text_or_null("reason the function libraries could not be read")}}))},
         {"aof",
          or_null(object(
              {{"offset", integer("replication offset of the last command, in the same replication history as the RDB")},

@@ -1,5 +1,6 @@
 #include "backup_store/aof_copy.h"
 
+#include "backup_store/scan_warnings.h"
 #include "base/reasons.h"
 #include "base/text.h"
 #include "redis/command_stream.h"
@@ -36,6 +37,13 @@ class ExpiringFieldFinder final : public redis::RdbVisitor {
     bool found_ = false;
 };
 
+// Some of the later commands may already be in such a base, and would be applied twice.
+Error scanned_base_error(const std::string& path) {
+    return {ErrorCode::refused, fmt::format("{} cannot be the base of an AOF", printable(path)),
+            "its keys were read one by one, so it is not from one instant", Hint("restore rdb", path),
+            "BACKUP_NOT_ONE_INSTANT"};
+}
+
 class AofCopy final : private redis::CommandVisitor {
   public:
     AofCopy(const AofSet& set, storage::Consumer write, const AofEnd& end)
@@ -49,6 +57,7 @@ class AofCopy final : private redis::CommandVisitor {
             if (!stream_.between_commands() || in_transaction_)
                 return fail(damaged_aof(set_, "the file before " + printable(path) + " is truncated"));
             const Result<void> copied = copy(path);
+            if (base_.notes.contains(scan_note)) return fail(scanned_base_error(path));
             if (has_stopped() && copied) break;
             if (!copied && copied.error().code == ErrorCode::protocol) {
                 Error damaged = damaged_aof(set_, copied.error().message + ": " + copied.error().cause);

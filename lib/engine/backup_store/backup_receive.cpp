@@ -55,22 +55,30 @@ void measure_data(Context& context, const BackupSource& source, backup::Manifest
             static_cast<uint64_t>(count);
 }
 
+Result<void> record_source(const BackupSource& source, const redis::NodeView& view, backup::Manifest& manifest) {
+    const NodeState& state = *source.state;
+    if (view.role != state.view->role)
+        return fail(
+            Error{ErrorCode::conflict, fmt::format("{} is now a {}", source.node->name, redis::role_name(view.role)),
+                  fmt::format("it was a {} when it was chosen for the backup", redis::role_name(state.view->role)),
+                  "run the command again", "ROLE_CHANGED"});
+    describe_source(source, view, manifest);
+    if (view.role == Role::replica) manifest.lag_bytes = state.lag_bytes;
+    return {};
+}
+
 Result<redis::RdbFacts> receive_rdb(Context& context, const BackupSource& source, fleet::Snapshot& snapshot,
                                     fleet::SnapshotOf what, storage::FileWriter& file, backup::Manifest& manifest) {
-    const NodeState& state = *source.state;
     const TimePoint begin = SteadyClock::now();
     manifest.time = rfc3339_now();
     context.messages().progress(fmt::format("{}: creating the RDB", printable(source.node->name)));
-    TRY_ASSIGN(const fleet::SnapshotStart start, snapshot.begin(what));
-    if (start.view.role != state.view->role)
-        return fail(Error{
-            ErrorCode::conflict, fmt::format("{} is now a {}", source.node->name, redis::role_name(start.view.role)),
-            fmt::format("it was a {} when it was chosen for the backup", redis::role_name(state.view->role)),
-            "run the command again", "ROLE_CHANGED"});
-    describe_source(source, start.view, manifest);
+    Result<fleet::SnapshotStart> begun = snapshot.begin(what);
+    if (!begun && what == fleet::SnapshotOf::rdb_and_commands && is_command_unavailable(begun.error()))
+        begun.error().hint += "\nwithout PSYNC, writes cannot be recorded; to save the keys: " + Hint("backup rdb");
+    TRY_ASSIGN(const fleet::SnapshotStart start, std::move(begun));
+    TRY(record_source(source, start.view, manifest));
     manifest.replid = start.replid;
     manifest.offset = start.offset;
-    if (start.view.role == Role::replica) manifest.lag_bytes = state.lag_bytes;
 
     // A diskless transfer has no known size, so its progress is counted in keys.
     uint64_t keys = 0;

@@ -22,6 +22,9 @@ void note_of_source(Context& context, const InstanceState& state, const BackupSo
 // Records what is known before the transfer: the node and, if it reports them, its key counts and the size of its data.
 void measure_data(Context& context, const BackupSource& source, backup::Manifest& manifest);
 
+// Records the node as it is when the transfer begins. Errors: conflict (ROLE_CHANGED).
+Result<void> record_source(const BackupSource& source, const redis::NodeView& view, backup::Manifest& manifest);
+
 // Writes the RDB and finishes the file; the manifest knows all of it but the file's name. Errors: those of
 // fleet::Snapshot; conflict (ROLE_CHANGED); protocol: it is broken; io.
 Result<redis::RdbFacts> receive_rdb(Context& context, const BackupSource& source, fleet::Snapshot& snapshot,

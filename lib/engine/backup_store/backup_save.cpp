@@ -49,17 +49,38 @@ Result<backup::BackupWriter> begin_backup(Context& context, const InstanceState&
     return writer;
 }
 
+Result<void> copy_data(Context& context, const BackupSource& source, const fleet::Waiting& waiting,
+                       storage::FileWriter& file, Manifest& manifest, WithoutPsync without_psync) {
+    const Result<redis::RdbFacts> received = [&] {
+        fleet::Snapshot snapshot = context.fleet().snapshot(*source.node, waiting);
+        return receive_rdb(context, source, snapshot, fleet::SnapshotOf::rdb, file, manifest);
+    }();
+    if (received) return {};
+    Error refusal = received.error();
+    if (without_psync == WithoutPsync::fail || !is_command_unavailable(refusal)) return fail(std::move(refusal));
+    const Result<void> scanned = scan_keys_as_rdb(context, source, waiting, file, manifest);
+    if (scanned || !is_command_unavailable(scanned.error())) return scanned;
+    refusal.cause += "; the keys cannot be read one by one either, because " + scanned.error().message;
+    refusal.hint += "\nor, for a backup that is not from one instant, allow: +scan +dump +pttl +time +select ~*";
+    return fail(std::move(refusal));
+}
+
 Result<void> add_rdb(Context& context, const InstanceState& state, const BackupSource& source,
-                     const fleet::Waiting& waiting, backup::BackupWriter& into) {
+                     const fleet::Waiting& waiting, backup::BackupWriter& into, WithoutPsync without_psync) {
     if (!into.is_dry_run()) note_of_source(context, state, source);
     Manifest& manifest = into.manifest();
     TRY_ASSIGN(storage::FileWriter * file, into.create_rdb(backup::file_stem(manifest) + ".rdb"));
     measure_data(context, source, manifest);
-    if (into.is_dry_run()) return {};
+    if (into.is_dry_run()) {
+        if (!needs_key_dump(source) && is_known_to_refuse_psync(context, *source.node)) {
+            manifest.scan.emplace();
+            manifest.replid.clear();
+        }
+        return {};
+    }
     if (needs_key_dump(source)) return dump_keys_as_rdb(context, source, waiting, *file, manifest);
-    fleet::Snapshot snapshot = context.fleet().snapshot(*source.node, waiting);
-    auto received = receive_rdb(context, source, snapshot, fleet::SnapshotOf::rdb, *file, manifest);
-    return received ? Result<void>{} : fail(explained(context, std::move(received).error(), source));
+    const Result<void> copied = copy_data(context, source, waiting, *file, manifest, without_psync);
+    return copied ? copied : fail(explained(context, copied.error(), source));
 }
 
 Result<Saved> finish_backup(backup::BackupWriter& backup, const backup::Retention& retention) {
@@ -82,9 +103,9 @@ Result<Saved> finish_backup(backup::BackupWriter& backup, const backup::Retentio
 }
 
 Result<Saved> save_rdb(Context& context, const InstanceState& state, const BackupSource& source,
-                       const SaveSettings& settings) {
+                       const SaveSettings& settings, WithoutPsync without_psync) {
     TRY_ASSIGN(backup::BackupWriter backup, begin_backup(context, state, settings));
-    TRY(add_rdb(context, state, source, settings.waiting, backup));
+    TRY(add_rdb(context, state, source, settings.waiting, backup, without_psync));
     TRY_ASSIGN(Saved done, finish_backup(backup, settings.retention));
     done.why = source.why;
     return done;
@@ -96,7 +117,7 @@ Result<std::string> save_all_of(Context& context, const InstanceState& state, co
     source.name = node.name;
     TRY_ASSIGN(source.view, ask_node_view(context, node));
     TRY_ASSIGN(Saved saved, save_rdb(context, state, {&node, &source, "its data is about to be discarded"},
-                                     {.dir = dir, .safety = true}));
+                                     {.dir = dir, .safety = true}, WithoutPsync::fail));
     return std::move(saved.path);
 }
 

@@ -38,9 +38,20 @@ struct Saved {
 // Errors: those of BackupWriter::begin().
 Result<backup::BackupWriter> begin_backup(Context& context, const InstanceState& state, const SaveSettings& settings);
 
-// Adds the RDB to a backup with several parts. Errors: those of fleet::Snapshot, with the node's state afterwards; io.
+// What happens if the node refuses PSYNC. A scan can miss keys, which is not acceptable if a repair then discards the
+// node's data as saved.
+enum class WithoutPsync { scan, fail };
+
+// Writes the node's data to the file, and describes it in the manifest. Errors: those of fleet::Snapshot and of
+// scan_keys_as_rdb(); io.
+Result<void> copy_data(Context& context, const BackupSource& source, const fleet::Waiting& waiting,
+                       storage::FileWriter& file, backup::Manifest& manifest,
+                       WithoutPsync without_psync = WithoutPsync::scan);
+
+// Adds the RDB to a backup with several parts. Errors: those of copy_data(), with the node's state afterwards.
 Result<void> add_rdb(Context& context, const InstanceState& state, const BackupSource& source,
-                     const fleet::Waiting& waiting, backup::BackupWriter& into);
+                     const fleet::Waiting& waiting, backup::BackupWriter& into,
+                     WithoutPsync without_psync = WithoutPsync::scan);
 
 // Deletes the backups that `done` replaces, and records them in it. Errors: those of the storage.
 Result<void> prune_older(std::shared_ptr<storage::Storage> store, const std::string& directory,
@@ -54,7 +65,7 @@ Result<Saved> finish_backup(backup::BackupWriter& backup, const backup::Retentio
 
 // Runs a complete RDB-only backup. Errors: those of the three functions above; no file is left behind.
 Result<Saved> save_rdb(Context& context, const InstanceState& state, const BackupSource& source,
-                       const SaveSettings& settings);
+                       const SaveSettings& settings, WithoutPsync without_psync = WithoutPsync::scan);
 
 // A safety backup of this node, whatever its role is, before its data is discarded. Returns the path.
 Result<std::string> save_all_of(Context& context, const InstanceState& state, const fleet::Node& node,

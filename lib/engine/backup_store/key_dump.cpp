@@ -1,23 +1,27 @@
 #include "backup_store/key_dump.h"
 
 #include "backup_store/backup_receive.h"
+#include "backup_store/scan_warnings.h"
+#include "backup_store/seen_keys.h"
 #include "backup_store/transfer_progress.h"
+#include "base/reasons.h"
 #include "base/text.h"
 #include "model/surviving_data.h"
 #include "redis/crc64.h"
 #include "redis/dump_payload.h"
+#include "redis/info_fields.h"
 #include "redis/keyspace.h"
 #include "redis/rdb_reader.h"
 #include "redis/reply_error.h"
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
-#include <functional>
+#include <span>
 #include <string>
 #include <string_view>
-#include <unordered_set>
 #include <utility>
 #include <vector>
 
@@ -26,14 +30,26 @@ namespace redisctl {
 namespace {
 
 // redis src/rdb.h
+constexpr char rdb_function_opcode = '\xf5', rdb_aux_opcode = '\xfa';
 constexpr char rdb_expiry_opcode = '\xfc', rdb_select_opcode = '\xfe', rdb_end_opcode = '\xff';
 constexpr char rdb_32_bit_length = '\x80';
-constexpr int first_valkey_format = 80;
+constexpr int oldest_rdb_format = 9, first_format_with_functions = 10, first_valkey_format = 80;
 
+// The values of one batch are held in the node's output buffer and here.
+constexpr int64_t dump_batch_bytes = 4 << 20;
+constexpr int64_t assumed_value_bytes = dump_batch_bytes / 16;  // without MEMORY USAGE
+
+// Short names have the server's own encoding, by which RdbReader recognizes the record of an unfinished restore.
 std::string rdb_length(uint64_t length) {
+    constexpr uint64_t longest_in_one_byte = 63;
+    if (length <= longest_in_one_byte) return {static_cast<char>(length)};
     std::string bytes(1, rdb_32_bit_length);
     for (int shift = 24; shift >= 0; shift -= 8) bytes += static_cast<char>(length >> shift);
     return bytes;
+}
+
+std::string rdb_string(std::string_view text) {
+    return rdb_length(text.size()).append(text);
 }
 
 std::string rdb_little_endian(uint64_t number) {
@@ -44,37 +60,55 @@ std::string rdb_little_endian(uint64_t number) {
 
 class KeyDump {
   public:
-    KeyDump(Context& context, const BackupSource& source, const fleet::Waiting& waiting, storage::FileWriter& file)
+    // `view`: the node when the dump begins. `scan` is nullptr for a replica whose data does not change.
+    KeyDump(Context& context, const BackupSource& source, const redis::NodeView& view, const fleet::Waiting& waiting,
+            storage::FileWriter& file, backup::KeyScan* scan)
         : context_(context),
-          source_(source),
+          node_(*source.node),
+          view_(view),
           waiting_(waiting),
           file_(file),
-          progress_(context.messages(), source.node->name, std::nullopt,
-                    static_cast<uint64_t>(redis::key_count(*source.state->view))) {}
+          scan_(scan),
+          progress_(context.messages(), node_.name, std::nullopt,
+                    static_cast<uint64_t>(redis::key_count(*source.state->view))),
+          seen_(backup::work_directory(context.environment())) {}
 
     Result<redis::RdbFacts> run() {
         context_.fleet().keep_connections();
-        for (const auto& [database, counts] : source_.state->view->data->databases)
-            TRY(add_database(database.substr(2)));
-        if (bytes_ == 0)
-            return fail(ErrorCode::conflict, fmt::format("all keys of {} have expired", source_.node->name));
+        TRY(add_databases());
+        if (bytes_ == 0 && scan_ == nullptr)
+            return fail(ErrorCode::conflict, fmt::format("all keys of {} have expired", node_.name));
         TRY(add_functions());
         TRY(check_unchanged());
+        TRY(write_header_once(oldest_rdb_format));
         TRY(write(std::string(1, rdb_end_opcode)));
         TRY(write(rdb_little_endian(checksum_)));
         return reader_.finish();
     }
 
   private:
-    // Every batch selects its database, because a closed connection is replaced silently.
-    Result<std::vector<redis::Value>> ask(const std::string& database, std::vector<redis::Request> requests) {
-        requests.insert(requests.begin(), {"SELECT", database});
-        const fleet::Call call{source_.node, requests};
+    // Every batch selects its database, because a closed connection is replaced silently. It then returns to database
+    // 0, which other users of the connection expect. Error replies are values.
+    Result<std::vector<redis::Value>> send(std::vector<redis::Request> requests) {
+        requests.insert(requests.begin(), {"SELECT", std::to_string(database_)});
+        requests.push_back({"SELECT", "0"});
+        const fleet::Call call{&node_, std::move(requests)};
         TRY_ASSIGN(std::vector<redis::Value> replies,
                    std::move(context_.fleet().exec({&call, 1}, waiting_.now()).front().replies));
+        if (replies.front().is_error()) {
+            Error error = redis::reply_error(replies.front(), "SELECT");
+            // Without SELECT, every connection is in database 0.
+            if (database_ != 0 || !is_command_unavailable(error)) return fail(std::move(error));
+        }
+        replies.pop_back();
+        replies.erase(replies.begin());
+        return replies;
+    }
+
+    Result<std::vector<redis::Value>> ask(const std::vector<redis::Request>& requests) {
+        TRY_ASSIGN(std::vector<redis::Value> replies, send(requests));
         for (size_t i = 0; i < replies.size(); i++)
             if (replies[i].is_error()) return fail(redis::reply_error(replies[i], requests[i].front()));
-        replies.erase(replies.begin());
         return replies;
     }
 
@@ -85,52 +119,99 @@ class KeyDump {
         return file_.write(bytes);
     }
 
+    Result<void> write_header_once(int format) {
+        if (bytes_ > 0) return {};
+        const bool is_valkey = format >= first_valkey_format;
+        TRY(write(is_valkey ? fmt::format("VALKEY{:03}", format) : fmt::format("REDIS{:04}", format)));
+        if (scan_ == nullptr) return {};
+        return write(rdb_aux_opcode + rdb_string(backup::scan_note) + rdb_string("1"));
+    }
+
     // The payload without its footer. The first one also tells the RDB format, which the header needs.
     Result<std::string_view> open_payload(std::string_view payload) {
-        if (payload.size() < redis::DumpPayload::footer_size)
+        if (payload.size() <= redis::DumpPayload::footer_size)
             return fail(ErrorCode::protocol, "the reply to DUMP is too short");
         const size_t footer = payload.size() - redis::DumpPayload::footer_size;
-        const int format = static_cast<unsigned char>(payload[footer]);
-        if (bytes_ == 0)
-            TRY(write(format >= first_valkey_format ? fmt::format("VALKEY{:03}", format)
-                                                    : fmt::format("REDIS{:04}", format)));
+        TRY(write_header_once(static_cast<unsigned char>(payload[footer])));
         return payload.substr(0, footer);
     }
 
-    Result<void> add_database(const std::string& database) {
-        std::unordered_set<size_t> seen;  // SCAN may repeat a key, which would make the RDB unloadable
-        bool is_selected = false;
-        std::string cursor = "0";
-        do {
-            TRY_ASSIGN(const auto scanned, ask(database, {{"SCAN", cursor, "COUNT", "100"}}));
-            const std::vector<redis::Value>& page = scanned.front().elements;
-            if (page.size() != 2) return fail(ErrorCode::protocol, "the reply to SCAN is malformed");
-            cursor = page[0].text;
-            std::vector<std::string> keys;
-            for (const redis::Value& key : page[1].elements)
-                if (seen.insert(std::hash<std::string>()(key.text)).second) keys.push_back(key.text);
-            TRY(add_keys(database, keys, is_selected));
-            progress_.show(bytes_, reader_.keys());
-        } while (cursor != "0");
+    Result<void> add_databases() {
+        // The observation can be as old as a prompt, and then lack a database.
+        TRY_ASSIGN(const auto replies, ask({{"INFO", "keyspace"}}));
+        TRY_ASSIGN(const auto keyspace, redis::read_info(replies.front(), "keyspace"));
+        for (const auto& [name, count] : redis::keys_by_database(keyspace)) {
+            database_ = static_cast<uint64_t>(parse_int(name.substr(2)).value_or(0));
+            is_database_written_ = false;
+            std::string cursor = "0";
+            do {
+                TRY_ASSIGN(const std::vector<std::string> keys, next_keys(cursor));
+                TRY(add_in_batches(keys));
+                progress_.show(bytes_, reader_.keys());
+            } while (cursor != "0");
+        }
         return {};
     }
 
-    Result<void> add_keys(const std::string& database, const std::vector<std::string>& keys, bool& is_selected) {
+    // SCAN may repeat a key, which would make the RDB unloadable.
+    Result<std::vector<std::string>> next_keys(std::string& cursor) {
+        TRY_ASSIGN(const auto scanned, ask({{"SCAN", cursor, "COUNT", "250"}}));
+        const std::vector<redis::Value>& page = scanned.front().elements;
+        if (page.size() != 2) return fail(ErrorCode::protocol, "the reply to SCAN is malformed");
+        cursor = page[0].text;
+        std::vector<std::string> keys;
+        for (const redis::Value& key : page[1].elements) {
+            TRY_ASSIGN(const bool is_new, seen_.insert(database_, key.text));
+            if (is_new) keys.push_back(key.text);
+        }
+        return keys;
+    }
+
+    Result<std::vector<int64_t>> estimate_sizes(std::span<const std::string> keys) {
+        std::vector<int64_t> sizes(keys.size(), assumed_value_bytes);
+        if (!has_memory_usage_) return sizes;
         std::vector<redis::Request> requests;
-        for (const std::string& key : keys) requests.insert(requests.end(), {{"TIME"}, {"PTTL", key}, {"DUMP", key}});
-        TRY_ASSIGN(const auto replies, ask(database, std::move(requests)));
+        for (const std::string& key : keys) requests.push_back({"MEMORY", "USAGE", key});
+        TRY_ASSIGN(const auto replies, send(std::move(requests)));
+        has_memory_usage_ = std::ranges::none_of(replies, &redis::Value::is_error);
+        if (has_memory_usage_) std::ranges::transform(replies, sizes.begin(), &redis::Value::integer);
+        return sizes;
+    }
+
+    Result<void> add_in_batches(std::span<const std::string> keys) {
+        if (keys.empty()) return {};
+        TRY_ASSIGN(const std::vector<int64_t> sizes, estimate_sizes(keys));
+        size_t first = 0;
+        int64_t bytes = 0;
         for (size_t i = 0; i < keys.size(); i++) {
-            const redis::Value& payload = replies[3 * i + 2];
-            if (payload.is_nil()) continue;  // expired
+            if (i > first && bytes + sizes[i] > dump_batch_bytes) {
+                TRY(add_keys(keys.subspan(first, i - first)));
+                first = i;
+                bytes = 0;
+            }
+            bytes += sizes[i];
+        }
+        return add_keys(keys.subspan(first));
+    }
+
+    // PTTL follows DUMP, so that a key that is created between the two cannot lose its expiry.
+    Result<void> add_keys(std::span<const std::string> keys) {
+        constexpr int64_t no_such_key = -2;
+        std::vector<redis::Request> requests;
+        for (const std::string& key : keys) requests.insert(requests.end(), {{"DUMP", key}, {"TIME"}, {"PTTL", key}});
+        TRY_ASSIGN(const auto replies, ask(requests));
+        for (size_t i = 0; i < keys.size(); i++) {
+            const redis::Value& payload = replies[3 * i];
+            const int64_t ttl = replies[3 * i + 2].integer;
+            if (payload.is_nil() || ttl == no_such_key) continue;  // expired or deleted
             TRY_ASSIGN(const std::string_view value, open_payload(payload.text));
             std::string head;
-            if (!std::exchange(is_selected, true))
-                head = rdb_select_opcode + rdb_length(static_cast<uint64_t>(parse_int(database).value_or(0)));
-            if (const int64_t ttl = replies[3 * i + 1].integer; ttl >= 0) {
-                TRY_ASSIGN(const int64_t now, milliseconds_of(replies[3 * i]));
+            if (!std::exchange(is_database_written_, true)) head = rdb_select_opcode + rdb_length(database_);
+            if (ttl >= 0) {
+                TRY_ASSIGN(const int64_t now, milliseconds_of(replies[3 * i + 1]));
                 head += rdb_expiry_opcode + rdb_little_endian(static_cast<uint64_t>(now + ttl));
             }
-            head += std::string(value.substr(0, 1)) + rdb_length(keys[i].size()) + keys[i];
+            head += value.front() + rdb_string(keys[i]);
             TRY(write(head));
             TRY(write(value.substr(1)));
         }
@@ -144,30 +225,54 @@ class KeyDump {
         return seconds * 1'000 + microseconds / 1'000;
     }
 
-    // Functions exist from Redis 7.0 on. Their payload is a sequence of RDB records.
+    // Functions exist from Redis 7.0 on. A restore deletes only those that FUNCTION LIST shows, so with the same
+    // command its safety backup has them all.
     Result<void> add_functions() {
-        if (parse_int(split(source_.state->view->version, '.').front()) < 7) return {};
-        TRY_ASSIGN(const auto replies, ask("0", {{"FUNCTION", "DUMP"}}));
-        TRY_ASSIGN(const std::string_view records, open_payload(replies.front().text));
-        return write(records);
+        if (parse_int(split(view_.version, '.').front()) < 7) return {};
+        TRY_ASSIGN(const auto replies, send({{"FUNCTION", "LIST", "WITHCODE"}}));
+        if (replies.front().is_error()) {
+            Error error = redis::reply_error(replies.front(), "FUNCTION");
+            if (scan_ == nullptr) return fail(std::move(error));
+            scan_->functions_not_read = fmt::format("{} ({})", error.message, error.cause);
+            return {};
+        }
+        for (const redis::Value& library : replies.front().elements) {
+            TRY_ASSIGN(const std::string_view code, code_of(library));
+            TRY(write_header_once(first_format_with_functions));
+            TRY(write(rdb_function_opcode + rdb_string(code)));
+        }
+        return {};
     }
 
+    static Result<std::string_view> code_of(const redis::Value& library) {
+        for (size_t i = 0; i + 1 < library.elements.size(); i += 2)
+            if (library.elements[i].text == "library_code") return library.elements[i + 1].as_text();
+        return fail(ErrorCode::protocol, "the reply to FUNCTION LIST is malformed");
+    }
+
+    // A SCAN cursor is valid in one process only, and a replica with another history has other data.
     Result<void> check_unchanged() {
-        const redis::NodeView& before = *source_.state->view;
-        TRY_ASSIGN(const redis::NodeView now, ask_node_view(context_, *source_.node));
-        if (now.run_id == before.run_id && now.replid == before.replid && now.applied_offset == before.applied_offset)
-            return {};
-        return fail(ErrorCode::conflict, fmt::format("the data of {} changed during the backup", source_.node->name),
-                    "it was restarted, promoted or reconnected", "run the command again");
+        TRY_ASSIGN(const redis::NodeView now, ask_node_view(context_, node_));
+        const bool is_same_node = now.run_id == view_.run_id && now.role == view_.role;
+        const bool is_same_history = now.replid == view_.replid;
+        const bool is_frozen = is_same_history && now.applied_offset == view_.applied_offset;
+        const bool is_current = now.role == redis::Role::master || (is_same_history && now.link_up == true);
+        if (is_same_node && (scan_ == nullptr ? is_frozen : is_current)) return {};
+        return fail(ErrorCode::conflict, fmt::format("the data of {} changed during the backup", node_.name),
+                    "it was restarted, or its role or its link to the master changed", "run the command again");
     }
 
     Context& context_;
-    const BackupSource& source_;
+    const fleet::Node& node_;
+    const redis::NodeView& view_;
     const fleet::Waiting& waiting_;
     storage::FileWriter& file_;
+    backup::KeyScan* scan_;
     TransferProgress progress_;
+    backup::SeenKeys seen_;
     redis::RdbReader reader_;
-    uint64_t checksum_ = 0, bytes_ = 0;
+    uint64_t checksum_ = 0, bytes_ = 0, database_ = 0;
+    bool is_database_written_ = false, has_memory_usage_ = true;
 };
 
 }  // namespace
@@ -184,7 +289,40 @@ Result<void> dump_keys_as_rdb(Context& context, const BackupSource& source, cons
     context.messages().warn({ErrorCode::conflict, message, "", "", "REPLICA_LINK_DOWN"});
     const TimePoint began = SteadyClock::now();
     manifest.time = rfc3339_now();
-    TRY_ASSIGN(const redis::RdbFacts facts, KeyDump(context, source, waiting, file).run());
+    TRY_ASSIGN(const redis::RdbFacts facts,
+               KeyDump(context, source, *source.state->view, waiting, file, nullptr).run());
+    return finish_rdb(facts, began, file, manifest);
+}
+
+bool is_command_unavailable(const Error& error) {
+    return error.reason == reasons::unknown_command || error.reason == reasons::noperm;
+}
+
+bool is_known_to_refuse_psync(Context& context, const fleet::Node& node) {
+    const auto ask_acl = [](const std::vector<redis::Value>& replies) -> std::vector<redis::Request> {
+        if (replies.back().is_error()) return {};
+        const std::string& user = replies.back().text;
+        return {{"ACL", "DRYRUN", user, "PSYNC", "?", "-1"}, {"ACL", "DRYRUN", user, "REPLCONF"}};
+    };
+    const fleet::Call call{
+        .node = &node, .requests = {{"COMMAND", "INFO", "psync", "replconf"}, {"ACL", "WHOAMI"}}, .follow_up = ask_acl};
+    const auto replies = context.ask({&call, 1}).front().replies;
+    if (!replies) return false;
+    const auto is_denial = [](const redis::Value& reply) { return !reply.is_error() && reply.text != "OK"; };
+    return std::ranges::any_of(replies->front().elements, &redis::Value::is_nil) ||
+           std::ranges::any_of(std::span(*replies).subspan(call.requests.size()), is_denial);
+}
+
+Result<void> scan_keys_as_rdb(Context& context, const BackupSource& source, const fleet::Waiting& waiting,
+                              storage::FileWriter& file, backup::Manifest& manifest) {
+    const TimePoint began = SteadyClock::now();
+    manifest.time = rfc3339_now();
+    TRY_ASSIGN(const redis::NodeView view, ask_node_view(context, *source.node));
+    TRY(record_source(source, view, manifest));
+    manifest.replid.clear();
+    backup::KeyScan& scan = manifest.scan.emplace();
+    TRY_ASSIGN(const redis::RdbFacts facts, KeyDump(context, source, view, waiting, file, &scan).run());
+    scan.until = rfc3339_now();
     return finish_rdb(facts, began, file, manifest);
 }
 

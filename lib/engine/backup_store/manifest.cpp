@@ -91,6 +91,10 @@ Json rdb_json(const Manifest& manifest) {
     json["compressed"] = manifest.compressed;
     json["encrypted"] = manifest.encrypted;
     json["tookMs"] = manifest.took_ms;
+    json["scan"] = nullptr;
+    if (const std::optional<KeyScan>& scan = manifest.scan)
+        json["scan"] = {{"until", scan->until},
+                        {"functionsNotRead", text_or_null(valid_utf8(scan->functions_not_read))}};
     json["aof"] = manifest.aof ? aof_json(*manifest.aof) : Json();
     // Nothing is known of an RDB that is not there.
     if (!manifest.has_rdb())
@@ -134,6 +138,8 @@ void read_rdb(const Json& json, Manifest& manifest) {
     manifest.encrypted = json.value("encrypted", false);
     if (const Json bytes = json.value("datasetBytes", Json()); !bytes.is_null())
         manifest.dataset_bytes = bytes.get<int64_t>();
+    if (const Json scan = json.value("scan", Json()); !scan.is_null())
+        manifest.scan = KeyScan{scan.at("until"), text_of(scan, "functionsNotRead")};
     if (const Json aof = json.value("aof", Json()); !aof.is_null()) manifest.aof = read_aof(aof);
 }
 

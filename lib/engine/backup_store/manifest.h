@@ -72,6 +72,13 @@ struct Aof {
 };
 inline constexpr int recording_version = 2;
 
+// An RDB that was read key by key from a node in use, and so is not from one instant. It has no place in a replication
+// history, so no commands can be replayed on it.
+struct KeyScan {
+    std::string until;               // RFC 3339; the keys were read between Manifest::time and then
+    std::string functions_not_read;  // why; empty: they were read
+};
+
 // The members from node to took_ms are of the RDB, where there is one.
 struct Manifest {
     std::string id;    // of the run: several instances may share it
@@ -99,6 +106,7 @@ struct Manifest {
     std::string sha256;
     bool compressed = false, encrypted = false;
     int64_t took_ms = 0;
+    std::optional<KeyScan> scan;
     std::optional<Aof> aof;
     std::vector<Part> parts;
     std::vector<Missing> missing;

@@ -89,14 +89,40 @@ Result<ScratchFile> ScratchFile::create(const std::string& directory) {
     return ScratchFile(std::move(file), directory);
 }
 
+Error ScratchFile::write_error() const {
+    const char* cause = std::strerror(errno);
+    return {ErrorCode::io, fmt::format("cannot write a temporary file in {}", printable(directory_)), cause,
+            "set TMPDIR to a directory with more free space", reasons::no_space};
+}
+
 Result<void> ScratchFile::write(std::string_view bytes) {
     while (!bytes.empty()) {
         const ssize_t n = ::write(file_.get(), bytes.data(), bytes.size());
         if (n >= 0) bytes.remove_prefix(static_cast<size_t>(n));
+        if (n < 0 && errno != EINTR) return fail(write_error());
+    }
+    return {};
+}
+
+Result<void> ScratchFile::write_at(uint64_t offset, std::span<const std::byte> bytes) {
+    for (size_t done = 0; done < bytes.size();) {
+        const ssize_t n =
+            ::pwrite(file_.get(), bytes.data() + done, bytes.size() - done, static_cast<off_t>(offset + done));
+        if (n >= 0) done += static_cast<size_t>(n);
+        if (n < 0 && errno != EINTR) return fail(write_error());
+    }
+    return {};
+}
+
+Result<void> ScratchFile::read_at(uint64_t offset, std::span<std::byte> bytes) {
+    for (size_t done = 0; done < bytes.size();) {
+        const ssize_t n =
+            ::pread(file_.get(), bytes.data() + done, bytes.size() - done, static_cast<off_t>(offset + done));
+        if (n == 0) break;
+        if (n > 0) done += static_cast<size_t>(n);
         if (n < 0 && errno != EINTR)
-            return fail(Error{ErrorCode::io, fmt::format("cannot write a temporary file in {}", printable(directory_)),
-                              std::strerror(errno), "set TMPDIR to a directory with more free space",
-                              reasons::no_space});
+            return fail(ErrorCode::io, fmt::format("cannot read a temporary file in {}", printable(directory_)),
+                        std::strerror(errno), "set TMPDIR to another directory");
     }
     return {};
 }

@@ -8,7 +8,9 @@
 
 #include <sys/types.h>
 
+#include <cstddef>
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -38,10 +40,14 @@ class ScratchFile {
   public:
     static Result<ScratchFile> create(const std::string& directory);
     Result<void> write(std::string_view bytes);
+    Result<void> write_at(uint64_t offset, std::span<const std::byte> bytes);
+    // Leaves the part of `bytes` that lies beyond the end of the file as it is.
+    Result<void> read_at(uint64_t offset, std::span<std::byte> bytes);
     std::string path() const;  // valid in this process only
 
   private:
     ScratchFile(Fd file, std::string directory) : file_(std::move(file)), directory_(std::move(directory)) {}
+    Error write_error() const;
 
     Fd file_;
     std::string directory_;

@@ -84,6 +84,16 @@ bool is_much_smaller(const Manifest& backup, const Manifest& than) {
     return backup.dataset_bytes && 2 * *backup.dataset_bytes + noise_bytes < than.dataset_bytes.value_or(0);
 }
 
+// A scan replaces no backup from one instant, and none with functions that it could not read.
+bool is_less_complete(const Manifest& backup, const Manifest& than) {
+    if (!backup.scan) return false;
+    return !than.scan || (!backup.scan->functions_not_read.empty() && than.functions > 0);
+}
+
+bool is_worse(const Manifest& backup, const Manifest& than) {
+    return is_much_smaller(backup, than) || is_less_complete(backup, than);
+}
+
 // A recording is as old as its end.
 bool is_young(const Manifest& backup, const Manifest& newest, std::optional<Millis> age) {
     if (backup.aof && backup.aof->is_open()) age = std::max<Millis>(age.value_or(Millis(0)), recording_abandoned_after);
@@ -108,6 +118,16 @@ Finding shrunk_finding(const Manifest& newest, const CatalogEntry& full) {
                     printable(full.path), counted(static_cast<int64_t>(newest.total_keys()), "key"),
                     full.manifest.total_keys()),
         "if the data was removed on purpose, delete the files of that backup"};
+}
+
+Finding better_kept_finding(const Manifest& newest, const CatalogEntry& better) {
+    const char* lack = better.manifest.scan ? "lack its function libraries" : "are not from one instant";
+    return {"BACKUP_BETTER_KEPT",
+            Severity::warning,
+            newest.full_name(),
+            "",
+            fmt::format("backup {} was kept, because the newer backups {}", printable(better.path), lack),
+            "if you no longer need it, delete the files of that backup"};
 }
 
 }  // namespace
@@ -137,16 +157,17 @@ Result<Pruning> plan_pruning(const Catalog& catalog, const Manifest& newest, con
     size_t usable = 1;
     for (const CatalogEntry* old : older) {
         const auto replaces_it = [&](const CatalogEntry* newer) {
-            return !is_much_smaller(newer->manifest, old->manifest) && verifier.is_usable(*newer);
+            return !is_worse(newer->manifest, old->manifest) && verifier.is_usable(*newer);
         };
         if (usable < retention.count) {
             usable += verifier.is_usable(*old) ? 1 : 0;
         } else if (is_old(old)) {
-            if (!is_much_smaller(newest, old->manifest) || std::ranges::any_of(kept, replaces_it)) {
+            if (!is_worse(newest, old->manifest) || std::ranges::any_of(kept, replaces_it)) {
                 pruning.expired.push_back(*old);
                 continue;
             }
-            pruning.findings.push_back(shrunk_finding(newest, *old));
+            const bool has_shrunk = is_much_smaller(newest, old->manifest);
+            pruning.findings.push_back(has_shrunk ? shrunk_finding(newest, *old) : better_kept_finding(newest, *old));
         }
         kept.push_back(old);
     }

@@ -1,6 +1,7 @@
 #include "restore/backup_file.h"
 
 #include "backup_store/check.h"
+#include "backup_store/scan_warnings.h"
 #include "base/text.h"
 #include "redis/rdb_version.h"
 #include "redis/rdb_walk.h"
@@ -167,6 +168,7 @@ Result<RestoreFile> read_restore_file(Context& context, const backup::Named& nam
     file.checked_path = checked_path;
     file.copy = std::move(copy);
     file.manifest = named.manifest;
+    file.scan = backup::scan_of(named.manifest, facts);
     file.facts = std::move(facts);
     file.bytes = plain_bytes;
     file.sha256 = std::move(checked.sha256);

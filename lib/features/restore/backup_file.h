@@ -40,6 +40,7 @@ struct RestoreFile {
     bool is_of_namesake = false;                // of another instance with the name of the target
     bool is_of_alias = false;                   // of the target, under another name
     std::optional<backup::Manifest> manifest;
+    std::optional<backup::KeyScan> scan;  // also known without a manifest
     redis::RdbFacts facts;
     uint64_t bytes = 0;                        // plain
     std::string sha256;                        // as it is stored

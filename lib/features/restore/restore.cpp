@@ -1,6 +1,7 @@
 #include "restore/restore.h"
 
 #include "backup_store/identity.h"
+#include "backup_store/scan_warnings.h"
 #include "base/reasons.h"
 #include "base/text.h"
 #include "model/system.h"
@@ -147,6 +148,7 @@ Result<void> Restore::load(const backup::Named& source) {
             with_options(Hint("restore aof", storage::absolute(manifest), mode, options_.selection.flags()));
         warnings_.push_back(base_only_warning(*source.manifest, restore_aof));
     }
+    for (Error& warning : backup::scan_warnings(file_->scan, "the backup")) warnings_.push_back(std::move(warning));
     // The safety backup must not be stored unencrypted next to an encrypted backup.
     if (source.passphrase->has_key()) safety_encoding_ = {true, source.passphrase};
     result_.file = &*file_;

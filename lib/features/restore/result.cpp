@@ -87,7 +87,8 @@ std::vector<std::string> sentences_of(const RestoreResult& result) {
         const std::optional<backup::Manifest>& manifest = result.file->manifest;
         const bool has_id = manifest && !manifest->id.empty();
         const char* subject = result.is_complete_replacement ? "the data is that" : "the restored keys are those";
-        say(fmt::format("{} of {}, from {}", subject, result.time,
+        const std::string time = result.file->scan ? "about " + result.time : result.time;
+        say(fmt::format("{} of {}, from {}", subject, time,
                         printable(has_id ? "backup " + manifest->id : result.source)));
     }
     if (result.begun && result.resumed && result.resumed->behind > 0)

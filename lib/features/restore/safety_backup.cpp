@@ -2,6 +2,7 @@
 
 #include "backup_store/backup_receive.h"
 #include "backup_store/catalog.h"
+#include "backup_store/scan_warnings.h"
 #include "base/text.h"
 #include "runner/task_run.h"
 #include "runner/wait.h"
@@ -53,11 +54,12 @@ changes::Check check_safety_directory(Context& context, const std::string& direc
 }
 
 changes::Task safety_backup_task(const std::string& directory) {
-    return {.id = "safety-backup",
-            .why = "Back up the current data, so that it can be restored.",
-            .lines = {"PSYNC ? -1, to " + directory},
-            .kind = changes::Task::Kind::reads,
-            .prompt = changes::Task::Prompt::always};
+    return {
+        .id = "safety-backup",
+        .why = "Back up the current data, so that it can be restored.",
+        .lines = {"PSYNC ? -1, to " + directory, "if that is refused: SCAN and DUMP, which is not from one instant"},
+        .kind = changes::Task::Kind::reads,
+        .prompt = changes::Task::Prompt::always};
 }
 
 Result<std::string> save_safety_backup(Context& context, const InstanceState& state, SaveSettings settings,
@@ -70,9 +72,12 @@ Result<std::string> save_safety_backup(Context& context, const InstanceState& st
         TRY_ASSIGN(backup::BackupWriter writer, begin_backup(context, state, settings));
         TRY(add_rdb(context, state, source, settings.waiting, writer));
         // A server that is already saving an RDB for another replica sends that one.
-        if (writer.manifest().replid == now.replid && writer.manifest().offset < now.master_offset) continue;
+        const backup::Manifest& manifest = writer.manifest();
+        if (!manifest.scan && manifest.replid == now.replid && manifest.offset < now.master_offset) continue;
         TRY_ASSIGN(const Saved saved, finish_backup(writer, {}));
         if (!saved.manifest.keys && saved.not_deleted) run.add_warning(*saved.not_deleted);
+        for (Error& warning : backup::scan_warnings(manifest.scan, "the safety backup"))
+            run.add_warning(std::move(warning));
         return saved.path;
     }
     return fail(Error{ErrorCode::refused, "the safety backup lacks the latest writes",

@@ -24,6 +24,17 @@ std::vector<FindingCode> backup_finding_codes() {
          "the retention policy kept an old backup, because every newer backup has less than half as many keys or half "
          "as much data",
          "restore the old backup, or delete its files if the data was removed on purpose"},
+        {"BACKUP_NOT_ONE_INSTANT", warning,
+         "the server refuses `PSYNC`, so the keys were read one by one while clients could write: related keys may "
+         "not match",
+         "pause the writers during the backup, allow `PSYNC`, or use the provider's snapshots"},
+        {"BACKUP_FUNCTIONS_UNREAD", warning,
+         "the server refuses `PSYNC` and `FUNCTION LIST`, so any function libraries are missing from the backup",
+         "allow `FUNCTION LIST`, or keep the libraries' source elsewhere"},
+        {"BACKUP_BETTER_KEPT", warning,
+         "the retention policy kept an old backup, because the newer ones are not from one instant, or lack its "
+         "function libraries",
+         "delete its files if you no longer need it"},
         {"BACKUP_UNFINISHED", info, "a temporary file exists for a backup that is still running or was killed",
          "delete the file if no backup is running"},
         {"NO_LOCAL_SERVER", warning, "`restore aof` would find no server on this machine that can load a recording",
