@@ -140,7 +140,9 @@ class KeyDump {
         // The observation can be as old as a prompt, and then lack a database.
         TRY_ASSIGN(const auto replies, ask({{"INFO", "keyspace"}}));
         TRY_ASSIGN(const auto keyspace, redis::read_info(replies.front(), "keyspace"));
-        for (const auto& [name, count] : redis::keys_by_database(keyspace)) {
+        auto databases = redis::keys_by_database(keyspace);
+        databases.try_emplace("db0");  // so that a missing permission also shows on an empty server
+        for (const auto& [name, count] : databases) {
             database_ = static_cast<uint64_t>(parse_int(name.substr(2)).value_or(0));
             is_database_written_ = false;
             std::string cursor = "0";
