@@ -574,7 +574,7 @@ class Refused(Migrating):
         source.command("HSET", "session", "token", "1")
         source.command("HEXPIRE", "session", 900, "FIELDS", 1, "token")
         change = self.migrate("start", pair, code=8, outcome="rolled-back")
-        self.assert_says(change, "UNKNOWN_VALUE", "key session in database 0 is a hash whose fields have a time to live", "Valkey does not support")
+        self.assert_says(change, "UNKNOWN_VALUE", "key session in database 0 is a hash with expiring fields", hint="restore rdb")
         self.assert_apart(source, target)
 
     def test_too_little_memory(self):

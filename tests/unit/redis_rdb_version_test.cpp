@@ -13,6 +13,10 @@ TEST_CASE("the format that a release writes") {
     CHECK(rdb_version_of({"redis", "8.0.2"}) == 12);
     CHECK(rdb_version_of({"valkey", "8.1.1"}) == 11);
     CHECK(rdb_version_of({"valkey", "9.0.0"}) == 80);
+    CHECK(rdb_version_of({"redis", "8.10.1"}) == 15);
+    CHECK(rdb_version_of({"valkey", "9.2.0"}) == 81);
+    CHECK(only_number_differs({"valkey", "9.1.0"}, {"redis", "99.0.0"}));
+    CHECK_FALSE(only_number_differs({"valkey", "9.1.0"}, {"redis", "7.2.4"}));
     CHECK(rdb_version_of({"redis", "99.0.0"}) == std::nullopt);
     CHECK(rdb_version_of({"redis", ""}) == std::nullopt);
     CHECK(rdb_version_of({"redis", "unstable"}) == std::nullopt);

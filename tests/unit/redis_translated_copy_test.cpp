@@ -67,6 +67,22 @@ TEST_CASE("Nothing of a value that Valkey does not know is passed on") {
         }
 }
 
+TEST_CASE("A stream is re-encoded without changing the size of the copy") {
+    const std::string head = "+FULLRESYNC abc 12\r\n$999\r\n", zeros(8, '\0');
+    const std::string up_to_consumers =
+        text("jobs") + "\1" + text("id") + text("entries") + zeros + "\1" + text("group") + "\0\0\0\0\0"s;
+    const std::string no_released = "\0"s, no_producers = "\1\1\0\0\0"s;
+    const std::string stream =
+        head + "REDIS0014\x1b" + up_to_consumers + no_released + no_producers + key + "\xff" + checksum;
+    const std::string wanted = head + "REDIS0011\x15" + up_to_consumers + "\xfa\1-\2--" + key + "\xff" + zeros;
+    for (size_t piece = 1; piece <= stream.size(); piece++) CHECK(pass(stream, piece) == Passed{wanted, ""});
+
+    const std::string one_producer = "\1\1\1" + text("producer") + "\1" + text("id") + "\1\1\1\1";
+    const Passed refused = pass(head + "REDIS0014\x1b" + up_to_consumers + no_released + one_producer, 1);
+    CHECK(refused.reason == "UNKNOWN_VALUE");
+    CHECK(refused.bytes.find("group") == std::string::npos);
+}
+
 TEST_CASE("Whatever a server says instead of a reply is an error") {
     CHECK(pass(std::string(70'000, 'x'), 1000).bytes.empty());
     TranslatedCopy copy;

@@ -1,6 +1,8 @@
 #include "redis/rdb_elements.h"
 
+#include "base/text.h"
 #include "redis/packed_list.h"
+#include "redis/rdb_types.h"
 
 #include <fmt/format.h>
 
@@ -13,7 +15,6 @@ namespace {
 // Their layouts are in rdb_shape.cpp.
 namespace collection_type {
 constexpr uint8_t list = 1, set = 2, text_zset = 3, hash = 4, zset = 5, ziplists = 14, listpacks = 18;
-constexpr uint8_t valkey_expiring_hash = 22, expiring_hash = 24;
 }  // namespace collection_type
 
 tl::unexpected<Error> invalid_collection() {
@@ -43,8 +44,8 @@ std::optional<CollectionCommands> collection_commands(uint8_t type) {
         case collection_type::zset:
             return CollectionCommands{"ZADD", "ZCARD"};
         case collection_type::hash:
-        case collection_type::valkey_expiring_hash:
-        case collection_type::expiring_hash:
+        case rdb_type::valkey_expiring_hash:
+        case rdb_type::expiring_hash:
             return CollectionCommands{"HSET", "HLEN"};
         default:
             return std::nullopt;
@@ -87,7 +88,12 @@ Result<void> ElementReader::drain() {
 }
 
 Result<void> ElementReader::read_header(rdb::Front& front) {
-    if (type_ == collection_type::expiring_hash) first_expiry_ = rdb::little_endian(front.take(8));
+    if (type_ == rdb_type::packed_expiring_hash) {
+        front.take(8);  // the first expiry
+        entries_left_ = 1;
+        return {};
+    }
+    if (type_ == rdb_type::expiring_hash) first_expiry_ = rdb::little_endian(front.take(8));
     const auto entries = front.length();
     if (!entries || entries->coded) return invalid_collection();
     entries_left_ = entries->value;
@@ -96,6 +102,7 @@ Result<void> ElementReader::read_header(rdb::Front& front) {
 
 Result<void> ElementReader::read_entry(rdb::Front& front) {
     if (type_ == collection_type::ziplists || type_ == collection_type::listpacks) return read_list_node(front);
+    if (type_ == rdb_type::packed_expiring_hash) return read_packed_fields(front);
     const bool is_scored = type_ == collection_type::zset || type_ == collection_type::text_zset;
     if (!is_scored && type_ != collection_type::list && type_ != collection_type::set) return read_field(front);
     const std::optional<std::string> member = front.string();
@@ -107,7 +114,7 @@ Result<void> ElementReader::read_entry(rdb::Front& front) {
 
 Result<void> ElementReader::read_field(rdb::Front& front) {
     std::optional<int64_t> expiry;
-    if (type_ == collection_type::expiring_hash) {
+    if (type_ == rdb_type::expiring_hash) {
         const auto relative = front.length();  // 0: none; 1: the first expiry of the hash
         if (!relative) return invalid_collection();
         if (relative->value > 0) expiry = static_cast<int64_t>(first_expiry_ + relative->value - 1);
@@ -115,11 +122,23 @@ Result<void> ElementReader::read_field(rdb::Front& front) {
     const std::optional<std::string> field = front.string();
     const std::optional<std::string> value = front.string();
     if (!field || !value) return invalid_collection();
-    if (type_ == collection_type::valkey_expiring_hash) {
+    if (type_ == rdb_type::valkey_expiring_hash) {
         const auto time = static_cast<int64_t>(rdb::little_endian(front.take(8)));
         if (time >= 0) expiry = time;
     }
     return consume_({*field, *value, expiry});
+}
+
+// Each field is followed by its value and its expiry, which is 0 if it has none.
+Result<void> ElementReader::read_packed_fields(rdb::Front& front) {
+    const auto words = unpack_listpack(front.string().value_or(""));
+    if (!words || words->size() % 3 != 0) return invalid_collection();
+    for (size_t i = 0; i < words->size(); i += 3) {
+        const std::optional<int64_t> time = parse_int((*words)[i + 2]);
+        if (!time) return invalid_collection();
+        TRY(consume_({(*words)[i], (*words)[i + 1], *time == 0 ? std::nullopt : time}));
+    }
+    return {};
 }
 
 Result<void> ElementReader::read_list_node(rdb::Front& front) {

@@ -16,7 +16,7 @@ namespace redisctl::redis {
 struct CollectionCommands {
     std::string_view add, length;
 };
-// nullopt for the types that ElementReader does not read: strings, streams, modules, and the compact encodings.
+// nullopt for the types that cannot be split: strings, streams, modules, and the compact encodings.
 std::optional<CollectionCommands> collection_commands(uint8_t type);
 
 // The arguments with which CollectionCommands::add adds it.
@@ -26,6 +26,7 @@ struct RdbElement {
     std::optional<int64_t> expires_at_ms = {};    // of a field
 };
 
+// Reads the types of collection_commands(), and every hash with expiring fields.
 class ElementReader {
   public:
     using Consumer = std::function<Result<void>(const RdbElement&)>;
@@ -40,6 +41,7 @@ class ElementReader {
     Result<void> read_header(rdb::Front& front);
     Result<void> read_entry(rdb::Front& front);
     Result<void> read_field(rdb::Front& front);
+    Result<void> read_packed_fields(rdb::Front& front);
     Result<void> read_list_node(rdb::Front& front);
 
     uint8_t type_;

@@ -1,6 +1,7 @@
 #include "redis/rdb_version.h"
 
 #include "base/text.h"
+#include "redis/rdb_types.h"
 
 #include <algorithm>
 #include <array>
@@ -16,15 +17,16 @@ struct Formats {
     Minor since, until;  // both included
     int format;
 };
-constexpr std::array<Formats, 8> redis_formats{{{{3, 2}, {3, 2}, 7},
+constexpr std::array<Formats, 9> redis_formats{{{{3, 2}, {3, 2}, 7},
                                                 {{4, 0}, {4, 0}, 8},
                                                 {{5, 0}, {6, 2}, 9},
                                                 {{7, 0}, {7, 0}, 10},
                                                 {{7, 2}, {7, 2}, 11},
                                                 {{7, 4}, {8, 4}, 12},
                                                 {{8, 6}, {8, 6}, 13},
-                                                {{8, 8}, {8, 8}, 14}}};
-constexpr std::array<Formats, 2> valkey_formats{{{{7, 2}, {8, 1}, 11}, {{9, 0}, {9, 1}, 80}}};
+                                                {{8, 8}, {8, 8}, 14},
+                                                {{8, 10}, {8, 10}, 15}}};
+constexpr std::array<Formats, 3> valkey_formats{{{{7, 2}, {8, 1}, 11}, {{9, 0}, {9, 1}, 80}, {{9, 2}, {9, 2}, 81}}};
 
 // Valkey keeps away from the numbers that Redis took after the two parted, and Redis knows none so high.
 constexpr int first_foreign = 12, last_foreign = 79;
@@ -55,13 +57,15 @@ std::optional<int> rdb_version_of(const Release& release) {
 int oldest_format_with(uint8_t type, int format) {
     // The last type of each format, from 9 on.
     constexpr std::array<uint8_t, 6> last_types{15, 19, last_common_type, 25, 26, 28};
+    if (type == rdb_type::valkey_expiring_hash && format > last_foreign) return last_foreign + 1;
     const auto* found = std::ranges::lower_bound(last_types, type);
     if (found == last_types.end() || (type > last_common_type && format > last_foreign)) return format;
     return std::min(format, 9 + static_cast<int>(found - last_types.begin()));
 }
 
 bool only_number_differs(const Release& reader, const Release& writer) {
-    return reader.server == "valkey" && writer.server != "valkey" && rdb_version_of(writer) >= first_foreign;
+    // Also a release that is not known here: the translation stops at anything in its RDB that is new.
+    return reader.server == "valkey" && writer.server != "valkey" && minor_of(writer.version) >= Minor{7, 4};
 }
 
 std::optional<bool> can_load(const Release& reader, const Release& writer) {

@@ -24,6 +24,7 @@ struct RdbKey {
 struct RdbValueSize {
     uint64_t bytes = 0;    // uncompressed
     uint64_t strings = 0;  // a listpack is one string
+    uint64_t stream_ids = 0;  // a pending entry has two: in its group, and in its consumer
 };
 
 // An error of any of these ends the reading, and is what the reader says.

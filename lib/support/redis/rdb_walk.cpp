@@ -250,6 +250,7 @@ Result<void> Walk::piece(Front& front) {
             break;
         case 'x':
             to_skip_ = 16;
+            size_.stream_ids++;
             break;
         case 'd': {
             const uint8_t size = front.byte();

@@ -29,6 +29,8 @@ class Walk {
     bool going() const { return !ended_ && facts_.not_counted.empty(); }
     uint64_t walked() const { return walked_; }    // bytes
     uint64_t counted() const { return counted_; }  // keys
+    // The last byte walked is the type of a key that the visitor has not got yet.
+    bool awaits_key_name() const { return in_ == In::name; }
     // Where the module data starts that is being read; nullopt outside of it.
     std::optional<uint64_t> module_data_begin() const { return module_data_begin_; }
     Error broken(std::string_view why) const;

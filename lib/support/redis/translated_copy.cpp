@@ -1,13 +1,15 @@
 #include "redis/translated_copy.h"
 
+#include "base/hint.h"
 #include "base/text.h"
 #include "redis/node_view.h"
+#include "redis/rdb_append.h"
+#include "redis/rdb_types.h"
 #include "redis/rdb_version.h"
 
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <span>
 #include <utility>
 
 namespace redisctl::redis {
@@ -18,41 +20,97 @@ constexpr std::string_view known_header = "REDIS0011";  // the last RDB version 
 constexpr size_t zeros_size = 8;                        // an all-zero checksum means that there is none
 constexpr size_t longest_reply = 65'536;
 constexpr size_t max_module_data = 64 << 20;
-constexpr uint8_t of_module = 7;
-constexpr uint8_t expiring_hash = 24, small_expiring_hash = 25;
 
-std::string what_it_is(uint8_t type) {
-    if (type == expiring_hash || type == small_expiring_hash) return "a hash whose fields have a time to live";
-    return type == of_module ? "a module value" : fmt::format("of type {}", type);
+// An auxiliary field, which servers ignore, takes the place of what is left out, because the master may have announced
+// the size of the file. `size` is at least 4.
+std::string ignored_field(size_t size) {
+    constexpr size_t longest_short_text = 63;
+    std::string field = "\xfa\x01-";  // the opcode and the name
+    if (size - field.size() - 1 <= longest_short_text)
+        rdb::append_length(field, size - field.size() - 1);
+    else
+        rdb::append_long_length(field, size - field.size() - 9);
+    field.resize(size, '-');
+    return field;
 }
 
-Error unknown(std::string what) {
-    return {ErrorCode::refused, std::move(what), "Valkey does not support such values and would exit when loading one",
-            "delete these keys or store them in a different form, then start again", "UNKNOWN_VALUE"};
+Error unknown_value(std::string what, std::string cause, std::string hint) {
+    return {ErrorCode::refused, std::move(what), std::move(cause), std::move(hint), "UNKNOWN_VALUE"};
+}
+
+Error only_in_redis(std::string what) {
+    return unknown_value(std::move(what), "Valkey cannot load such a value",
+                         "delete these keys or store them in a different form, then start again\n"
+                         "or stop the clients that write, and copy the other keys with restore rdb --pattern, from: " +
+                             Hint("backup rdb"));
+}
+
+Error only_by_restore(std::string what, std::string cause) {
+    return unknown_value(std::move(what), std::move(cause),
+                         "restore rdb converts such keys: stop the clients that write, and restore this backup on the "
+                         "new instance: " +
+                             Hint("backup rdb"));
+}
+
+std::string key_is(const RdbKey& key, std::string_view what) {
+    return fmt::format("key {} in database {} is {}", printable(key.name), key.database, what);
 }
 
 }  // namespace
 
 Result<void> TranslatedCopy::key(const RdbKey& key) {
-    if (key.type <= last_common_type && key.type != of_module) return {};
-    return fail(
-        unknown(fmt::format("key {} in database {} is {}", printable(key.name), key.database, what_it_is(key.type))));
+    if (is_newer_stream(key.type)) {
+        stream_.emplace(key);
+        held_[walk_.walked() - 1 - passed_] = static_cast<char>(rdb_type::stream);
+        return {};
+    }
+    if (key.type <= last_common_type && key.type != rdb_type::module) return {};
+    std::string what = key_is(key, describe_type(key.type));
+    if (!is_expiring_hash(key.type)) return fail(only_in_redis(std::move(what)));
+    return fail(only_by_restore(std::move(what),
+                                "Valkey has expiring fields from version 9 on, but in an encoding that does not fit "
+                                "into the old master's replication stream"));
 }
 
-// A server without that module would exit. The data becomes an auxiliary field, which servers ignore, of the same
-// size, because the master may have announced the size of the file.
+Result<void> TranslatedCopy::value(std::string_view bytes) {
+    if (!stream_) return {};
+    if (!stream_->begin) stream_->begin = walk_.walked();
+    stream_->converter.feed(bytes);
+    return {};
+}
+
+// A stream that uses the new features is refused, because the master would go on to replicate their commands.
+Result<void> TranslatedCopy::value_ends() {
+    if (!stream_) return {};
+    TRY_ASSIGN(StreamTail tail, stream_->converter.finish(0));
+    if (tail.released_entries > 0)
+        return fail(only_by_restore(key_is(stream_->key, "a stream with entries that XNACK has released"),
+                                    "Valkey has no pending entries without a consumer"));
+    if (tail.idempotent_ids > 0)
+        return fail(only_by_restore(key_is(stream_->key, "a stream with idempotent producers (XADD IDMP)"),
+                                    "Valkey does not detect duplicate entries"));
+    // The five numbers about producers are always left out, so there is room for the field.
+    const uint64_t begin = first_open_byte();
+    tail.bytes += ignored_field(walk_.walked() - begin - tail.bytes.size());
+    std::ranges::copy(tail.bytes, held_.data() + (begin - passed_));
+    stream_.reset();
+    return {};
+}
+
+// A server without that module would exit.
 void TranslatedCopy::module_data(uint64_t begin, uint64_t end) {
-    const std::span<char> data(held_.data() + (begin - passed_), end - begin);
-    std::string field = "\xfa\x01%\x80";  // the opcode, the name "%", and the mark of a 32-bit length
-    // A real module's ID alone is longer than this header.
-    if (data.size() < field.size() + 4) {
+    constexpr uint64_t shortest = 8;  // a real module's ID alone is longer
+    if (end - begin < shortest) {
         facts_.not_counted = "module data without a valid ID";
         return;
     }
-    const uint64_t size = data.size() - field.size() - 4;
-    for (int shift = 24; shift >= 0; shift -= 8) field += static_cast<char>(size >> shift);
-    std::ranges::fill(data, '-');
-    std::ranges::copy(field, data.begin());
+    std::ranges::copy(ignored_field(end - begin), held_.data() + (begin - passed_));
+}
+
+uint64_t TranslatedCopy::first_open_byte() const {
+    if (walk_.awaits_key_name()) return walk_.walked() - 1;
+    if (stream_ && stream_->begin) return *stream_->begin + stream_->converter.unchanged_bytes();
+    return walk_.module_data_begin().value_or(walk_.walked());
 }
 
 // Consumes one line: a reply, the header of the RDB transfer, or a keepalive newline.
@@ -74,8 +132,8 @@ bool TranslatedCopy::take_line(std::string& to_replica) {
 Result<void> TranslatedCopy::take_copy(std::string& to_replica) {
     TRY(walk_.feed(std::string_view(held_).substr(with_walk_)));
     if (!facts_.not_counted.empty())
-        return fail(unknown("the RDB has a value that cannot be converted: " + facts_.not_counted));
-    const size_t done = walk_.module_data_begin().value_or(walk_.walked()) - passed_;
+        return fail(only_in_redis("the RDB has a value that cannot be converted: " + facts_.not_counted));
+    const size_t done = first_open_byte() - passed_;
     if (walk_.module_data_begin() && held_.size() - done > max_module_data)
         return fail(Error{ErrorCode::refused, "a module has saved more than 64 MiB of auxiliary data",
                           "Valkey cannot load this data, and it is too large for redisctl to skip",
