@@ -59,6 +59,25 @@ class Safeguards(Switching):
         for image in "redis:8.10.2", "valkey/valkey:9.2.0", "redis:42-alpine":
             self.assert_says(self.finished(self.upgrade(image), 6, "refused"), "CHECK_FAILED", "backup", hint="backup rdb")
 
+    def test_an_image_that_cannot_load_the_data_is_refused(self):
+        for image in "redis:6.2.14", "redis:6-alpine":
+            change = self.finished(self.upgrade(image, "--override", "backup"), 6, "refused")
+            self.assert_says(change, "CHECK_FAILED", "rdb-version", hint="redisctl restore rdb")
+        self.assertEqual(self.cluster.deleted, [])
+        for arguments in ["redis:7"], ["valkey/valkey:8.1"], ["redis:6.2.14", "--override", "rdb-version"]:
+            self.assertEqual(self.upgrade(*arguments, "--override", "backup", "--dry-run").finish().code, 0, arguments)
+
+    def test_valkey_cannot_replace_a_newer_redis(self):
+        for server in self.servers:
+            server.stop()
+            server.program = versions.program("8.0")
+            self.assertTrue(server.start())
+        for server in self.servers[1:]:
+            server.wait_linked()
+        for image in "valkey/valkey:9.1.0", "valkey/valkey:9":
+            change = self.finished(self.upgrade(image, "--override", "backup"), 6, "refused")
+            self.assert_says(change, "CHECK_FAILED", "rdb-version", hint="redisctl migrate start")
+
     def test_a_newer_version_stops_it_before_the_master_moves(self):
         versions.program("8.0")
         self.assert_says(self.finished(self.upgrade("redis:newer"), 9, "incomplete"), "IRREVERSIBLE", "backup", hint="--override backup")

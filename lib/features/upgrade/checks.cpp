@@ -130,6 +130,37 @@ Check rdb_version_check(const redis::Release& reader, const UpgradedSet& set, co
     return check;
 }
 
+// A tag such as "8" may stand for any release of that major version.
+bool is_known_not_to_load(const redis::Release& tag, const redis::Release& writer) {
+    if (tag.version.find('.') != std::string_view::npos) return redis::can_load(tag, writer) == false;
+    constexpr int most_minor_versions = 20;
+    bool is_known = false;
+    for (int minor = 0; minor < most_minor_versions; minor++) {
+        const std::string version = fmt::format("{}.{}", tag.version, minor);
+        const std::optional<bool> can = redis::can_load({tag.server, version}, writer);
+        if (can == true) return false;
+        is_known = is_known || can.has_value();
+    }
+    return is_known;
+}
+
+// For an image that has not run yet. Its tag may be wrong, so the check can be overridden.
+std::optional<Check> tag_version_check(const UpgradedSet& set, const NodeState& node) {
+    const std::optional<redis::Release> tag = release_in_tag(set.image);
+    const redis::Release writer{node.view->server, node.view->version};
+    if (!tag || !is_known_not_to_load(*tag, writer)) return std::nullopt;
+    const Hint move = redis::only_number_differs(*tag, writer) ? Hint("migrate start", "--to-instance", "NAME")
+                                                               : Hint("restore rdb", "BACKUP", "--instance", "NAME");
+    return Check{.name = "rdb-version",
+                 .verdict = changes::Verdict::block,
+                 .node = node.name,
+                 .value = fmt::format("{} runs {}, whose data files {} {} cannot load", node.name, shown(writer),
+                                      tag->server, tag->version),
+                 .limit = "an image that can load the present data",
+                 .hint = fmt::format("install {} as a separate instance, then move the data: {}", set.image, move),
+                 .overridable = true};
+}
+
 // A replica syncs from the master by an RDB, and a server that has a volume loads what the one before wrote there.
 void check_rdb_versions(const UpgradeQuestion& question, std::vector<Check>& checks) {
     for (const NodeState& node : question.state.nodes) {
@@ -139,8 +170,11 @@ void check_rdb_versions(const UpgradeQuestion& question, std::vector<Check>& che
             if (set.rollout.set.meta.name != set_of(*pod) || image_of(question.sets, *pod) == set.image) continue;
             const std::optional<redis::Release> reader = release_of(set, question.record);
             const bool master = node.name == question.state.masters.agreed;
-            if (reader && (master || set.rollout.set.has_volume_claims))
+            if (!master && !set.rollout.set.has_volume_claims) continue;
+            if (reader)
                 checks.push_back(rdb_version_check(*reader, set, node, master));
+            else if (std::optional<Check> by_tag = tag_version_check(set, node))
+                checks.push_back(std::move(*by_tag));
         }
     }
 }
