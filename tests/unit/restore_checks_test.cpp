@@ -18,9 +18,12 @@ struct RestoreCase {
     RestoreCase() {
         file.bytes = 1'000;
         file.facts.notes["used-mem"] = "5000";
-        target.maxmemory = 0;
-        target.used_memory = 2'000;
+        target.memory.nodes = {{"redis-0"}};
+        limit_memory(0);
         target.has_flush = true;
+    }
+    void limit_memory(int64_t bytes) {
+        target.memory.nodes[0].usage = {.maxmemory = bytes, .allocated = 2'000, .counted = 2'000, .data = 2'000};
     }
     std::string check(const char* name, RestoreMode mode, const std::vector<std::string>& overrides = {}) const {
         const std::string found =
@@ -48,11 +51,11 @@ TEST_CASE("A restore into a master with keys needs a mode, unless it continues")
 
 TEST_CASE("The memory that is in use counts against a restore only if the keys stay") {
     RestoreCase one;
-    one.target.maxmemory = 6'000;
+    one.limit_memory(6'000);
     CHECK(one.check("memory", RestoreMode::merge) == "block");
     CHECK(one.check("memory", RestoreMode::merge, {"memory"}) == "warn");
     CHECK(one.check("memory", RestoreMode::replace_all) == "ok");
-    one.target.used_memory.reset();
+    one.target.memory.nodes[0].usage.reset();
     CHECK(one.check("memory", RestoreMode::merge) == "unknown");
 }
 
@@ -92,7 +95,7 @@ TEST_CASE("A liveness probe restarts a container only after all its attempts") {
 
 TEST_CASE("A partial restore needs only its share of the memory") {
     RestoreCase one;
-    one.target.maxmemory = 6'000;
+    one.limit_memory(6'000);
     one.file.databases[0] = {.live = 1, .unselected = 9};
     one.file.all_bytes = 4'000;
     one.file.live_bytes = 400;

@@ -4,6 +4,7 @@
 #include "restore/key_places.h"
 #include "restore/replay_filter.h"
 #include "restore/value_summary.h"
+#include "restore/write_batches.h"
 
 #include <doctest/doctest.h>
 
@@ -59,19 +60,27 @@ TEST_CASE("A filtered replay names the keys that get only a part of a change") {
     CHECK(filtered->keys_to_check == std::set<std::string>{"l", "tmp"});
 }
 
-TEST_CASE("Evictions count from the first update, and free memory limits what is sent") {
+TEST_CASE("Evictions count from the first update") {
     redis::InfoFields info{{"evicted_keys", "7"}, {"maxmemory", "9000000"}, {"used_memory", "6000000"}};
     EvictionWatch watch;
     watch.update(info);
-    watch.add_sent(90'000);
-    CHECK_FALSE(watch.needs_update());
-    watch.add_sent(90'000);
-    CHECK(watch.needs_update());
     for (const char* counter : {"9", "1"}) {
         info["evicted_keys"] = counter;
         watch.update(info);
     }
     CHECK(watch.evicted() == 3);
+}
+
+TEST_CASE("A replay can stop only outside transactions, and knows its database there") {
+    const std::string large(20'000, 'x');
+    const std::string first = stream_of("SELECT 3; MULTI; SET a " + large + "; INCR b; EXEC");
+    const std::string text = first + stream_of("INCR b");
+    const std::vector<WriteBatch> batches = *split_into_batches(text);
+    REQUIRE(batches.size() == 2);
+    CHECK(batches[0].requests == 5);
+    CHECK(batches[1].begin == first.size());
+    CHECK(batches[1].end == text.size());
+    CHECK(batches[1].database == "3");
 }
 
 TEST_CASE("The places of keys can be rebuilt from their changes") {

@@ -2,7 +2,6 @@
 
 #include "backup_store/check.h"
 #include "base/text.h"
-#include "redis/rdb_version.h"
 #include "redis/rdb_walk.h"
 #include "storage/storage.h"
 
@@ -20,13 +19,13 @@ constexpr uint8_t module_value = 7;
 
 class Survey final : public redis::RdbVisitor {
   public:
-    explicit Survey(RestoreFile& file) : file_(file) {}
+    explicit Survey(RestoreFile& file) : file_(file), types_(file.types) {}
 
     Result<void> key(const redis::RdbKey& key) override {
         RestoreFile::Database& database = file_.databases[key.database];
         is_live_ = false;
         type_ = key.type;
-        file_.all_bytes += key.name.size();
+        file_.all_bytes += key_memory(key);
         if (!file_.selection.has(key)) {
             database.unselected++;
             return {};
@@ -34,33 +33,33 @@ class Survey final : public redis::RdbVisitor {
         is_live_ = !has_expired(key);
         (is_live_ ? database.live : database.expired)++;
         if (!is_live_) return {};
-        file_.live_bytes += key.name.size();
+        file_.live_bytes += key_memory(key);
         if (file_.first_key.empty()) file_.first_key = key.name;
         name_.assign(key.name, 0, 200);
         database_ = key.database;
         if (key.type == module_value && file_.of_modules++ == 0) file_.first_of_module = key_text();
-        if (key.type > file_.newest_type) {
-            file_.newest_type = key.type;
-            file_.key_of_newest_type = key_text();
-        }
+        types_.begin(key);
         meter_.begin(key.type);
         return {};
     }
     Result<void> value(std::string_view bytes) override {
-        if (is_live_) meter_.add(bytes);
+        if (!is_live_) return {};
+        meter_.add(bytes);
+        types_.add(bytes);
         return {};
     }
     void value_size(const redis::RdbValueSize& size) override {
-        const uint64_t memory = estimate_memory(type_, size);
-        file_.all_bytes += memory;
-        if (is_live_) file_.live_bytes += memory;
+        memory_ = estimate_memory(type_, size);
+        file_.all_bytes += memory_;
+        if (is_live_) file_.live_bytes += memory_;
     }
     Result<void> value_ends() override {
         const uint64_t place = place_++;
         if (!is_live_) return {};
+        types_.finish();
         const ValueCost cost = meter_.finish();
         if (cost.whole.bytes > held_at_most || cost.whole.stall > harmless_stall) {
-            file_.large[place] = {key_text(), type_, cost};
+            file_.large[place] = {key_text(), type_, cost, memory_};
         } else if (cost.whole.bytes + type_and_footer > file_.largest) {
             file_.largest = cost.whole.bytes + type_and_footer;
             file_.largest_key = key_text();
@@ -75,10 +74,11 @@ class Survey final : public redis::RdbVisitor {
 
     RestoreFile& file_;
     ValueMeter meter_;
+    TypeSurvey types_;
     bool is_live_ = false;
     uint8_t type_ = 0;
     std::string name_;
-    uint64_t database_ = 0, place_ = 0;
+    uint64_t database_ = 0, place_ = 0, memory_ = 0;
 };
 
 Error not_whole(const std::string& path, std::string cause, const std::string& way_out = {}) {
@@ -125,10 +125,6 @@ uint64_t RestoreFile::highest_database() const {
     for (const auto& [number, database] : databases)
         if (database.live + database.expired > 0) highest = number;
     return highest;
-}
-
-int RestoreFile::payload_format() const {
-    return redis::oldest_format_with(newest_type, facts.version);
 }
 
 Result<RestoreFile> read_restore_file(Context& context, const backup::Named& named, const std::string& server,

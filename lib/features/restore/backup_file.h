@@ -9,6 +9,7 @@
 #include "redis/rdb_visitor.h"
 #include "restore/dumped_keys.h"
 #include "restore/selection.h"
+#include "restore/type_survey.h"
 #include "restore/value_cost.h"
 #include "session/context.h"
 
@@ -31,6 +32,7 @@ struct RestoreFile {
         std::string key;  // key_text()
         uint8_t type = 0;
         ValueCost cost;
+        uint64_t memory = 0;  // estimated
     };
 
     std::string path;  // as the user named it
@@ -55,16 +57,13 @@ struct RestoreFile {
     uint64_t largest = 0;         // its value, as RESTORE takes it; `large` is not included
     std::string first_of_module;  // printable: a key whose value a module made; empty: none
     uint64_t of_modules = 0;
-    uint8_t newest_type = 0;
-    std::string key_of_newest_type;  // printable; empty: all are strings
+    FileTypes types;
     // The values that are too large to be held, or that stall the server, by the key's place in the file from 0 on.
     std::map<uint64_t, LargeValue> large;
 
     Database total() const;
     uint64_t highest_database() const;
     uint64_t selected_functions() const { return selection.is_partial() ? 0 : facts.functions; }
-    // The format that RESTORE is told. A server refuses a later one than its own, though it may know every value.
-    int payload_format() const;
 };
 
 // A value up to this size is held while it is sent, a larger one is sent as it is read.

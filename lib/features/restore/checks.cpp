@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "redis/dump_payload.h"
+#include "redis/rdb_types.h"
 #include "redis/rdb_version.h"
 #include "restore/server_program.h"
 #include "restore/stall_limits.h"
@@ -34,6 +35,7 @@ class RestoreJudge {
         keys();
         command();
         unknown_types();
+        stream_features();
         databases();
         selection();
         largest();
@@ -168,25 +170,54 @@ class RestoreJudge {
         if (!said) return add("restore", Verdict::ok, "RESTORE works", wanted);
         if (said->cause.find("payload version") == std::string::npos)
             return add("restore", Verdict::block, with_cause(*said), wanted, said->hint);
-        const std::string& key = file_.key_of_newest_type;
-        add("restore", Verdict::block,
-            key.empty() ? fmt::format("{} does not support RDB format {}", target_.version, file_.payload_format())
-                        : fmt::format("{} does not support RDB format {}, which key {} needs", target_.version,
-                                      file_.payload_format(), key),
-            "a server that supports the format",
-            "restore to a server that is not older than the one that saved the file" + saved_by());
+        const PayloadTypes& payloads = target_.payloads;
+        std::string value = fmt::format("{} does not support RDB format {}", target_.version, payloads.format);
+        if (!payloads.key_of_newest.empty())
+            value += fmt::format(", which key {} needs: it is {}", payloads.key_of_newest,
+                                 redis::describe_type(payloads.newest));
+        add("restore", Verdict::block, value, "a server that supports the format", hint_for_newest_type());
+    }
+
+    std::string hint_for_newest_type() const {
+        const std::string server = redis::is_expiring_hash(target_.payloads.newest)
+                                       ? "a server that is not older than Redis 7.4 or Valkey 9"
+                                       : "a server that is not older than the one that saved the file" + saved_by();
+        return fmt::format("restore to {}, or select other keys with --pattern", server);
     }
 
     // A release can add a type without a new format number, so the trial RESTORE proves nothing about it.
-    void unknown_types() {
-        if (!file_.dumped || file_.newest_type <= redis::last_common_type) return;
+    bool may_lack_newest_type() const {
+        if (!file_.dumped || target_.payloads.newest <= redis::last_common_type) return false;
         const redis::NodeView* master = state_.view_of(state_.masters.agreed);
         const std::optional<redis::Release> writer = writer_of(file_.facts.notes);
-        if (master == nullptr || !writer || is_same_or_later({master->server, master->version}, *writer)) return;
+        return master != nullptr && writer && !is_same_or_later({master->server, master->version}, *writer);
+    }
+
+    void unknown_types() {
+        const PayloadTypes& payloads = target_.payloads;
+        const bool lacks = payloads.lacks_newest && !target_.restore_said;
+        if (!lacks && !may_lack_newest_type()) return;
         add("data-types", Verdict::block,
-            fmt::format("{} may not support the type of key {}", target_.version, file_.key_of_newest_type),
-            "a server that is not older than the one that saved the file" + saved_by(),
-            "restore to such a server, or select other keys with --pattern");
+            fmt::format("{} {} not support key {}: it is {}", target_.version, lacks ? "does" : "may",
+                        payloads.key_of_newest, redis::describe_type(payloads.newest)),
+            "a server that supports the type", hint_for_newest_type());
+    }
+
+    void stream_features() {
+        const auto is_stream = [](const auto& conversion) { return conversion.second == redis::rdb_type::stream; };
+        if (std::ranges::none_of(target_.payloads.converted, is_stream)) return;
+        const auto warn = [&](const SurveyedKeys& streams, const std::string& what, const char* hint) {
+            if (streams.count == 0) return;
+            add("stream-features", Verdict::warn,
+                fmt::format("{} (first: {}): {}", counted(streams.count, "stream"), streams.first, what),
+                "streams are restored unchanged", hint);
+        };
+        warn(file_.types.with_released_entries,
+             fmt::format("the entries that XNACK has released become pending for the consumer {}",
+                         redis::released_entries_consumer),
+             "workers get them with XAUTOCLAIM");
+        warn(file_.types.with_producers, "the IDs by which XADD IDMP detects duplicates are left out",
+             "do not let producers repeat their last entries");
     }
 
     static std::string with_cause(const Error& error) {
@@ -246,26 +277,12 @@ class RestoreJudge {
     }
 
     void memory() {
-        if (!target_.maxmemory || !target_.used_memory)
-            return add("memory", Verdict::unknown, "unknown", "enough memory for the data", Hint("memory"), true);
-        if (*target_.maxmemory == 0)
-            return add("memory", Verdict::ok, "no maxmemory", "enough memory for the data", "", true);
-        const int64_t whole = memory_of_all_keys();
-        const auto needed =
-            static_cast<int64_t>(static_cast<double>(whole) * std::min(share_to_write(), still_to_come()));
-        const int64_t used = empties() ? 0 : *target_.used_memory;
-        const bool fits = used + needed <= *target_.maxmemory;
-        const std::string value = fmt::format("about {} needed, {} in use", human_bytes(static_cast<uint64_t>(needed)),
-                                              human_bytes(static_cast<uint64_t>(*target_.used_memory)));
-        const bool evicts = !target_.policy.empty() && target_.policy != "noeviction";
-        const std::string limit =
-            fmt::format("at most {} (maxmemory, {})", human_bytes(static_cast<uint64_t>(*target_.maxmemory)),
-                        target_.policy.empty() ? "unknown policy" : target_.policy);
-        add("memory", fits ? Verdict::ok : Verdict::block, value, limit,
-            fits     ? ""
-            : evicts ? "raise maxmemory: otherwise keys are evicted during the restore"
-                     : "raise maxmemory: otherwise the server rejects the remaining keys",
-            true);
+        const double share = std::min(share_to_write(), still_to_come());
+        changes::MemoryNeed need{static_cast<int64_t>(static_cast<double>(memory_of_all_keys()) * share)};
+        for (const auto& [place, command] : large_commands())
+            need.payload = std::max(need.payload, static_cast<int64_t>(command.second.bytes));
+        need.deletes_first = empties();
+        checks_.push_back(target_.memory.check("memory", need));
     }
 
     bool empties() const { return mode_ == RestoreMode::replace_all && !resumed_at_; }

@@ -98,6 +98,7 @@ class ConflictFinder final : public redis::RdbVisitor {
         ComparedKey& next = batch_.emplace_back();
         next.conflict.name = key.name;
         next.conflict.database = key.database;
+        next.conflict.memory = key_memory(key);
         next.place = place;
         next.type = key.type;
         if (file_.large.contains(place)) next.value.reserve(file_.large.at(place).cost.whole.bytes);
@@ -110,7 +111,7 @@ class ConflictFinder final : public redis::RdbVisitor {
     void value_size(const redis::RdbValueSize& size) override {
         if (!is_wanted_) return;
         ComparedKey& key = batch_.back();
-        key.conflict.memory = key.conflict.name.size() + estimate_memory(key.type, size);
+        key.conflict.memory += estimate_memory(key.type, size);
         batch_bytes_ += key.conflict.name.size() + key.value.size();
     }
     Result<void> value_ends() override {

@@ -24,6 +24,7 @@ class KeyLookup final : public redis::RdbVisitor {
         std::string name;
         uint64_t database = 0, place = 0, bytes = 0;  // bytes: estimated memory
         uint8_t type = 0;
+        uint64_t expiry_bytes = 0;  // of those
     };
     using Take = std::function<Result<void>(const Key&, const redis::Value&)>;
 
@@ -47,7 +48,7 @@ class KeyLookup final : public redis::RdbVisitor {
 
     Result<void> key(const redis::RdbKey& key) override {
         is_live_ = file_.selection.has(key) && !has_expired(key);
-        key_ = {prefix_ + key.name, key.database, place_++, key.name.size(), key.type};
+        key_ = {prefix_ + key.name, key.database, place_++, key_memory(key), key.type, expiry_memory(key)};
         return {};
     }
     Result<void> value(std::string_view /*bytes*/) override { return {}; }
@@ -126,7 +127,7 @@ Result<KeyOverlap> find_replaced_keys(Context& context, const fleet::Node& maste
         if (reply.is_nil()) return {};
         const Millis stall = stall_of_freeing(reply.integer);
         if (stall > harmless_stall) overlap.replaced[key.place] = {key_text(key.name, key.database), stall};
-        const uint64_t reused = reused_memory(key.bytes, static_cast<uint64_t>(reply.integer));
+        const uint64_t reused = reused_memory(key.bytes, static_cast<uint64_t>(reply.integer) + key.expiry_bytes);
         overlap.existing_bytes += reused;
         const bool is_split = file.large.contains(key.place) && file.large.at(key.place).cost.piece;
         if (is_split || stall > harmless_stall) largest_staged = std::max(largest_staged, reused);

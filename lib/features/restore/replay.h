@@ -8,6 +8,7 @@
 #include "restore/eviction_watch.h"
 #include "restore/key_places.h"
 #include "restore/target.h"
+#include "runner/memory_watch.h"
 #include "session/context.h"
 
 #include <cstdint>
@@ -45,6 +46,7 @@ struct ReplayTask {
     std::string prefix = {};             // for each key's name; libraries are then left out
     const KeyPlaces* only = nullptr;     // nullptr: all selected keys
     EvictionWatch* evictions = nullptr;  // nullptr: evictions do not stop it
+    changes::MemoryWatch* memory = nullptr;
     // Now and then, between two keys. An error ends it: the lock is lost.
     std::function<Result<void>()> keep_going = {};
     // Whenever something was acknowledged, often: `replayed` says how far it came by now.
@@ -54,7 +56,7 @@ struct ReplayTask {
 // From `replayed.place` on; `replayed` is true also when it fails: of what was acknowledged. A line that breaks is made
 // again, for as long as the same process is the master; what had not been acknowledged is sent again, which replaces a
 // key by itself. After Ctrl-C the answers to what is on its way are waited for, for 2 s at most. Errors: interrupted;
-// conflict (ROLE_CHANGED, RESTARTED, KEYS_EVICTED); server (OOM, MISCONF, NOPERM …) when it takes nothing
+// conflict (ROLE_CHANGED, RESTARTED, KEYS_EVICTED, MEMORY_LIMIT); server (OOM, MISCONF, NOPERM …) when it takes nothing
 // more; those of the connection; those of the file, which may have changed.
 Result<void> replay(Context& context, const ReplayTask& task, Replayed& replayed);
 

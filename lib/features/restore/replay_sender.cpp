@@ -3,6 +3,7 @@
 #include "base/reasons.h"
 #include "base/text.h"
 #include "redis/node_view.h"
+#include "redis/rdb_types.h"
 #include "redis/reply_error.h"
 #include "redis/request_text.h"
 #include "runner/wait.h"
@@ -38,8 +39,7 @@ ReplaySender::ReplaySender(Context& context, std::unique_ptr<fleet::Pipeline> pi
       task_(task),
       replayed_(replayed),
       window_(std::move(pipeline), std::bind_front(&ReplaySender::take_replies, this)),
-      staging_(staging_key(replayed.reconnected)),
-      payload_format_(task.file->payload_format()) {}
+      staging_(staging_key(replayed.reconnected)) {}
 
 Result<void> ReplaySender::key(const redis::RdbKey& key) {
     const uint64_t place = place_in_file_++;
@@ -52,7 +52,6 @@ Result<void> ReplaySender::key(const redis::RdbKey& key) {
         replayed_.existing_places.insert(place);
         return leave_out(&LeftOut::existing);
     }
-    TRY(check_evictions());
     key_ = key;
     if (!task_.prefix.empty()) key_.name.insert(0, task_.prefix);
     if (selected_ != key.database) {
@@ -72,11 +71,18 @@ Result<void> ReplaySender::begin_value(uint64_t place) {
         redis::append_request(window_.out(), {"UNLINK", staging_});
         TRY(end_preparation("UNLINK"));
     }
+    const std::map<uint8_t, uint8_t>& converted = task_.target->payloads.converted;
     if (is_staged_ && can_split) {
+        const uint64_t largest_element = large->second.cost.piece->bytes;
+        TRY(make_room(largest_element, largest_element));
         route_ = Route::split;
-        const int64_t now = clock_ms() + task_.target->clock_ahead_ms;
-        pieces_.emplace(window_, std::bind_front(&ReplaySender::end_preparation, this), staging_, key_.type, now);
+        piece_begin_ = window_.written_bytes();
+        pieces_.emplace(window_, std::bind_front(&ReplaySender::end_piece, this), staging_, key_.type,
+                        master_clock_ms());
+    } else if (const auto to = converted.find(key_.type); to != converted.end()) {
+        begin_conversion(to->second, is_large ? large->second.cost.whole.bytes : 0);
     } else if (is_large) {
+        TRY(make_room(large->second.memory, large->second.cost.whole.bytes));
         route_ = Route::streamed;
         to_come_ = large->second.cost.whole.bytes;
         begin_restore(to_come_);
@@ -87,13 +93,29 @@ Result<void> ReplaySender::begin_value(uint64_t place) {
     return {};
 }
 
+// A converted value is held, because RESTORE begins with its length. `bytes`: its length in the file, if it is large.
+void ReplaySender::begin_conversion(uint8_t to, uint64_t bytes) {
+    const uint8_t from = std::exchange(key_.type, to);
+    if (to != redis::rdb_type::stream) {
+        route_ = Route::converted_hash;
+        hash_.emplace(from, to, master_clock_ms());
+        return;
+    }
+    route_ = Route::converted_stream;
+    stream_.emplace(from);
+    held_.clear();
+    held_.reserve(bytes);
+}
+
 Error ReplaySender::changed() const {
     return {ErrorCode::io, fmt::format("{} was changed during the restore", printable(task_.file->path)), {}, {}, {}};
 }
 
 Result<void> ReplaySender::value(std::string_view bytes) {
     if (route_ == Route::split) return pieces_->feed(bytes);
-    if (route_ == Route::held) held_ += bytes;
+    if (route_ == Route::converted_hash) return hash_->feed(bytes);
+    if (route_ == Route::converted_stream) stream_->feed(bytes);
+    if (route_ == Route::held || route_ == Route::converted_stream) held_ += bytes;
     if (route_ != Route::streamed) return {};
     // More than was announced would be taken for commands.
     if (bytes.size() > to_come_) return fail(changed());
@@ -103,8 +125,7 @@ Result<void> ReplaySender::value(std::string_view bytes) {
 }
 
 void ReplaySender::value_size(const redis::RdbValueSize& size) {
-    if (route_ == Route::dropped || task_.evictions == nullptr) return;
-    task_.evictions->add_sent(key_.name.size() + estimate_memory(key_.type, size));
+    if (route_ != Route::dropped) value_memory_ = key_memory(key_) + estimate_memory(key_.type, size);
 }
 
 Result<void> ReplaySender::value_ends() {
@@ -114,13 +135,37 @@ Result<void> ReplaySender::value_ends() {
         pieces_.reset();
         return publish(length);
     }
+    if (route_ == Route::held) return restore_held();
+    if (route_ == Route::converted_stream) return restore_converted_stream();
+    if (route_ == Route::converted_hash) return restore_converted_hash();
     if (to_come_ > 0) return fail(changed());
-    if (route_ == Route::held) {
-        begin_restore(held_.size());
-        payload_->add(held_);
-        TRY(window_.write(held_));
-    }
     return end_restore();
+}
+
+Result<void> ReplaySender::restore_held(std::string_view tail) {
+    TRY(make_room(value_memory_, held_.size() + tail.size()));
+    begin_restore(held_.size() + tail.size());
+    payload_->add(held_);
+    TRY(window_.write(held_));
+    if (!tail.empty()) {
+        payload_->add(tail);
+        TRY(window_.write(tail));
+    }
+    if (held_.size() > held_at_most) std::string().swap(held_);
+    return end_restore();
+}
+
+Result<void> ReplaySender::restore_converted_stream() {
+    TRY_ASSIGN(const redis::StreamTail tail, stream_->finish(master_clock_ms()));
+    held_.resize(stream_->unchanged_bytes());
+    stream_.reset();
+    return restore_held(tail.bytes);
+}
+
+Result<void> ReplaySender::restore_converted_hash() {
+    TRY_ASSIGN(held_, hash_->finish());
+    hash_.reset();
+    return held_.empty() ? leave_out(&LeftOut::expired) : restore_held();
 }
 
 // `length`: of the value, after its type.
@@ -141,7 +186,7 @@ void ReplaySender::begin_restore(uint64_t length) {
 
 Result<void> ReplaySender::end_restore() {
     std::string& out = window_.out();
-    out.append(payload_->footer(payload_format_)).append("\r\n");
+    out.append(payload_->footer(task_.target->payloads.format)).append("\r\n");
     if (task_.replaces) redis::append_word(out, "REPLACE");
     redis::append_word(out, "ABSTTL");
     if (key_.idle_seconds) {
@@ -185,6 +230,16 @@ Result<void> ReplaySender::end_request(Pending::What what, std::string_view name
 
 Result<void> ReplaySender::end_preparation(std::string_view command) {
     return end_request(Pending::What::preparation, command);
+}
+
+// Short elements take several times their size in a server.
+Result<void> ReplaySender::end_piece(std::string_view command) {
+    constexpr uint64_t growth = 4, largest_usual_piece = 256u << 10;
+    const uint64_t bytes = window_.written_bytes() - piece_begin_;
+    TRY(end_preparation(command));
+    TRY(make_room(bytes + (growth - 1) * std::min(bytes, largest_usual_piece), 0));
+    piece_begin_ = window_.written_bytes();
+    return {};
 }
 
 Result<void> ReplaySender::leave_out(uint32_t LeftOut::*reason) {
@@ -233,7 +288,9 @@ Result<void> ReplaySender::take_reply(const Pending& pending, const redis::Value
         awaits_info_ = false;
         const redis::InfoFields info = redis::parse_info(reply.text);
         must_wait_ = pace_.must_wait(info, SteadyClock::now());
-        if (task_.evictions != nullptr && !reply.is_error()) task_.evictions->update(info);
+        if (reply.is_error()) return {};
+        task_.memory->update(0, info);
+        if (task_.evictions != nullptr) task_.evictions->update(info);
         return {};
     }
     if (reply.is_error())
@@ -291,14 +348,14 @@ Result<void> ReplaySender::ask_info() {
 }
 
 // All replies are taken before it stops, so that a resumed restore sends no key twice.
-Result<void> ReplaySender::check_evictions() {
-    EvictionWatch* watch = task_.evictions;
-    if (watch == nullptr || (watch->evicted() == 0 && !watch->needs_update())) return {};
+Result<void> ReplaySender::make_room(uint64_t memory, uint64_t payload) {
+    const changes::MemoryNeed next{static_cast<int64_t>(memory), static_cast<int64_t>(payload)};
+    const auto has_evicted = [&] { return task_.evictions != nullptr && task_.evictions->evicted() > 0; };
+    if (!task_.memory->is_due_before(next) && !has_evicted()) return {};
     TRY(ask_info());
     TRY(finish());
-    watch->reset_sent();
-    if (watch->evicted() == 0) return {};
-    return fail(eviction_error(task_.master->name, watch->evicted()));
+    if (has_evicted()) return fail(eviction_error(task_.master->name, task_.evictions->evicted()));
+    return task_.memory->await_room(next);
 }
 
 // A reply is only awaited when the next request is due, so that the master always has something to do.
@@ -315,7 +372,6 @@ Result<void> ReplaySender::keep_pace() {
         TRY(changes::wait_until(context_, {"a replica is behind", std::chrono::hours(24)}, poll_replicas));
         replayed_.held_back_ms += static_cast<uint64_t>((SteadyClock::now() - begin) / Millis(1));
     }
-    if (route_ == Route::split) TRY(check_evictions());
     if (task_.keep_going) TRY(task_.keep_going());
     return ask_info();
 }

@@ -3,6 +3,8 @@
 
 #include "fleet/pipeline.h"
 #include "redis/dump_payload.h"
+#include "redis/rdb_hash_converter.h"
+#include "redis/rdb_stream_converter.h"
 #include "redis/rdb_visitor.h"
 #include "redis/value.h"
 #include "restore/replay.h"
@@ -49,14 +51,20 @@ class ReplaySender final : public redis::RdbVisitor {
         LeftOut after = {};
     };
     // What happens to the bytes of the current value.
-    enum class Route : uint8_t { dropped, held, streamed, split };
+    enum class Route : uint8_t { dropped, held, streamed, split, converted_stream, converted_hash };
 
     Result<void> leave_out(uint32_t LeftOut::*reason);
     void count(const LeftOut& left_out);
     void count_existing(const Pending& pending);
     Result<void> end_request(Pending::What what, std::string_view name);
     Result<void> end_preparation(std::string_view command);
+    Result<void> end_piece(std::string_view command);
     Result<void> begin_value(uint64_t place);
+    void begin_conversion(uint8_t to, uint64_t bytes);
+    Result<void> restore_held(std::string_view tail = {});
+    Result<void> restore_converted_stream();
+    Result<void> restore_converted_hash();
+    int64_t master_clock_ms() const { return clock_ms() + task_.target->clock_ahead_ms; }
     void begin_restore(uint64_t length);
     Result<void> end_restore();
     Result<void> publish(const StagedLength& length);
@@ -65,7 +73,7 @@ class ReplaySender final : public redis::RdbVisitor {
     Result<void> take_error(const Pending& pending, const redis::Value& reply);
     Result<void> take_published(const Pending& pending, Published published);
     Result<void> ask_info();
-    Result<void> check_evictions();
+    Result<void> make_room(uint64_t memory, uint64_t payload);
     Result<void> keep_pace();
     Error changed() const;
 
@@ -74,7 +82,6 @@ class ReplaySender final : public redis::RdbVisitor {
     Replayed& replayed_;
     RequestWindow window_;
     const std::string staging_;
-    const int payload_format_;
     std::deque<Pending> pending_;
     uint64_t seen_ = 0;           // keys and libraries of the file
     uint64_t place_in_file_ = 0;  // keys alone, as RestoreFile counts
@@ -83,10 +90,14 @@ class ReplaySender final : public redis::RdbVisitor {
     redis::RdbKey key_;
     Route route_ = Route::dropped;
     bool is_staged_ = false;
+    uint64_t value_memory_ = 0;  // estimated
+    uint64_t piece_begin_ = 0;   // written bytes
     uint64_t to_come_ = 0;  // bytes of a streamed value
     std::optional<redis::DumpPayload> payload_;
     std::string held_;
     std::optional<PieceWriter> pieces_;
+    std::optional<redis::StreamConverter> stream_;
+    std::optional<redis::HashConverter> hash_;
 
     ReplicaPace pace_;
     uint64_t paced_at_ = 0;  // sent bytes

@@ -8,6 +8,9 @@
 #include "restore/journal.h"
 #include "restore/replay_filter.h"
 #include "restore/safety_backup.h"
+#include "restore/write_batches.h"
+#include "runner/memory_watch.h"
+#include "storage/storage.h"
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>
@@ -60,7 +63,7 @@ class WriteReplay {
 
         changes::Plan plan = change.empty_plan();
         describe_deletions(plan);
-        TRY(check_memory(plan));
+        check_memory(state, plan);
         std::vector<changes::Task> tasks;
         if (!options_.no_safety_backup && commands().writes > 0) {
             plan.checks.push_back(check_safety_directory(context_, safety_directory()));
@@ -115,20 +118,22 @@ class WriteReplay {
                                    .hint = "to leave them out: " + Hint::again("--skip-deletes")});
     }
 
-    // A replay cannot be resumed, so it is refused beforehand, rather than stopped when evictions begin.
-    Result<void> check_memory(changes::Plan& plan) const {
-        EvictionWatch watch;
-        TRY(update(watch));
-        if (watch.has_room_for(commands().text.size())) return {};
-        changes::Check check{.name = "memory",
-                             .verdict = options_.overrides_memory ? changes::Verdict::warn : changes::Verdict::block,
-                             .value = human_bytes(commands().text.size()) + " of writes may make the master evict keys",
-                             .limit = "enough free memory",
-                             .hint = "raise maxmemory",
-                             .overridable = true};
-        check.overridden = options_.overrides_memory;
+    // Commands say little about the memory that they need. A replay does not stop for evictions, so it is generous.
+    static changes::MemoryNeed need_of(size_t command_bytes) { return {3 * static_cast<int64_t>(command_bytes)}; }
+
+    void check_memory(const InstanceState& state, changes::Plan& plan) {
+        memory_ = changes::MemoryWatch::of_instance(context_, state, master_->name);
+        // A full cache takes a few writes like any others.
+        constexpr size_t negligible_bytes = 16 << 10;
+        const size_t bytes = commands().text.size();
+        changes::Check check = memory_->budget().check("memory", need_of(bytes));
+        memory_->budget().is_overridden = options_.overrides_memory;
+        if (bytes < negligible_bytes || check.is_ok()) return;
+        if (options_.overrides_memory && changes::refuses(check)) {
+            check.verdict = changes::Verdict::warn;
+            check.overridden = true;
+        }
         plan.checks.push_back(std::move(check));
-        return {};
     }
 
     Json counts() const {
@@ -185,15 +190,39 @@ class WriteReplay {
         return sent;
     }
 
-    Result<void> update(EvictionWatch& watch) const {
+    Result<void> update(EvictionWatch& watch) {
         TRY_ASSIGN(const Holding now, ask_holdings(context_, {master_}).front());
         watch.update(now.info);
+        memory_->update(0, now.info);
         return {};
+    }
+
+    // Replaying the whole file again would repeat increments and pushes, so the unsent commands get a file of their
+    // own.
+    Error save_rest(Error stop, const WriteBatch& first, std::string_view text, size_t rejected) const {
+        std::filesystem::path path(storage::absolute(options_.path));
+        path.replace_extension(".rest.resp");
+        const auto save = [&]() -> Result<void> {
+            TRY_ASSIGN(const auto file, storage::local_storage()->create(path.parent_path(), path.filename()));
+            TRY(file->write(redis::encode({"SELECT", first.database})));
+            TRY(file->write(text.substr(first.begin)));
+            return file->commit();
+        };
+        const Result<void> saved = save();
+        stop.cause += fmt::format("{}{} of {} of commands were sent", stop.cause.empty() ? "" : "; ",
+                                  human_bytes(first.begin), human_bytes(text.size()));
+        if (rejected > 0) stop.cause += fmt::format(", and {} of those commands were rejected", rejected);
+        if (!stop.hint.empty()) stop.hint += '\n';
+        if (saved)
+            stop.hint += "afterwards, send only the rest: " + Hint("restore aof", path.string(), "--replay");
+        else
+            stop.hint += "do not replay the file again; its rest could not be saved: " + saved.error().message;
+        return stop;
     }
 
     Result<void> send(std::string_view text) {
         size_t requests = 0, answered = 0, rejected = 0;
-        TRY(redis::for_each_command(text, [&](const std::string&, const redis::CommandWords&) { requests++; }));
+        TRY_ASSIGN(const std::vector<WriteBatch> batches, split_into_batches(text));
         const auto pipeline = context_.pipeline(*master_, {Deadline::never(), Millis(60'000)});
         std::string first_rejection;
         const auto take = [&](size_t at_least) -> Result<void> {
@@ -206,11 +235,22 @@ class WriteReplay {
             }
             return {};
         };
-        for (size_t at = 0; at < text.size(); at += piece_of_writes) {
-            TRY(pipeline->put(text.substr(at, piece_of_writes)));
-            TRY(take(0));
+        const auto take_all = [&] { return take(requests - std::min(answered, requests)); };
+        for (const WriteBatch& batch : batches) {
+            const changes::MemoryNeed next = need_of(batch.end - batch.begin);
+            if (memory_->is_due_before(next)) {
+                TRY(take_all());
+                memory_->poll(0);
+                if (Result<void> room = memory_->await_room(next); !room)
+                    return fail(save_rest(std::move(room).error(), batch, text, rejected));
+            }
+            for (size_t at = batch.begin; at < batch.end; at += piece_of_writes) {
+                TRY(pipeline->put(text.substr(at, std::min(piece_of_writes, batch.end - at))));
+                TRY(take(0));
+            }
+            requests += batch.requests;
         }
-        TRY(take(requests - std::min(answered, requests)));
+        TRY(take_all());
         if (rejected == 0) return {};
         return fail(Error{
             ErrorCode::server, fmt::format("{} rejected {} commands", master_->name, rejected), first_rejection,
@@ -225,6 +265,7 @@ class WriteReplay {
     int64_t obsolete_ = 0;
     std::set<std::string> keys_to_check_;
     const fleet::Node* master_ = nullptr;
+    std::optional<changes::MemoryWatch> memory_;
     std::string safety_backup_;
 };
 

@@ -33,6 +33,7 @@ class RequestWindow {
     Result<void> receive(uint64_t at_least);
 
     uint64_t unanswered() const { return requests_ - replies_; }
+    uint64_t written_bytes() const { return sent_bytes_ + out_.size(); }
     uint64_t sent_bytes() const { return sent_bytes_; }
 
   private:

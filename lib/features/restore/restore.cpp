@@ -158,12 +158,17 @@ Result<void> Restore::load(const backup::Named& source) {
 
 Result<void> Restore::examine_keys() {
     RestoreTarget& target = *target_;
+    memory_ = changes::MemoryWatch::of_instance(context_, seen_->state(), master_->name);
+    // Otherwise each attempt could take another half of the application's room.
+    if (resumed_at_)
+        for (changes::NodeMemory& node : memory_->budget().nodes) node.initial.reset();
+    target.memory = memory_->budget();
     if (target.select_said || target.restore_said) return {};  // a check refuses the restore
     const bool overwrites = mode_ == RestoreMode::merge || resumed_at_;
     const bool may_have_large_key = !target.used_memory || stall_of_freeing(*target.used_memory) > harmless_stall;
     if (keeps_live_keys(mode_)) {
         TRY(examine_existing_keys());
-    } else if (!target.keys.empty() && overwrites && (may_have_large_key || target.maxmemory > 0)) {
+    } else if (!target.keys.empty() && overwrites && (may_have_large_key || target.memory.is_limited())) {
         TRY_ASSIGN(target.overlap, find_replaced_keys(context_, *master_, *file_));
     }
     if (file_->large.empty() && target.overlap.replaced.empty()) return {};
@@ -181,7 +186,7 @@ Result<void> Restore::examine_existing_keys() {
     if (!target.keys.empty()) {
         TRY_ASSIGN(target.overlap, find_existing_keys(context_, *master_, *file_, prefix));
     }
-    const bool affects_memory_check = copies_conflicts() && target.maxmemory > 0;
+    const bool affects_memory_check = copies_conflicts() && target.memory.is_limited();
     if (!change_.is_dry_run() && !affects_memory_check) return {};
     TRY_ASSIGN(target.conflicts, find_conflicts(context_, *master_, *file_, target.overlap.existing_places, prefix));
     return {};
@@ -341,6 +346,7 @@ void Restore::describe(changes::OperationResult& operation) {
     const auto failed = std::ranges::find_if(operation.report.errors, can_continue);
     if (failed != operation.report.errors.end() && (operation.report.changed || resumed_at_) &&
         !operation.journal.empty()) {
+        if (failed->reason == changes::memory_limit_reached) failed->hint += "\nonly then continue:";
         failed->hint += (failed->hint.empty() ? "" : "\n") + continue_command_;
         result_.continue_command = continue_command_;
     }

@@ -9,6 +9,7 @@
 #include "restore/journal.h"
 #include "restore/result.h"
 #include "runner/change.h"
+#include "runner/memory_watch.h"
 #include "runner/observer.h"
 #include "storage/file.h"
 
@@ -108,7 +109,7 @@ class Restore {
     Result<void> delete_keys_one_by_one(changes::TaskRun& run);
     Result<void> send_keys(changes::TaskRun& run);
     ReplayTask replay_task(changes::TaskRun& run);
-    Result<void> start_eviction_watch();
+    Result<void> start_watching_memory();
     Result<void> compare(changes::TaskRun& run);
 
     // The verdicts on what was written, in restore/outcome.cpp.
@@ -138,6 +139,7 @@ class Restore {
     storage::Encoding safety_encoding_;
     std::set<uint64_t> recorded_in_;  // databases with a restore record
     bool has_begun_ = false, has_emptied_ = false;
+    std::optional<changes::MemoryWatch> memory_;
     EvictionWatch evictions_;
     int64_t evicted_before_resume_ = 0;
     bool has_lost_record_ = false;  // so the master was probably flushed

@@ -1,5 +1,6 @@
 #include "restore/staged_key.h"
 
+#include "redis/rdb_types.h"
 #include "redis/reply_error.h"
 #include "redis/request_text.h"
 #include "session/staging_keys.h"
@@ -25,7 +26,6 @@ if ARGV[4] ~= '0' then redis.call('PEXPIREAT', KEYS[2], ARGV[4]) end
 return 1)lua";
 
 std::vector<redis::Request> staging_requests(const RestoreFile& file) {
-    constexpr uint8_t first_type_with_field_expiry = 22;
     const std::string key = staging_key(0);
     std::set<redis::Request> requests{{"EVAL", "return 0", "1", key},
                                       {"UNLINK", key},
@@ -37,7 +37,7 @@ std::vector<redis::Request> staging_requests(const RestoreFile& file) {
         const redis::CollectionCommands commands = *redis::collection_commands(value.type);
         requests.insert(redis::Request{std::string(commands.add), key, "0", "0"});
         requests.insert(redis::Request{std::string(commands.length), key});
-        if (value.type >= first_type_with_field_expiry)
+        if (redis::is_expiring_hash(value.type))
             requests.insert(redis::Request{"HPEXPIREAT", key, "1", "FIELDS", "1", "0"});
     }
     return {requests.begin(), requests.end()};

@@ -75,10 +75,12 @@ std::optional<int64_t> count_expired(const redis::InfoFields& info) {
 Result<RestoreTarget> ask_restore_target(Context& context, const fleet::Node& master, const RestoreFile& file) {
     const uint64_t highest = file.highest_database();
     const std::string& name = file.first_key.empty() ? std::string(probe_key) : file.first_key;
+    TRY_ASSIGN(const Holding holding, std::move(ask_holdings(context, {&master}).front()));
+    RestoreTarget target;
+    target.payloads = payload_types(file.types, file.facts.version, {holding.view.server, holding.view.version});
     const std::vector<redis::Request> requests{
         {"TIME"},
         {"CONFIG", "GET", "client-query-buffer-limit"},
-        {"CONFIG", "GET", "maxmemory-policy"},
         {"CONFIG", "GET", "databases"},
         {"CONFIG", "GET", "proto-max-bulk-len"},
         {"CONFIG", "GET", "save"},
@@ -87,14 +89,12 @@ Result<RestoreTarget> ask_restore_target(Context& context, const fleet::Node& ma
         {"FUNCTION", "LIST"},
         {"MODULE", "LIST"},
         {"SELECT", std::to_string(highest)},
-        {"RESTORE", name, "0", redis::hollow_payload(file.payload_format()), "REPLACE", "ABSTTL"}};
-    TRY_ASSIGN(const Holding holding, std::move(ask_holdings(context, {&master}).front()));
+        {"RESTORE", name, "0", redis::hollow_payload(target.payloads.format), "REPLACE", "ABSTTL"}};
     // On a connection of its own, because a database is chosen there.
     const fleet::Call call{&master, requests, {}, true};
     const int64_t asked = clock_ms();
     TRY_ASSIGN(const auto replies, context.fleet().exec({&call, 1}, Deadline::after(one_answer)).front().replies);
     const redis::InfoFields& info = holding.info;
-    RestoreTarget target;
     target.run_id = holding.view.run_id;
     target.replid = redis::text_of(info, "master_replid");
     target.replid2 = redis::text_of(info, "master_replid2");
@@ -102,7 +102,6 @@ Result<RestoreTarget> ask_restore_target(Context& context, const fleet::Node& ma
     target.keys = holding.keys;
     target.record = holding.record;
     target.used_memory = redis::count_of(info, "used_memory");
-    target.maxmemory = redis::count_of(info, "maxmemory");
     target.expired_keys = count_expired(info);
     target.aof = redis::flag_of(info, "aof_enabled");
     if (replies[0].elements.size() == 2)
@@ -110,22 +109,20 @@ Result<RestoreTarget> ask_restore_target(Context& context, const fleet::Node& ma
             target.clock_ahead_ms = *seconds * 1000 - asked;
     // Both clocks show whole seconds to each other.
     if (std::abs(target.clock_ahead_ms) < 2'000) target.clock_ahead_ms = 0;
-    target.policy = redis::config_get_value(replies[2]);
-    if (target.policy.empty()) target.policy = redis::text_of(info, "maxmemory_policy");
-    target.databases = parse_int(redis::config_get_value(replies[3]));
-    target.max_bulk_bytes = parse_int(redis::config_get_value(replies[4]));
+    target.databases = parse_int(redis::config_get_value(replies[2]));
+    target.max_bulk_bytes = parse_int(redis::config_get_value(replies[3]));
     target.max_query_bytes = parse_int(redis::config_get_value(replies[1]));
-    target.saves = !redis::config_get_value(replies[5]).empty();
+    target.saves = !redis::config_get_value(replies[4]).empty();
     // If COMMAND is denied, FLUSHALL is tried: its failure deletes nothing.
-    target.has_flush = replies[6].is_error() || has_command(replies[6]);
-    const std::vector<redis::Value>& known = replies[6].elements;
+    target.has_flush = replies[5].is_error() || has_command(replies[5]);
+    const std::vector<redis::Value>& known = replies[5].elements;
     target.has_scan_and_unlink = known.size() == 3 && redis::is_known(known[1]) && redis::is_known(known[2]);
-    target.has_functions = has_command(replies[7]) || !replies[8].is_error();
-    if (!replies[8].is_error()) target.functions = library_names(replies[8]);
-    if (!replies[9].is_error()) target.modules = replies[9].elements.size();
-    if (replies[10].is_error()) target.select_said = redis::reply_error(replies[10], "SELECT");
-    if (replies[11].is_error() && replies[11].text.find(would_take) == std::string::npos)
-        target.restore_said = redis::reply_error(replies[11], "RESTORE");
+    target.has_functions = has_command(replies[6]) || !replies[7].is_error();
+    if (!replies[7].is_error()) target.functions = library_names(replies[7]);
+    if (!replies[8].is_error()) target.modules = replies[8].elements.size();
+    if (replies[9].is_error()) target.select_said = redis::reply_error(replies[9], "SELECT");
+    if (replies[10].is_error() && replies[10].text.find(would_take) == std::string::npos)
+        target.restore_said = redis::reply_error(replies[10], "RESTORE");
     target.spare_database = find_spare_database(context, master, target, file);
     return target;
 }

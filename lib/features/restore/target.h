@@ -3,12 +3,14 @@
 #pragma once
 
 #include "base/result.h"
+#include "checks/memory_budget.h"
 #include "fleet/node.h"
 #include "model/instance_state.h"
 #include "redis/info_fields.h"
 #include "restore/backup_file.h"
 #include "restore/conflicts.h"
 #include "restore/overlap.h"
+#include "restore/payload_types.h"
 #include "session/context.h"
 #include "session/restore_record.h"
 
@@ -31,8 +33,7 @@ struct RestoreTarget {
     std::string run_id, replid, replid2;  // its history, and the one that it went on with when it became the master
     std::string version;                  // "redis 7.0.15"
     KeyCounts keys;
-    std::optional<int64_t> used_memory, maxmemory, expired_keys, databases, max_bulk_bytes, max_query_bytes;
-    std::string policy;  // maxmemory-policy
+    std::optional<int64_t> used_memory, expired_keys, databases, max_bulk_bytes, max_query_bytes;
     std::optional<bool> aof;
     bool saves = false;                                 // it writes an RDB by itself
     std::optional<std::vector<std::string>> functions;  // names of libraries; nullopt: it does not tell
@@ -41,13 +42,15 @@ struct RestoreTarget {
     bool has_scan_and_unlink = false;
     std::optional<size_t> modules;     // nullopt: it does not tell
     std::optional<Error> select_said;  // to SELECT of the highest database of the file
-    // To a RESTORE whose payload has a good footer of the file's version and no value. Nullopt: it would take it.
+    PayloadTypes payloads;
+    // To a RESTORE whose payload has a good footer of that format and no value. Nullopt: it would take it.
     std::optional<Error> restore_said;
     std::optional<RestoreRecord> record;     // of an earlier restore
     std::optional<uint64_t> spare_database;  // for the record of this one; nullopt: all are in use
     int64_t clock_ahead_ms = 0;              // of this machine's
 
     // Set by Restore::examine_keys().
+    changes::MemoryBudget memory;
     KeyOverlap overlap;
     std::optional<KeyConflicts> conflicts;  // only if the plan needs them
     bool stages = false;                    // large keys are written under a temporary name

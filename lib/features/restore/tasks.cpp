@@ -139,12 +139,14 @@ Result<void> Restore::delete_keys(changes::TaskRun& run) {
 }
 
 // Deleted keys are freed in the background, and count against maxmemory until then.
-Result<void> Restore::start_eviction_watch() {
+Result<void> Restore::start_watching_memory() {
+    memory_->budget().is_overridden = accepts_evictions();
     const changes::WaitOptions wait{"the deleted keys are not freed yet", Millis(60'000)};
     Result<void> freed = changes::wait_until(context_, wait, [&]() -> Result<std::string> {
         TRY_ASSIGN(const Holding now, ask_holdings(context_, {master_}).front());
         evictions_ = {};
         evictions_.update(now.info);
+        memory_->update(0, now.info);
         const bool is_freeing = has_emptied_ && redis::count_of(now.info, "lazyfree_pending_objects") > 0;
         return is_freeing && evictions_.can_evict() ? "waiting until the deleted keys are freed" : "";
     });
@@ -155,12 +157,13 @@ Result<void> Restore::start_eviction_watch() {
 ReplayTask Restore::replay_task(changes::TaskRun& run) {
     ReplayTask task{master_, &*target_, &*file_, !keeps_live_keys(mode_), prefix_of_all_keys()};
     task.keep_going = [&run] { return run.lock().check(); };
+    task.memory = &*memory_;
     if (!accepts_evictions()) task.evictions = &evictions_;
     return task;
 }
 
 Result<void> Restore::send_keys(changes::TaskRun& run) {
-    TRY(start_eviction_watch());
+    TRY(start_watching_memory());
     // If the position cannot be written, --resume only sends some keys again.
     const auto note = [&] {
         if (run.journal()) (void)note_place(*run.journal(), *file_, result_.replayed);

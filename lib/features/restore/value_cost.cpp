@@ -2,6 +2,7 @@
 
 #include "redis/rdb_front.h"
 #include "redis/rdb_shape.h"
+#include "redis/rdb_types.h"
 #include "restore/value_summary.h"
 
 #include <algorithm>
@@ -29,15 +30,28 @@ uint64_t uncompressed_length(std::string_view head, uint64_t length) {
 }  // namespace
 
 uint64_t estimate_memory(uint8_t type, const redis::RdbValueSize& size) {
-    constexpr uint64_t per_key = 40, per_sorted_member = 96, per_set_member = 48;
+    constexpr uint64_t per_key = 40, per_sorted_member = 96, per_set_member = 48, per_expiring_field = 96;
+    constexpr uint64_t per_pending_entry = 128;
     uint64_t per_string = 24;
     if (const auto commands = redis::collection_commands(type)) {
         if (commands->add == "ZADD") per_string = per_sorted_member;
         if (commands->add == "SADD") per_string = per_set_member;
     }
+    if (redis::is_expiring_hash(type)) per_string = per_expiring_field / 2;
     const uint64_t rounding = size.bytes / 8;  // to the allocator's size classes
     const uint64_t radix_trees = value_type_name(type) == "stream" ? 256 : 0;
-    return per_key + radix_trees + size.bytes + rounding + size.strings * per_string;
+    const uint64_t pending = size.stream_ids * per_pending_entry / 2;
+    const uint64_t expiry_index = redis::is_expiring_hash(type) ? 128 : 0;
+    return per_key + radix_trees + pending + expiry_index + size.bytes + rounding + size.strings * per_string;
+}
+
+// An entry in a second hash table, which may be doubling.
+uint64_t expiry_memory(const redis::RdbKey& key) {
+    return key.expires_at_ms ? 56 : 0;
+}
+
+uint64_t key_memory(const redis::RdbKey& key) {
+    return key.name.size() + expiry_memory(key);
 }
 
 Millis stall_of_freeing(int64_t bytes) {

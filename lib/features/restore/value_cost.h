@@ -25,8 +25,13 @@ struct ValueCost {
     std::optional<CommandCost> piece = {};  // of its largest piece; nullopt: it cannot be split, or need not be
 };
 
-// The bytes that a server needs for a key with this value, without its name.
+// The bytes that a server needs for a key with this value, without key_memory().
 uint64_t estimate_memory(uint8_t type, const redis::RdbValueSize& size);
+
+// What it needs for the name and the expiry.
+uint64_t key_memory(const redis::RdbKey& key);
+// The part of that which MEMORY USAGE does not report.
+uint64_t expiry_memory(const redis::RdbKey& key);
 
 // Of freeing a collection that takes this much memory.
 Millis stall_of_freeing(int64_t bytes);

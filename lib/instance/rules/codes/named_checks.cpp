@@ -110,7 +110,7 @@ std::span<const NamedCheck> named_checks() {
         {"replica-data", "rebuild", "a sync from this pod would overwrite the data of other nodes"},
         {"nodes-answer", "label", "a node does not respond, and could be a second master"},
 
-        {"memory", "restore,snapshot,drill", "the master has too little free memory, and would evict keys"},
+        {"memory", "restore,snapshot,drill", "the data would exceed `maxmemory` or a container's memory limit"},
         {"stall", "restore,snapshot", "restoring a large key would block the master for a long time"},
 
         {"masterauth", "password", "a replica may still log in with the old password"},
