@@ -16,14 +16,26 @@ constexpr Millis look_every{50}, report_interval{500};
 // A full resync is retried after a transient failure. Repeated failures indicate a permanent cause.
 constexpr int64_t most_copies = 3;
 
+// A replica cannot be slowed down, so a shortage that may pass is no reason to stop.
+std::optional<Error> lasting_shortage(changes::MemoryWatch& memory, const redis::InfoFields& source,
+                                      const redis::InfoFields& target) {
+    memory.update(0, source);
+    memory.update(1, target);
+    memory.poll(2);
+    std::optional<changes::MemoryShortage> shortage = memory.budget().shortage({});
+    if (!shortage || shortage->cause != changes::MemoryShortage::Cause::data) return std::nullopt;
+    return std::move(shortage->error);
+}
+
 }  // namespace
 
 Result<Copy> await_copy(Context& context, const fleet::Node& source, const fleet::Node& target, const Sides& sides,
-                        int64_t followers, std::optional<Millis> timeout) {
+                        int64_t followers, std::optional<Millis> timeout, changes::MemoryWatch& memory) {
     std::optional<int64_t> copies_before;
     Deadline report_at = Deadline::after(report_interval);
     auto watch = changes::SyncWatch::with_timeout(timeout, changes::idle_link_timeout);
     std::optional<Error> silence;  // the error of the last poll
+    std::optional<Error> shortage;
     const auto report = [&](const std::string& text) {
         if (!report_at.passed()) return;
         context.messages().progress(text);
@@ -50,6 +62,10 @@ Result<Copy> await_copy(Context& context, const fleet::Node& source, const fleet
         TRY_ASSIGN(const redis::InfoFields stats, redis::read_info(here->front(), "stats"));
         const int64_t copies = redis::count_of(stats, "sync_full").value_or(0);
         if (!copies_before) copies_before = copies;
+        if (!shortage) shortage = lasting_shortage(memory, stats, replication.value_or(redis::InfoFields{}));
+        // A server accepts no REPLICAOF while it loads.
+        const bool is_loading = !replication || redis::flag_of(*replication, "loading") == true;
+        if (shortage && !is_loading) break;
         if (replication && redis::text_of(*replication, "master_link_status") == "up") return Copy::complete;
         if (replication && redis::text_of(*replication, "role") == "master")
             return fail(ErrorCode::conflict, fmt::format("{} no longer replicates from {}", target.name, source.name),
@@ -66,6 +82,10 @@ Result<Copy> await_copy(Context& context, const fleet::Node& source, const fleet
         const std::string progress = watch.is_syncing() ? watch.describe() : target.name + " is connecting";
         report(fmt::format("full resync: {} (Ctrl-C stops waiting; the resync continues)", progress));
     } while (context.loop().pause(Deadline::after(look_every)));
+    if (shortage) {
+        shortage->hint = fmt::format("first stop the copy: {}\n{}", sides.line("cancel"), shortage->hint);
+        return fail(*shortage);
+    }
     if (silence) return fail(*silence);
     return Copy::left_alone;
 }

@@ -4,6 +4,7 @@
 #include "base/result.h"
 #include "base/time.h"
 #include "migrate/sides.h"
+#include "runner/memory_watch.h"
 #include "session/context.h"
 
 #include <optional>
@@ -12,9 +13,10 @@ namespace redisctl::migrate {
 
 // await_copy() reports progress until the target is in sync, or until Ctrl-C, which leaves the resync running.
 // `followers`: the number of nodes that may sync from the source. Errors: timeout; refused, if the resync keeps
-// restarting; conflict, if the target is a master again; those of a node that stops responding.
+// restarting; conflict, if the target is a master again or runs out of memory (MEMORY_LIMIT); those of a node that
+// stops responding.
 enum class Copy { complete, left_alone };
 Result<Copy> await_copy(Context& context, const fleet::Node& source, const fleet::Node& target, const Sides& sides,
-                        int64_t followers, std::optional<Millis> timeout);
+                        int64_t followers, std::optional<Millis> timeout, changes::MemoryWatch& memory);
 
 }  // namespace redisctl::migrate

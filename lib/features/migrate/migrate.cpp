@@ -21,6 +21,7 @@
 #include "migrate/plans.h"
 #include "migrate/relay_ports.h"
 #include "migrate/sentinel_clients.h"
+#include "migrate/target_memory.h"
 #include "migrate/translation.h"
 #include "migrate/user_rules.h"
 #include "migrate/watchers.h"
@@ -155,6 +156,7 @@ class Migration {
         std::vector<Check> checks = start_checks({then, sides_, lacking, start_.masterauth_change, options_.replace_all,
                                                   translated ? &untranslated : nullptr, options_.relayed,
                                                   start_.over_tls, has_tls(sides_.target), rules.refused});
+        check_target_memory(memory().budget(), checks);
         TRY(override_start_checks(checks, options_.of_switch.overrides));
         Plan plan = plan_start(state, sides_, start_);
         const int64_t keys = redis::count_keys(target.info);
@@ -181,8 +183,9 @@ class Migration {
         changes::Report& report = started->report;
         if (report.outcome != done && report.outcome != noop) return started;
         const int64_t followers = is_led(state_, sides_.target) ? std::ssize(side_of(state_, sides_.target)) : 1;
-        const Result<Copy> copy =
-            await_copy(context_, node(sides_.source), node(sides_.target), sides_, followers, options_.copied_in);
+        memory().budget().is_overridden = is_among(options_.of_switch.overrides, failover::check_names::maxmemory);
+        const Result<Copy> copy = await_copy(context_, node(sides_.source), node(sides_.target), sides_, followers,
+                                             options_.copied_in, memory());
         if (!copy) {
             report.outcome = incomplete;
             report.errors.push_back(copy.error());
@@ -192,6 +195,11 @@ class Migration {
                                                             : "the full resync continues");
         started->achieved.push_back("next: " + sides_.line(*copy == Copy::complete ? "switch" : "status"));
         return started;
+    }
+
+    changes::MemoryWatch& memory() {
+        if (!memory_) memory_ = watch_target_memory(context_, state_, sides_);
+        return *memory_;
     }
 
     // The hand-over of `migrate switch` and `migrate back`.
@@ -397,6 +405,7 @@ class Migration {
     History history_;
     bool returned_ = false;  // History::old_one_returned
     StartOptions start_;
+    std::optional<changes::MemoryWatch> memory_;
     std::vector<changes::Recorded> superseded_;
     Settling settling_;
     changes::OperationResult& result_ = change_.result();
@@ -406,6 +415,11 @@ class Migration {
 
 Result<changes::Ended> migrate(Context& context, const Options& options, Verb verb, changes::ChangeObserver& observer) {
     TRY_ASSIGN(changes::Ended ended, Migration(context, options, verb, observer).run());
+    if (ended && verb == Verb::start) {
+        changes::PartObserver without_prompts(observer);
+        const auto cancel = [&] { return Migration(context, options, Verb::cancel, without_prompts).run(); };
+        TRY(cancel_if_out_of_memory(*ended, cancel, observer));
+    }
     if (!ended || !changes::was_planned_switch_reset(*ended)) return ended;
     // The Service leads to the old instance again, which refuses writes as a replica.
     changes::PartObserver without_prompts(observer);

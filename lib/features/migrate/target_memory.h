@@ -1,0 +1,28 @@
+// The memory of the new instance, which must hold the old master's data on each of its nodes.
+#pragma once
+
+#include "changes/plan/check.h"
+#include "migrate/sides.h"
+#include "runner/change.h"
+#include "runner/memory_watch.h"
+#include "runner/observer.h"
+#include "session/context.h"
+
+#include <functional>
+#include <vector>
+
+namespace redisctl::migrate {
+
+// Its nodes are the source, the target, and the target's replicas. `state` must outlive it.
+changes::MemoryWatch watch_target_memory(Context& context, const InstanceState& state, const Sides& sides);
+
+// Completes the check `maxmemory`, which compares only the two masters' settings, with the rest of the budget.
+void check_target_memory(const changes::MemoryBudget& budget, std::vector<changes::Check>& checks);
+
+// If `started` has attached the target and then ended with MEMORY_LIMIT, the copy is cancelled before it kills the
+// target. Errors: those of the observer.
+Result<void> cancel_if_out_of_memory(changes::OperationResult& started,
+                                     const std::function<Result<changes::Ended>()>& cancel,
+                                     changes::ChangeObserver& observer);
+
+}  // namespace redisctl::migrate
