@@ -4,6 +4,7 @@
 #include "base/result.h"
 #include "base/time.h"
 #include "migrate/sides.h"
+#include "runner/memory_watch.h"
 #include "session/context.h"
 
 #include <optional>
@@ -13,10 +14,11 @@ namespace redisctl::migrate {
 
 // await_copy() reports progress until the target is in sync, or until Ctrl-C, which leaves the resync running.
 // `followers`: the number of nodes that may sync from the source. Errors: timeout; refused, if the resync keeps
-// restarting; conflict, if the target is a master again; those of a node that stops responding.
+// restarting; conflict, if the target is a master again or runs out of memory (MEMORY_LIMIT); those of a node that
+// stops responding.
 enum class Copy { complete, left_alone };
 Result<Copy> await_copy(Context& context, const fleet::Node& source, const fleet::Node& target, const Sides& sides,
-                        int64_t followers, std::optional<Millis> timeout);
+                        int64_t followers, std::optional<Millis> timeout, changes::MemoryWatch& memory);
 
 // The target's replicas lose their link when it loads the data, and each needs a full resync of its own. A switch
 // before they have it would restart that resync, and leave the new master without a replica. Errors: timeout.

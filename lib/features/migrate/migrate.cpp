@@ -22,6 +22,7 @@
 #include "migrate/plans.h"
 #include "migrate/relay_ports.h"
 #include "migrate/sentinel_clients.h"
+#include "migrate/target_memory.h"
 #include "migrate/translation.h"
 #include "migrate/user_rules.h"
 #include "migrate/watchers.h"
@@ -158,6 +159,7 @@ class Migration {
                                                   start_.over_tls, has_tls(sides_.target), rules.refused});
         TRY_ASSIGN(const Routes routes, routes_to(node(sides_.target)));
         check_services(routes, flags_to(context_, state, node(sides_.target)), checks);
+        check_target_memory(memory().budget(), checks);
         TRY(override_start_checks(checks, options_.of_switch.overrides));
         Plan plan = plan_start(state, sides_, start_);
         const int64_t keys = redis::count_keys(target.info);
@@ -186,8 +188,9 @@ class Migration {
         const bool is_only_unsaved = report.outcome == incomplete && std::ranges::all_of(report.errors, is_unsaved);
         if (report.outcome != done && report.outcome != noop && !is_only_unsaved) return started;
         const int64_t followers = is_led(state_, sides_.target) ? std::ssize(side_of(state_, sides_.target)) : 1;
-        Result<Copy> copy =
-            await_copy(context_, node(sides_.source), node(sides_.target), sides_, followers, options_.copied_in);
+        memory().budget().is_overridden = is_among(options_.of_switch.overrides, failover::check_names::maxmemory);
+        Result<Copy> copy = await_copy(context_, node(sides_.source), node(sides_.target), sides_, followers,
+                                             options_.copied_in, memory());
         if (copy && *copy == Copy::complete)
             copy = await_replicas(context_, node(sides_.target), new_replicas(), options_.copied_in,
                                   Hint("replication-info", flags_to(context_, state_, node(sides_.target))));
@@ -211,6 +214,11 @@ class Migration {
             if (replica.master_node == sides_.target && !was_broken) replicas.push_back(node(name));
         }
         return replicas;
+    }
+
+    changes::MemoryWatch& memory() {
+        if (!memory_) memory_ = watch_target_memory(context_, state_, sides_);
+        return *memory_;
     }
 
     // The hand-over of `migrate switch` and `migrate back`.
@@ -440,6 +448,7 @@ class Migration {
     History history_;
     bool returned_ = false;  // History::old_one_returned
     StartOptions start_;
+    std::optional<changes::MemoryWatch> memory_;
     std::vector<changes::Recorded> superseded_;
     Settling settling_;
     changes::OperationResult& result_ = change_.result();
@@ -449,6 +458,11 @@ class Migration {
 
 Result<changes::Ended> migrate(Context& context, const Options& options, Verb verb, changes::ChangeObserver& observer) {
     TRY_ASSIGN(changes::Ended ended, Migration(context, options, verb, observer).run());
+    if (ended && verb == Verb::start) {
+        changes::PartObserver without_prompts(observer);
+        const auto cancel = [&] { return Migration(context, options, Verb::cancel, without_prompts).run(); };
+        TRY(cancel_if_out_of_memory(*ended, cancel, observer));
+    }
     if (!ended || !changes::was_planned_switch_reset(*ended)) return ended;
     // The Service leads to the old instance again, which refuses writes as a replica.
     changes::PartObserver without_prompts(observer);
