@@ -1,4 +1,4 @@
-"""A failover of a hardened fixture is permanent. test_hardened_charts.py does the same with Helm and the real charts."""
+"""A failover of a hardened fixture is permanent. test_hardened_charts.py and test_hardened_bitnami.py use the real charts."""
 import re
 import shlex
 

@@ -1,64 +1,9 @@
-"""A failover of a hardened release is permanent, on the real charts.
-
-Needs these directories in REDISCTL_TEST_CHARTS: sb-redis, bitnami-redis, bitnami-redis-17 and bitnami-valkey, the last three with
-the chart `common` in charts/.
-"""
+"""A failover of a hardened release of sb-helm-charts is permanent. Needs the directory sb-redis in REDISCTL_TEST_CHARTS."""
 from world import releases
-from world.hardened import Hardened
-from world.kubectl import kubectl
-from world.releases import Helm4Release, HelmRelease, RenderedRelease
+from world.hardened_chart import RealChart
+from world.releases import Helm4Release
 
 THREE_WORKERS = True
-
-OWN_HOOKS = {"postStart": {"exec": {"command": ["sh", "-c", "echo 'it ran' >/data/own-hook"]}}, "preStop": {"exec": {"command": ["true"]}}}
-OWN_FLAGS = ["--hz", "17"]
-
-
-class RealChart(Hardened):
-    def install_chart(self, chart, make=HelmRelease):
-        chart.require()
-        own = {"extraFlags": OWN_FLAGS, "lifecycleHooks": OWN_HOOKS}
-        values = {"redis": {"args": OWN_FLAGS}, "lifecycle": OWN_HOOKS} if chart is releases.SB else dict.fromkeys(("master", "primary", "replica"), own)
-        self.install(chart.kind, lambda _: make(chart, values))
-        for pod in self.redis.names:
-            (self.redis.volume_of(pod) / "own-hook").unlink()
-        self.adopt()
-        for pod in self.redis.names:
-            self.assertEqual((self.redis.volume_of(pod) / "own-hook").read_text(), "it ran\n")
-            self.assertEqual(self.redis.ask(pod, "CONFIG", "GET", "hz")[1], b"17")
-        self.assertEqual(self.redis.run("harden"), self.redis.values.read_text())
-
-    def upgrade(self, major):
-        with self.unharmed_by(f"helm upgrade with Helm {major}"):
-            self.redis.upgrade(major, marker=f"helm-{major}")
-
-    def check_helm(self, chart):
-        self.install_chart(chart)
-        self.fail_over_again()
-        self.delete_pods()
-        self.upgrade(3)
-        self.upgrade(4)
-        self.crash()
-        self.leave()
-
-    def check_adoption(self, chart, make=HelmRelease):
-        self.install_chart(chart, make)
-        self.delete_new_master()
-        self.crash()
-        self.leave()
-
-    def check_manifests(self, chart):
-        self.install_chart(chart, RenderedRelease)
-        self.sync()
-
-    def leave(self):
-        """The way back in docs/harden.md."""
-        with self.unharmed_by("the way back", self.initial):
-            self.check_result(self.redis.change("return-home", XDG_STATE_HOME=self.state), 0, "done", True)
-            self.redis.helm(self.redis.major, "upgrade", "--take-ownership")
-            kubectl("annotate", "services", "-l", f"app.kubernetes.io/instance={self.redis.instance}", "-n", self.redis.namespace,
-                    "helm.sh/resource-policy-", "helm.sh/hook-", "redisctl.io/hardening-")
-        self.assertNotIn("HARDENING_INCOMPLETE", self.findings("doctor"))
 
 
 class SbHelmCharts(RealChart):
@@ -70,17 +15,3 @@ class SbHelmCharts(RealChart):
 
     def test_manifests(self):
         self.check_manifests(releases.SB)
-
-
-class Bitnami(RealChart):
-    def test_helm(self):
-        self.check_helm(releases.BITNAMI)
-
-    def test_manifests(self):
-        self.check_manifests(releases.BITNAMI)
-
-    def test_version_17(self):
-        self.check_adoption(releases.BITNAMI_17)
-
-    def test_valkey(self):
-        self.check_adoption(releases.VALKEY, Helm4Release)
