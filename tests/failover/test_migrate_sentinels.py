@@ -38,8 +38,9 @@ class OwnLogins(Migrating):
         self.assertEqual(address, [b"127.0.0.1", str(self.target.port).encode()])
 
     def assert_refused(self, verb, *flags):
-        error = self.migrate(verb, self.servers, *flags, code=6, outcome="refused").result["errors"][0]
-        self.assertIn("target-sentinels", error["message"])
+        refused = self.migrate(verb, self.servers, *flags, code=6, outcome="refused")
+        error = refused.result["errors"][0]
+        self.assertTrue(error["message"].endswith(": target-sentinels"), error)
         return error["hint"]
 
     def test_switch_and_finish_need_the_new_login(self):

@@ -115,9 +115,9 @@ class Failover(ServiceFollowers):
     def test_a_proxy_that_never_follows_is_reported(self):
         self.follow_service(SECOND, THIRD)
         self.proxy.stale_route = FIRST
-        warning, = self.finished(self.fail_over()).run_warnings
-        self.assertEqual(warning["code"], "SERVICE_NOT_FOLLOWED")
-        self.assertIn(f"REPLICAOF {SERVICE} {self.proxy.port}", warning["hint"])
+        error, = self.finished(self.fail_over(), 9, "incomplete").result["errors"]
+        self.assertEqual(error["code"], "SERVICE_NOT_FOLLOWED")
+        self.assertIn(f"REPLICAOF {SERVICE} {self.proxy.port}", error["hint"])
         self.assert_replicas(SECOND, "127.0.0.1", FIRST, THIRD)
 
     def test_no_replica_copies_an_old_master_that_returns_behind_a_late_proxy(self):

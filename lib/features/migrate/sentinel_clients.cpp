@@ -20,6 +20,7 @@ constexpr Millis client_sample_interval{2'000};
 
 struct ClientSample {
     std::vector<redis::ConnectedClient> clients;  // only those that use the Sentinel
+    std::set<int64_t> peers;                      // the IDs of other Sentinels' connections
     std::optional<int64_t> connections_received;
 };
 
@@ -27,6 +28,9 @@ Result<ClientSample> read_client_sample(const fleet::Outcome& outcome) {
     if (!outcome.replies) return fail(outcome.replies.error());
     ClientSample sample;
     TRY_ASSIGN(sample.clients, redis::read_client_list(outcome.replies->front()));
+    // A Sentinel with another login cannot name its connection, but it keeps it open and sends only these commands.
+    for (const redis::ConnectedClient& client : sample.clients)
+        if (client.command == "ping" || client.command == "publish") sample.peers.insert(client.id);
     std::erase_if(sample.clients, [](const redis::ConnectedClient& client) {
         const bool uses_sentinel = client.type == "pubsub" || client.command.starts_with("sentinel");
         return !client.is_application() || !uses_sentinel;
@@ -52,7 +56,9 @@ std::set<std::string> client_names(const fleet::Node& sentinel, const ClientSamp
 // Many libraries connect to a Sentinel only to ask for the master. In a pod, probes would be counted as well.
 int64_t new_connections(const fleet::Node& sentinel, const ClientSample& first, const ClientSample& last) {
     if (!sentinel.pod.empty() || !first.connections_received || !last.connections_received) return 0;
-    return *last.connections_received - *first.connections_received;
+    // After the switch, the Sentinels of both instances discover each other.
+    const int64_t new_peers = std::ranges::count_if(last.peers, [&](int64_t id) { return !first.peers.contains(id); });
+    return *last.connections_received - *first.connections_received - new_peers;
 }
 
 Result<void> add_client_check(Context& context, const std::vector<fleet::Call>& calls, std::string_view name,
