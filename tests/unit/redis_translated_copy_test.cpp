@@ -78,7 +78,7 @@ TEST_CASE("A stream is re-encoded without changing the size of the copy") {
     for (size_t piece = 1; piece <= stream.size(); piece++) CHECK(pass(stream, piece) == Passed{wanted, ""});
 
     const std::string one_producer = "\1\1\1" + text("producer") + "\1" + text("id") + "\1\1\1\1";
-    const Passed refused = pass(head + "REDIS0014\x1b" + up_to_consumers + no_released + one_producer, 1);
+    const Passed refused = pass(head + "REDIS0014\x1b" + up_to_consumers + no_released + one_producer + "\xff", 1);
     CHECK(refused.reason == "UNKNOWN_VALUE");
     CHECK(refused.bytes.find("group") == std::string::npos);
 }
