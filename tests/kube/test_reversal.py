@@ -95,7 +95,8 @@ class SentinelManifests(unittest.TestCase):
                 mounts = [{"name": "data", "mountPath": "/data"}] if claim else []
                 if config_map:
                     api.apply({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "scripts", "namespace": namespace}, "data": config_map})
-                    mounts, spec["volumes"] = [{"name": "scripts", "mountPath": "/scripts"}], [{"name": "scripts", "configMap": {"name": "scripts"}}]
+                    mounts.append({"name": "scripts", "mountPath": "/scripts"})
+                    spec["volumes"] = [{"name": "scripts", "configMap": {"name": "scripts"}}]
                 more = {"program": "redis-sentinel", "claim": claim, "container": {"command": ["sh", "-c"], "args": [script], "volumeMounts": mounts}}
                 if config_map:
                     more["container"]["name"] = "sentinel"
@@ -132,6 +133,15 @@ class SentinelManifests(unittest.TestCase):
             api.pod(f"redis-{i}", server.port, {"app": "redis"}, owner, namespace="inline", container={"command": ["sh", "-c"], "args": [script]})
         document = redisctl("doctor", "--kubeconfig", api.kubeconfig, "--via", "direct", "-n", "inline", "--json").document
         self.assertIn("START_SCRIPT_UNKNOWN", [finding["code"] for finding in document["findings"]])
+
+    def test_a_script_whose_configuration_is_not_on_the_volume(self):
+        api, instance = self.enterContext(RealApi()), self.enterContext(Instance())
+        for folder, forgets in (("tmp", True), ("data", False)):
+            with self.subTest(folder):
+                script = f"[ -f /data/sentinel.conf ] || {WRITES_FILE}; {STARTS}".replace("/data/", f"/{folder}/")
+                self.install(api, instance, folder, "sh /scripts/sentinel.sh", "data", config_map={"sentinel.sh": script})
+                document = redisctl("doctor", "--kubeconfig", api.kubeconfig, "--via", "direct", "-n", folder, "--json").document
+                self.assertEqual("SENTINELS_FORGET_FAILOVER" in [finding["code"] for finding in document["findings"]], forgets)
 
     def test_start_scripts_in_a_config_map(self):
         api, instance = self.enterContext(RealApi()), self.enterContext(Instance())

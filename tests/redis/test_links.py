@@ -226,7 +226,7 @@ class EarlyWarnings(Diagnosing):
             for server in (main, replica):
                 (server.folder / "server.conf").unlink()
                 (server.folder / "server.conf" / "x").mkdir(parents=True)
-            answer = self.ask("failover", "--host", main.address, "--override", "latency", "--yes")
+            answer = self.ask("failover", "--host", main.address, "--override", "latency", "--yes", code=9)
             self.assertRegex(answer.out + answer.err,
                              rf"CONFIG REWRITE failed on {replica.address}, {main.address} \(.+\), so the change will be lost on restart")
             document = self.document("doctor", "Doctor", "--host", main.address)

@@ -17,6 +17,7 @@ namespace {
 
 struct StartWords {
     std::vector<std::string> all;  // in lower case
+    std::string config_path;       // the last one that the last container names
     bool has_unread_script = false;
     bool has_script_with_client = false;  // a script file can ask in more ways than the words below
 };
@@ -47,10 +48,12 @@ void add_start_words(const InstanceState& state, const kube::Pod& pod, const kub
     const auto add = [&](const kube::Container& source, bool is_file) {
         for (const std::string_view word : fleet::words(source)) {
             words.all.push_back(lower(word));
+            if (word.ends_with(".conf")) words.config_path = word;
             if (is_start_script(word) && !scripts.contains(file_name_of(word))) words.has_unread_script = true;
             if (is_file && word.ends_with("-cli")) words.has_script_with_client = true;
         }
     };
+    words.config_path.clear();
     add(container, false);
     for (const auto& [name, text] : scripts) {
         kube::Container script;
@@ -59,10 +62,7 @@ void add_start_words(const InstanceState& state, const kube::Pod& pod, const kub
     }
 }
 
-bool does_config_outlive_pod(const kube::Pod& pod, const kube::Container& sentinel) {
-    std::string_view path;
-    for (const std::string_view word : fleet::words(sentinel))
-        if (word.ends_with(".conf")) path = word;
+bool does_config_outlive_pod(const kube::Pod& pod, const kube::Container& sentinel, std::string_view path) {
     const kube::VolumeMount* mount = fleet::mount_of(sentinel, path);
     // A relative path, or one with a variable, may be anywhere.
     const bool is_path_known = path.starts_with('/');
@@ -85,7 +85,7 @@ bool starts_with_fixed_master(const InstanceState& state, const kube::Pod& pod) 
     const bool asks = has_any({"get-master-addr-by-name", "get-primary-addr-by-name", "info", "role", "kubectl"});
     if (words.has_unread_script || words.has_script_with_client || asks || !has_any({"monitor", "cp"})) return false;
     const bool may_keep_file = has_any({"if", "test", "[", "[[", "-n"});
-    return !may_keep_file || !does_config_outlive_pod(pod, *sentinel->container);
+    return !may_keep_file || !does_config_outlive_pod(pod, *sentinel->container, words.config_path);
 }
 
 }  // namespace
