@@ -55,6 +55,7 @@ class Objects(Looking):
         known = {
             SET: Answer(200, thing("apps/v1", "StatefulSet", "redis", spec={"replicas": 1, "template": template}, status={"replicas": 1})),
             SERVICE: Answer(200, service),
+            f"/api/v1{DEFAULT}/pods/redis-0": Answer(200, one),
             MAP: Answer(200, thing("v1", "ConfigMap", "redis-conf", data={"redis.conf": f"maxmemory 1gb\nrequirepass {PASSWORD}\n"})),
             CLAIM: Answer(200, thing("v1", "PersistentVolumeClaim", "data-redis-0", spec={"volumeName": "pv-1", "resources": {"requests": {"storage": "1Gi"}}}, status={"phase": "Bound"})),
             f"/apis/apps/v1{DEFAULT}/deployments": listing("Deployment", []),

@@ -97,6 +97,7 @@ class SentinelManifests(unittest.TestCase):
                     api.apply({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "scripts", "namespace": namespace}, "data": config_map})
                     mounts.append({"name": "scripts", "mountPath": "/scripts"})
                     spec["volumes"] = [{"name": "scripts", "configMap": {"name": "scripts"}}]
+                    spec["volumes"] += [{"name": "data", "persistentVolumeClaim": {"claimName": claim}}] if claim else []
                 more = {"program": "redis-sentinel", "claim": claim, "container": {"command": ["sh", "-c"], "args": [script], "volumeMounts": mounts}}
                 if config_map:
                     more["container"]["name"] = "sentinel"

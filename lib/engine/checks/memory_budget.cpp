@@ -207,11 +207,11 @@ std::optional<int64_t> MemoryBudget::free_bytes() const {
 
 Check MemoryBudget::check(std::string name, const MemoryNeed& need) const {
     Check check{std::move(name), Verdict::ok, nodes.front().name, "no limit", "enough memory for the data", "", true};
-    const auto unknown = [&](const NodeMemory& node, const std::string& why, const Hint& hint) {
+    const auto unknown = [&](const NodeMemory& node, const std::string& why, const std::string& hint) {
         return Check{check.name, Verdict::unknown, node.name, "unknown: " + why, "enough memory for the data", hint,
                      true};
     };
-    if (!nodes.front().usage) return unknown(nodes.front(), "it does not report its memory", Hint("memory"));
+    if (!nodes.front().usage) return unknown(nodes.front(), "it does not report its memory", Hint("memory").text());
     const std::vector<MemoryGauge> gauges = MemoryGauges(*this, need).all();
     const auto room = [](const MemoryGauge& gauge) { return gauge.ceiling - gauge.peak; };
     if (!gauges.empty()) judge_estimate(std::ranges::min(gauges, {}, room), check);
@@ -219,7 +219,7 @@ Check MemoryBudget::check(std::string name, const MemoryNeed& need) const {
     for (size_t i = writes_to_master ? 0 : 1; i < nodes.size(); i++) {
         if (nodes[i].why_limit_unknown.empty()) continue;
         return unknown(nodes[i], "its container's memory limit cannot be read: " + nodes[i].why_limit_unknown,
-                       Hint::again("--override", check.name));
+                       "repeat the command when `kubectl get pod` can read that pod");
     }
     return check;
 }

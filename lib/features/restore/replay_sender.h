@@ -92,7 +92,7 @@ class ReplaySender final : public redis::RdbVisitor {
     bool is_staged_ = false;
     uint64_t value_memory_ = 0;  // estimated
     uint64_t piece_begin_ = 0;   // written bytes
-    uint64_t to_come_ = 0;  // bytes of a streamed value
+    uint64_t to_come_ = 0;       // bytes of a streamed value
     std::optional<redis::DumpPayload> payload_;
     std::string held_;
     std::optional<PieceWriter> pieces_;
