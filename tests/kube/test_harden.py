@@ -53,6 +53,11 @@ class Harden(Switching):
         self.run_command("harden", "--apply", "--yes")
         self.cluster.deploy(self.values())
 
+    def promote(self, pod):
+        """The fake cluster has no DNS, so the replicas cannot be pointed at the master's Service."""
+        answer = self.run_command("failover", "--promote", pod, "--yes", "--override", "latency", "--json", code=9)
+        self.assertEqual([error["code"] for error in json.loads(answer.out.splitlines()[-1])["errors"]], ["SERVICE_NOT_FOLLOWED"])
+
 
 class Values(Harden):
     def test_the_values_name_this_release_and_change_nothing(self):
@@ -312,7 +317,7 @@ class Adoption(Harden):
 
     def test_apply_creates_missing_services_for_the_promoted_pod(self):
         self.harden()
-        self.run_command("failover", "--promote", SECOND, "--yes", "--override", "latency")
+        self.promote(SECOND)
         before = {service["metadata"]["name"]: service["spec"]["selector"] for service in self.cluster.all("services")}
         for name in before:
             del self.cluster.objects["services", name]
@@ -346,7 +351,7 @@ class Adoption(Harden):
 
     def test_status_says_which_pod_holds_back_the_masters(self):
         self.harden()
-        self.run_command("failover", "--promote", THIRD, "--yes", "--override", "latency")
+        self.promote(THIRD)
         self.cluster.remove("pods", THIRD)
         self.server(THIRD).stop()
         self.cluster.change("pods", SECOND, lambda pod: pod["status"].update(conditions=[{"type": "Ready", "status": "False"}]))
@@ -356,7 +361,7 @@ class Adoption(Harden):
 
     def test_status_names_the_master_that_a_scale_down_has_removed(self):
         self.harden()
-        self.run_command("failover", "--promote", THIRD, "--yes", "--override", "latency")
+        self.promote(THIRD)
         self.cluster.remove("pods", THIRD)
         self.server(THIRD).stop()
         self.cluster.reconcile()

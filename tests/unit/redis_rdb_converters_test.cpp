@@ -49,19 +49,21 @@ TEST_CASE("A written length reads back") {
         std::string bytes;
         rdb::append_length(bytes, number);
         rdb::Front front(bytes);
-        CHECK(front.length()->value == number);
+        const auto length = front.length();
+        CHECK((length && length->value == number));
         CHECK(front.left() == 0);
     }
 }
 
 TEST_CASE("Released entries of a stream get a consumer, and its producers are left out") {
     const std::string value = entries + group + "\0"s + "\1" + id + producers;
+    const std::string expected = group + "\1" + text(released_entries_consumer) + time_of(5) + time_of(-1) + "\1" + id;
     for (const size_t piece : {size_t{1}, size_t{2}, size_t{19}, value.size()}) {
         StreamConverter stream(rdb_type::releasing_stream);
         for (size_t at = 0; at < value.size(); at += piece) stream.feed(std::string_view(value).substr(at, piece));
         const StreamTail tail = *stream.finish(5);
         CHECK(stream.unchanged_bytes() == entries.size());
-        CHECK(tail.bytes == group + "\1" + text(released_entries_consumer) + time_of(5) + time_of(-1) + "\1" + id);
+        CHECK(tail.bytes == expected);
         CHECK(tail.released_entries == 1);
         CHECK(tail.idempotent_ids == 2);
     }

@@ -58,7 +58,7 @@ Result<void> copy_data(Context& context, const BackupSource& source, const fleet
     if (received) return {};
     Error refusal = received.error();
     if (without_psync == WithoutPsync::fail || !is_command_unavailable(refusal)) return fail(std::move(refusal));
-    const Result<void> scanned = scan_keys_as_rdb(context, source, waiting, file, manifest);
+    Result<void> scanned = scan_keys_as_rdb(context, source, waiting, file, manifest);
     if (scanned || !is_command_unavailable(scanned.error())) return scanned;
     refusal.cause += "; the keys cannot be read one by one either, because " + scanned.error().message;
     refusal.hint += "\nor, for a backup that is not from one instant, allow: +scan +dump +pttl +time +select ~*";

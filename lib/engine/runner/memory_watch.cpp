@@ -97,7 +97,7 @@ Result<void> MemoryWatch::await_room(const MemoryNeed& next) {
     Deadline drained_by = Deadline::after(buffers_drain_in);
     std::optional<MemoryShortage> shortage;
     const WaitOptions wait{"memory is short", std::chrono::hours(1)};
-    const Result<void> waited = wait_until(*context_, wait, [&]() -> Result<std::string> {
+    Result<void> waited = wait_until(*context_, wait, [&]() -> Result<std::string> {
         using enum MemoryShortage::Cause;
         poll(std::exchange(first, 0));
         shortage = budget_.shortage(next);
