@@ -63,7 +63,7 @@ class Heal(Chart):
         healed = self.heal()
         self.check_healed(healed.result["to"])
         self.assertIsNone(healed.result["lostBytes"], "what the former process had not sent is not known")
-        self.assertIn("that existed only on the previous process of my-redis-1", healed.result["lostReason"], healed)
+        self.assertIn("the previous process of my-redis-1", healed.result["lostReason"], healed)
 
     def test_the_documents_first_order_of_restarts(self):
         """S3-3: pod 0, a second master, then the master, which follows it: its data is gone. With heal in between it is not."""

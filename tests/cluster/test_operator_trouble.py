@@ -43,8 +43,13 @@ class Trouble(OperatedCase):
         refused = self.change("failover")
         self.check_result(refused, 6, "refused", False)
         self.assertEqual((refused.result["errors"][0]["code"], refused.result["errors"][0]["hint"].split(" --")[0]), ("NO_MASTER", "redisctl heal"), refused)
-        promote(*mine)
-        healed = self.change("heal", "--apply", "--keep", self.master, "--confirm", NAME)
+        # The Sentinels demote a second master within seconds. If they are first, heal rightly refuses its outdated plan.
+        for _ in range(3):
+            promote(*mine)
+            healed = self.change("heal", "--apply", "--keep", self.master, "--confirm", NAME)
+            if healed.code != 6 or self.redis.ask(other, "ROLE")[0] == b"master":
+                break
+            eventually("they have seen it as a replica", lambda: self.reported_roles() == {"slave"}, 30, 0.5)
         self.check_result(healed, 0, "done", True)
         self.assertEqual(healed.result["to"], self.master, healed)
         self.assertRegex(healed.result["lostReason"], f"1 write that existed only on {other}, saved in ", healed)
