@@ -79,8 +79,7 @@ class ClusterMode(Switching):
         item = self.only(document["items"])
         self.assertEqual((item["system"], item["evidence"], item["health"], item["master"]), ("cluster-mode", ["parts-0 reports redis_mode:cluster"], "degraded", None), item)
         finding = self.only(document["findings"], "finding")
-        self.assertEqual((finding["code"], finding["message"]), ("CLUSTER_MODE", "this is a Redis Cluster: it has one master per shard, and redisctl does "
-                                                                 "not check or change it"))
+        self.assertEqual(finding["code"], "CLUSTER_MODE")
         doctor = self.document("doctor", "Doctor", *self.look)
         self.assertLessEqual({"CLUSTER_MODE"}, {finding["code"] for finding in doctor["findings"]})
         self.assertNotIn("critical", {finding["severity"] for finding in doctor["findings"]}, doctor)

@@ -68,8 +68,8 @@ class Migrate(Migrating):
         with ThreadPoolExecutor() as pool:
             healed = pool.submit(self_heal)
             answer = redisctl("migrate", "switch", *self.target, "--yes", "--override", "latency", "--json", timeout=180)
+            self.assertEqual((answer.code, "GITOPS_REVERTED" in answer.out), (8, True), answer)
             healed.result()
-        self.assertEqual((answer.code, "GITOPS_REVERTED" in answer.out), (8, True), answer)
         self.assertEqual((self.old.leads_to(SERVICE), self.old.ask(self.old.lead, "SET", "later", 1)), ([self.old.lead], b"OK"))
 
     def test_from_a_plain_host(self):
@@ -123,7 +123,10 @@ class Migrate(Migrating):
         relay = self.enterContext(RunningInCluster(start("migrate", "relay", *self.target)))
         eventually("both relay ports are open", lambda: len(relay.lines) == 2, 30)
         self.migrate("start", "--link", "relay")
-        self.assertEqual(self.migrate("switch").result["proof"]["resyncs"], {"fir-redis-0": "partial"})
+        switched = self.migrate("switch")
+        self.assertEqual(switched.result["proof"]["resyncs"], {"fir-redis-0": "partial"})
+        self.assertEqual({warning["code"] for warning in switched.run_warnings}, {"SERVICE_NOT_MOVED"})
+        self.assertIsNone(switched.result["writeOutageMs"])
         self.migrate("finish")
         eventually("the new system is healthy", lambda: redisctl("status", "--fail-on", "warning", "-n", new.namespace).code == 0, 60, 1)
 

@@ -69,6 +69,7 @@ class RedisCluster(Asking):
             refused = self.ask("backup", "rdb", *target, "--dir", nodes[0].folder / "backups", code=6)
             self.assertEqual(re.findall(r"backup rdb .*--node 127", refused.err), [])
             self.assertIn("CLUSTER NODES", refused.err)
+            self.ask("heal", *target, code=0)
 
             nodes[2].stop()
             eventually("it is down", lambda: b"cluster_state:fail" in nodes[0].command("CLUSTER", "INFO"))

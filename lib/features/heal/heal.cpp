@@ -64,7 +64,8 @@ class Heal {
         if (const auto unread = no_node_read(state); unread && state.nodes.empty())
             return Healed{change_.refuse(*unread), {}};
         if (const Error* denied = denied_everywhere(state)) return fail(*denied);
-        if (state.traits().is_cluster())
+        const auto sees_no_failure = [](const NodeState& node) { return node.view && !node.view->is_cluster_down; };
+        if (state.traits().is_cluster() && !std::ranges::all_of(state.nodes, sees_no_failure))
             return fail(Error{ErrorCode::refused, "heal does not repair a Redis Cluster", "it has one master per shard",
                               "use the tool for clusters: redis-cli --cluster check HOST:PORT", "CLUSTER_MODE"});
         if (request_.decided_on != nullptr) TRY(check_same_processes(*request_.decided_on, state));

@@ -72,7 +72,10 @@ class Migrating(AskingCluster):
     def migrate(self, verb: str, *more: str, code: int = 0, **how: str) -> Change:
         late = LATE if verb in ("switch", "back") else []
         change = change_of(redisctl("migrate", verb, *self.target, *more, "--json", "--yes", *late, timeout=150, XDG_STATE_HOME=self.state, **how))
-        self.assertEqual((change.code, change.result["errors"] if code == 0 else [], change.run_warnings), (code, [], []), change)
+        # No Service can select a pod in another namespace.
+        expected = {"SERVICE_NOT_MOVED"} if verb == "switch" and "--to-instance" not in self.target else set()
+        warnings = [warning for warning in change.run_warnings if warning["code"] not in expected]
+        self.assertEqual((change.code, change.result["errors"] if code == 0 else [], warnings), (code, [], []), change)
         return change
 
     def progress(self) -> dict:
