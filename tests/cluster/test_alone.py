@@ -71,13 +71,14 @@ class Scaled(Alone):
         item = self.only(document["items"])
         self.assertEqual((item["system"], item["health"], item["master"]), ("unrelated-masters", "critical", None), item)
         self.assertEqual(item["evidence"][-1], "Service scaled-redis routes to 2 masters that share no replication history, and no node is a replica")
-        finding = self.only(document["findings"], "finding")
+        # ACL LOG has the password check of the heal that another test has just run.
+        finding = self.only([one for one in document["findings"] if one["code"] != "COMMANDS_REJECTED"], "finding")
         self.assertEqual((finding["code"], finding["severity"]), ("UNRELATED_MASTERS", "critical"))
         self.assertEqual(finding["message"], "scaled-redis-0, scaled-redis-1 are independent masters behind one Service: each client is routed to one of them at random")
         services = self.only(self.document("services", "Services", "-n", self.namespace, "--instance", "scaled", code=1)["items"])
         self.assertEqual({one["name"]: one["verdict"] for one in services["services"]}, {"scaled-redis": "critical", "scaled-redis-headless": None})
         doctor = self.document("doctor", "Doctor", "-n", self.namespace, "--instance", "scaled", code=1)
-        self.assertEqual({one["code"] for one in doctor["findings"]}, {"UNRELATED_MASTERS", "DATA_WITHOUT_VOLUME"})
+        self.assertEqual({one["code"] for one in doctor["findings"]} - {"COMMANDS_REJECTED"}, {"UNRELATED_MASTERS", "DATA_WITHOUT_VOLUME"})
         unmet = self.only(self.document("wait", "Wait", "-n", self.namespace, "--instance", "scaled", "--for", "healthy", "--timeout", "1s", code=4)["items"])
         self.assertEqual([each["met"] for each in unmet["conditions"]], [False])
 

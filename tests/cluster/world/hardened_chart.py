@@ -9,7 +9,7 @@ OWN_FLAGS = ["--hz", "17"]
 
 
 class RealChart(Hardened):
-    def install_chart(self, chart, make=HelmRelease):
+    def install_chart(self, chart: releases.Chart, make: type = HelmRelease) -> None:
         chart.require()
         own = {"extraFlags": OWN_FLAGS, "lifecycleHooks": OWN_HOOKS}
         values = {"redis": {"args": OWN_FLAGS}, "lifecycle": OWN_HOOKS} if chart is releases.SB else dict.fromkeys(("master", "primary", "replica"), own)
@@ -22,11 +22,11 @@ class RealChart(Hardened):
             self.assertEqual(self.redis.ask(pod, "CONFIG", "GET", "hz")[1], b"17")
         self.assertEqual(self.redis.run("harden"), self.redis.values.read_text())
 
-    def upgrade(self, major):
+    def upgrade(self, major: int) -> None:
         with self.unharmed_by(f"helm upgrade with Helm {major}"):
             self.redis.upgrade(major, marker=f"helm-{major}")
 
-    def check_helm(self, chart):
+    def check_helm(self, chart: releases.Chart) -> None:
         self.install_chart(chart)
         self.fail_over_again()
         self.delete_pods()
@@ -35,17 +35,17 @@ class RealChart(Hardened):
         self.crash()
         self.leave()
 
-    def check_adoption(self, chart, make=HelmRelease):
+    def check_adoption(self, chart: releases.Chart, make: type = HelmRelease) -> None:
         self.install_chart(chart, make)
         self.delete_new_master()
         self.crash()
         self.leave()
 
-    def check_manifests(self, chart):
+    def check_manifests(self, chart: releases.Chart) -> None:
         self.install_chart(chart, RenderedRelease)
         self.sync()
 
-    def leave(self):
+    def leave(self) -> None:
         """The way back in docs/harden.md."""
         with self.unharmed_by("the way back", self.initial):
             self.check_result(self.redis.change("return-home", XDG_STATE_HOME=self.state), 0, "done", True)
