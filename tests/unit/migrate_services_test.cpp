@@ -11,7 +11,7 @@ namespace {
 struct Shop {
     InstanceState state;
     fleet::Node node;
-    kube::Pod pod;
+    kube::Labels labels;
 
     Shop() {
         kube::Service& old = state.movable_services.emplace_back();
@@ -20,15 +20,14 @@ struct Shop {
         old.ports = {{"redis", 6379, "redis"}};
         node.pod = "new-0";
         node.address.port = 6379;
-        pod.meta.labels = {{std::string(kube::pod_name_label), "new-0"}};
-        pod.containers.emplace_back().ports = {{"redis", 6379}};
+        labels = {{std::string(kube::pod_name_label), "new-0"}};
     }
 
     kube::Service& service() { return state.movable_services.front(); }
 
     bool stays_for(const char* reason, const std::string& obstacle = "") const {
-        const migrate::Routes routes = migrate::routes_there(state, node, pod, obstacle);
-        return routes.ahead.empty() && routes.notes.at(0).find(reason) != std::string::npos;
+        const migrate::Routes routes = migrate::routes_there(state, node, labels, obstacle);
+        return routes.ahead.empty() && routes.unmoved.at("redis").find(reason) != std::string::npos;
     }
 };
 
@@ -36,10 +35,7 @@ struct Shop {
 
 TEST_CASE_FIXTURE(Shop, "A Service stays where its clients would not reach the new master") {
     CHECK(stays_for("another password", "another password"));
-    pod.containers.front().ports = {{"tcp", 6379}};
-    CHECK(stays_for("targetPort redis does not match"));
-    service().ports.front().target_port = "6379";
-    CHECK(migrate::routes_there(state, node, pod, "").ahead.size() == 1);
+    CHECK(migrate::routes_there(state, node, labels, "").ahead.size() == 1);
     state.nodes.emplace_back().view.emplace();
     state.nodes.back().view->master_host = "redis.shop.svc";
     CHECK(stays_for("replicas use it"));
@@ -48,13 +44,16 @@ TEST_CASE_FIXTURE(Shop, "A Service stays where its clients would not reach the n
 }
 
 TEST_CASE_FIXTURE(Shop, "A Service gets its own selector back, behind the hand-over where that selects no pod before") {
-    const migrate::Routes there = migrate::routes_there(state, node, pod, "");
+    const migrate::Routes there = migrate::routes_there(state, node, labels, "");
     changes::Plan plan;
     migrate::add_own_selectors(plan, there);
     const auto& noted = std::get<changes::Annotate>(plan.steps.at(0).action).values;
     service().meta.annotations.insert(noted.begin(), noted.end());
-    pod.meta.labels = {{"app", "old"}};
-    CHECK(migrate::routes_back(state, pod).behind.at(0).to == there.ahead.at(0).from);
-    pod.meta.labels["role"] = "master";
-    CHECK(migrate::routes_back(state, pod).ahead.at(0).to == there.ahead.at(0).from);
+    CHECK(there.ahead.at(0).target_port.to == "6379");
+    service().ports.front().target_port = "6379";
+    labels = {{"app", "old"}};
+    CHECK(migrate::routes_back(state, labels).behind.at(0).to == there.ahead.at(0).from);
+    labels["role"] = "master";
+    CHECK(migrate::routes_back(state, labels).ahead.at(0).to == there.ahead.at(0).from);
+    CHECK(migrate::routes_back(state, labels).ahead.at(0).target_port.to == "redis");
 }
