@@ -67,7 +67,7 @@ class Migrate(Migrating):
         self.migrate("start")
         with ThreadPoolExecutor() as pool:
             healed = pool.submit(self_heal)
-            answer = redisctl("migrate", "switch", *self.target, "--yes", "--override", "latency", "--json", timeout=180)
+            answer = redisctl("migrate", "switch", *self.target, "--yes", "--override", "latency", "--json", timeout=180, XDG_STATE_HOME=self.state)
             self.assertEqual((answer.code, "GITOPS_REVERTED" in answer.out), (8, True), answer)
             healed.result()
         self.assertEqual((self.old.leads_to(SERVICE), self.old.ask(self.old.lead, "SET", "later", 1)), ([self.old.lead], b"OK"))

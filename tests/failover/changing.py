@@ -28,7 +28,7 @@ BORROWED = ("min-replicas-to-write", "min-replicas-max-lag", "replica-priority",
 
 def needed_steps_that_failed(result: dict) -> list:
     """A full resync that is still running has not failed. Pinning a Service only shortens the downtime."""
-    failed = [step["step"] for step in result["steps"]
+    failed = [step["step"] for step in result.get("steps", [])
               if step["status"] == "failed" and step["error"]["code"] != "STILL_SYNCING" and not step["step"].startswith("pin-")]
     if not failed or result["outcome"] == "rolled-back" or not Path(result["journal"] or "").is_file():
         return []

@@ -119,7 +119,7 @@ tls=${REDIS_TLS_CA_FILE:+--tls --cacert $REDIS_TLS_CA_FILE --cert $REDIS_TLS_CER
 redis-cli $tls info replication | grep -q -e role:master -e master_link_status:up || exit
 """
 SENTINELS_MET = """
-redis-cli -p 26379 info sentinel | grep -q slaves=2,sentinels=3 || exit
+redis-cli $tls -p 26379 info sentinel | grep -q slaves=2,sentinels=3 || exit
 """
 
 
