@@ -132,7 +132,7 @@ class Resync(Changing):
 
     def test_who_cannot_log_in_is_told_before(self):
         master, replica, _ = nodes = self.system(password=PASSWORD)
-        replica.command("CONFIG", "SET", "masterauth", "")
+        replica.command("CONFIG", "SET", "masterauth", "wrong")
         replica.command("REPLICAOF", "127.0.0.1", free_port())
         change = self.resync(replica, nodes=nodes, code=6, outcome="refused")
         self.assertEqual(change.result["errors"][0]["message"], "the resync was refused by preflight checks: login", change)

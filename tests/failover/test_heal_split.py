@@ -150,8 +150,9 @@ class Split(Healing):
         self.assert_one_master(nodes, other)
 
     def test_who_cannot_log_in_is_not_demoted(self):
-        """A master without masterauth: as a replica it would have no link for ever."""
+        """A master with a wrong masterauth: as a replica it would have no link for ever."""
         one, other, _ = nodes = self.split(password=PASSWORD)
+        one.command("CONFIG", "SET", "masterauth", "wrong")
         plan = self.look("--keep", other.address, nodes=nodes)
         self.assertEqual([(check["name"], check["node"], check["verdict"]) for check in plan["checks"]], [("login", one.address, "block")])
         change = self.heal("--keep", other.address, nodes=nodes, code=6, outcome="refused")
