@@ -131,15 +131,21 @@ class Heal {
         return std::ranges::count(master->view->replicas, "wait_bgsave", &redis::AttachedReplica::state) > 0;
     }
 
-    // A node that the Sentinels have just demoted or repointed needs a moment for its handshake.
+    // A node that the Sentinels have just demoted or repointed needs a moment for its handshake. The link may also have
+    // come up since the finding was made, and then has no diagnosis.
     static bool may_be_connecting(const InstanceState& state) {
         constexpr int64_t handshake_seconds = 5;
-        return std::ranges::any_of(rules::faulty_links(state), [&](const rules::FaultyLink& one) {
-            if (!one.link.is_replication() || !one.link.is_broken()) return false;
-            const NodeState* master = state.only_master();
-            if (master == nullptr || one.link.to.node == nullptr || one.link.to.name() != master->name) return false;
-            const int64_t down_seconds = state.view_of(one.link.from.name())->link_down_seconds.value_or(0);
-            return one.fault.layer == rules::Layer::unknown && down_seconds <= handshake_seconds;
+        const NodeState* master = state.only_master();
+        if (master == nullptr) return false;
+        const std::vector<rules::FaultyLink> links = rules::faulty_links(state);
+        return std::ranges::any_of(state.findings, [&](const Finding& finding) {
+            const NodeState* node = finding.code == "REPLICA_LINK_DOWN" ? state.node(finding.node) : nullptr;
+            if (node == nullptr || !node->view || node->master_node != master->name) return false;
+            const bool has_known_cause = std::ranges::any_of(links, [&](const rules::FaultyLink& one) {
+                return one.link.is_replication() && one.link.is_broken() && one.link.from.name() == node->name &&
+                       one.fault.layer != rules::Layer::unknown;
+            });
+            return !has_known_cause && node->view->link_down_seconds.value_or(0) <= handshake_seconds;
         });
     }
 
