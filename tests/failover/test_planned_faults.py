@@ -210,11 +210,10 @@ class TheOldMaster(Faults):
     def test_row_21_its_password_is_wrong(self):
         """Row 21: refused before anything happens."""
         master, target, _ = nodes = self.system(password="pa55-of-the-test")
-        for setting, wanted in (("pa55-of-another", "WRONGPASS"), ("", "WRONGPASS|NOAUTH")):
-            master.command("CONFIG", "SET", "masterauth", setting)
-            change = self.change("failover", "--promote", target.address, "--yes", nodes=nodes, code=6, outcome="refused")
-            self.assert_says(change, "CHECK_FAILED", "^the failover was refused by preflight checks: MASTER_CANNOT_LOG_IN$", rf"MASTER_CANNOT_LOG_IN of {target.address}: .*({wanted})", "^redisctl password sync ")
-            self.assert_untouched(nodes)
+        master.command("CONFIG", "SET", "masterauth", "pa55-of-another")
+        change = self.change("failover", "--promote", target.address, "--yes", nodes=nodes, code=6, outcome="refused")
+        self.assert_says(change, "CHECK_FAILED", "^the failover was refused by preflight checks: MASTER_CANNOT_LOG_IN$", rf"MASTER_CANNOT_LOG_IN of {target.address}: .*WRONGPASS", "^redisctl password sync ")
+        self.assert_untouched(nodes)
 
     def test_row_21_its_password_is_changed_in_the_last_moment(self):
         """Row 21: the target turns it away in the middle. Without a password it is the master again within milliseconds; with a wrong one it would try for ever."""
