@@ -27,14 +27,13 @@ BORROWED = ("min-replicas-to-write", "min-replicas-max-lag", "replica-priority",
 
 
 def needed_steps_that_failed(result: dict) -> list:
-    """A full resync that is still running has not failed. Pinning a Service only shortens the downtime."""
-    failed = [step["step"] for step in result.get("steps", [])
-              if step["status"] == "failed" and step["error"]["code"] != "STILL_SYNCING" and not step["step"].startswith("pin-")]
+    """Of the optional steps; the failure of an essential one changes the plan or ends it. A running full resync has not failed."""
+    failed = [step["step"] for step in result.get("steps", []) if step["status"] == "failed" and step["error"]["code"] != "STILL_SYNCING"]
     if not failed or result["outcome"] == "rolled-back" or not Path(result["journal"] or "").is_file():
         return []
     records = [json.loads(line) for line in Path(result["journal"]).read_text().splitlines() if line.endswith("}")]
     plan = next(record["plan"] for record in records if record["record"] == "plan")
-    return [step["id"] for step in plan["steps"] if step["id"] in failed and not step.get("bestEffort")]
+    return [step["id"] for step in plan["steps"] if step["id"] in failed and not step["essential"] and not step.get("bestEffort")]
 
 
 class Running(RunningProcess):
