@@ -73,7 +73,7 @@ class DemotedMaster(Healing):
         self.assert_one_master(nodes, new)
 
     def test_exec_and_resync_replica_lead_to_heal_too(self):
-        _, old = nodes = self.demoted("masterauth", "")
+        _, old = nodes = self.demoted("masterauth", "wrong")
         env = {"XDG_STATE_HOME": str(self.state), "REDISCLI_AUTH": PASSWORD}
         confirmed = [*self.hosts(nodes), "--confirm", nodes[0].address]
         for words in (["exec", *confirmed, "--node", old.address, "--", "config", "set", "timeout", "0", "MASTERAUTH", PASSWORD],

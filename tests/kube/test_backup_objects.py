@@ -55,7 +55,6 @@ class Objects(Looking):
         known = {
             SET: Answer(200, thing("apps/v1", "StatefulSet", "redis", spec={"replicas": 1, "template": template}, status={"replicas": 1})),
             SERVICE: Answer(200, service),
-            f"/api/v1{DEFAULT}/pods/redis-0": Answer(200, one),
             MAP: Answer(200, thing("v1", "ConfigMap", "redis-conf", data={"redis.conf": f"maxmemory 1gb\nrequirepass {PASSWORD}\n"})),
             CLAIM: Answer(200, thing("v1", "PersistentVolumeClaim", "data-redis-0", spec={"volumeName": "pv-1", "resources": {"requests": {"storage": "1Gi"}}}, status={"phase": "Bound"})),
             f"/apis/apps/v1{DEFAULT}/deployments": listing("Deployment", []),
@@ -200,7 +199,8 @@ class Objects(Looking):
         with self.server.client() as client:
             client.command("FLUSHALL")
         self.addCleanup(self.server.command, "SET", "a", "b")
-        back = self.look(self.system(), *words, "--dry-run", command="restore-all", verify=False)
+        with_pod = self.system(**{f"/api/v1{DEFAULT}/pods/redis-0": Answer(200, {"kind": "Pod", "apiVersion": "v1", **pod("redis-0", secret="cache")})})
+        back = self.look(with_pod, *words, "--dry-run", command="restore-all", verify=False)
         self.assertIn("apply these yourself", back.out)
         self.assertRegex(back.out, r"db0 +0 +1")
 

@@ -105,7 +105,7 @@ class ReturningMaster(Guard):
 class Links(Guard):
     def test_a_link_that_does_not_come_up_is_an_alarm(self):
         running = self.watching()
-        self.server(FIRST).options = []  # no masterauth
+        self.server(FIRST).options = ["masterauth wrong"]
         self.come_back()
         running.until_event("alarm", "failed")
         failures = {(event["step"], event["error"]["code"]) for event in running.events() if event["status"] == "failed"}

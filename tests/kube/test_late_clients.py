@@ -132,10 +132,10 @@ class LateClients(LateProxy):
         self.done(running)
 
     def test_a_client_of_the_old_masters_own_address_is_reported(self):
-        result = self.done(self.fail_over_with_client()).result
-        warning, = run_warnings(result)
-        self.assertEqual(warning["code"], "CLIENTS_ON_REPLICA")
-        self.assertIn(f"redisctl clients {FIRST}", warning["hint"])
+        result = self.ended(self.fail_over_with_client(), 9, "incomplete", SECOND).result
+        error, = result["errors"]
+        self.assertEqual(error["code"], "CLIENTS_ON_REPLICA")
+        self.assertIn(f"redisctl clients {FIRST}", error["hint"])
         self.assertIsNone(result["writeOutageMs"])
 
 
