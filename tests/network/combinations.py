@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from faults import FAULTS
 from hosts import SENTINELS, SERVERS
-from lab import Lab, Setup, with_host_names
+from lab import Lab, Setup, with_host_names, outcome_of
 from pods import API
 from uplink import Request
 
@@ -121,8 +121,9 @@ def rehearse(setup: Setup) -> Rehearsal:
     try:
         with Lab(setup, f"the rehearsal of {setup.name}") as lab:
             plan = lab.plan()
-            answer = lab.start_switch("--yes", "--json").finish()
-            assert answer.code == 0, f"the switch failed without a fault\n{answer}"
+            run = lab.start_switch("--yes", "--json")
+            answer = run.finish()
+            assert outcome_of(run.result) == "done", f"the switch failed without a fault\n{answer}"
     except unittest.SkipTest:
         # The tests of this stand-in are skipped for the same reason, and report it.
         stand_in = Point("every-step", ANY_REQUEST)

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from clients import KEY, ask, master_named_by
 from hosts import COLLEAGUE, OPERATOR, SERVERS
-from lab import Lab, Run, info, with_host_names
+from lab import Lab, Run, info, with_host_names, outcome_of
 from servers import wait_until
 
 STILL_TRUE_AFTER = 20
@@ -81,7 +81,7 @@ class Verification:
         answer = self.run.finish()
         result = self.run.result
         assert result or self.killed, f"ended without a result\n{answer}"
-        self.outcome = result["outcome"] if result else "killed"
+        self.outcome = outcome_of(result)
         self.lab.log(f"RESULT {self.outcome}" + (f", exit {answer.code}, lostBytes {result['lostBytes']}" if result else ""))
         self.check_outcome()
         wait_until(self.is_quiet, SETTLED_WITHIN, every=2)

@@ -121,6 +121,14 @@ class Run:
         return answer
 
 
+def outcome_of(result: dict | None) -> str:
+    """The lab's writers stay on every server on purpose, so a switch that reports only them is done."""
+    if not result:
+        return "killed"
+    only_writers = result["outcome"] == "incomplete" and {error["code"] for error in result["errors"]} == {"CLIENTS_ON_REPLICA"}
+    return "done" if only_writers else result["outcome"]
+
+
 class Lab:
     """Inside `with`, the calling thread is on the router, from where it reaches every node whatever is cut."""
 

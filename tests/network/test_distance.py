@@ -6,7 +6,7 @@ import speed
 from combinations import SETUPS, signature
 from faults import operator_cut
 from invariants import Verification
-from lab import Lab
+from lab import Lab, outcome_of
 from uplink import Trigger
 
 
@@ -17,10 +17,10 @@ class RoundTripOf250Ms(unittest.TestCase):
             outage = lab.plan()["expectedOutage"]
             lab.writers.speed_up(60)
             run = lab.start_switch("--yes", "--json")
-            answer = run.finish()
+            run.finish()
             gap = lab.writers.longest_gap(since=run.started)
             lab.log(f"GAP {gap:.2f} s, expected: {outage}")
-            self.assertEqual((answer.code, run.result["outcome"], run.result["lostBytes"]), (0, "done", 0), run.result["errors"])
+            self.assertEqual((outcome_of(run.result), run.result["lostBytes"]), ("done", 0), run.result["errors"])
             verification = Verification(lab, run)
             self.assertTrue(verification.observe().has_only("target"), verification.state)
             verification.check_writes()

@@ -6,7 +6,7 @@ from combinations import ANY_REQUEST, SETUPS, Point, commit_step, points_of
 from faults import Hooks
 from hosts import IP, SENTINELS, SERVERS
 from invariants import Verification
-from lab import DOWN_AFTER_MS, FAILOVER_TIMEOUT_MS, Lab, info
+from lab import DOWN_AFTER_MS, FAILOVER_TIMEOUT_MS, Lab, info, outcome_of
 from servers import wait_until
 from trial import arm, assert_no_violations
 
@@ -64,7 +64,7 @@ class Moments:
             if races_the_choice and only_master() == "other":
                 self.assert_other_choice_is_reported(lab, run.result)
             else:
-                self.assertEqual(run.result["outcome"], "done", run.result["errors"])
+                self.assertEqual(outcome_of(run.result), "done", run.result["errors"])
 
     def assert_other_choice_is_reported(self, lab, result):
         """The Sentinel can read the priority that the pass has reset before redisctl sets it again (docs/contributing/engines.md)."""

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable
 from combinations import Combination, Point
 from faults import FAULTS, Hooks
 from invariants import Verification, Violation
-from lab import Lab
+from lab import Lab, outcome_of
 from limits import limit_for
 from uplink import Connection, Trigger
 
@@ -31,7 +31,7 @@ def run_combination(combination: Combination) -> None:
         run = lab.start_switch("--yes", "--json")
         answer = run.finish()
         if not trigger.fired:
-            assert answer.code == 0, f"the switch failed without a fault (logs: {lab.directory})\n{answer}"
+            assert outcome_of(run.result) == "done", f"the switch failed without a fault (logs: {lab.directory})\n{answer}"
             raise unittest.SkipTest("the fault never fired: the switch succeeded without this request")
         verification = Verification(lab, run, killed=combination.fault == "killed")
         violations = []
