@@ -39,6 +39,23 @@ class TheTarget(Faults):
         self.assertGreater(result.gap_between(since, ended), 1300, "the writers never waited: the target was not frozen in time")
         speed.at_most(ended - since, 8, "rollback with a frozen target")
 
+    def test_row_16_a_late_look_at_an_old_poll_is_no_hung_failover(self):
+        """The server has given up in time, while redisctl stalled with a reply from before. An abort would pause writes again."""
+        master, target, _ = nodes = self.system()
+        writer = self.writing(nodes, timeout=5)
+        running = self.start("failover", "--promote", target.address, "--handover-timeout", "2s", "--yes", nodes=nodes, env=dying.at_intent("hand-over"))
+        running.until_stopped()
+        target.freeze()
+        running.go_on()
+        eventually("FAILOVER waits", lambda: master.info()["master_failover_state"] == "waiting-for-sync", every=0.01)
+        time.sleep(1.4)  # from 1 s on, each poll has the master's reply at once, and waits 250 ms for the target
+        running.process.send_signal(signal.SIGSTOP)
+        time.sleep(2)
+        running.process.send_signal(signal.SIGCONT)
+        running.finish()
+        target.process.send_signal(signal.SIGCONT)
+        self.gave_up(running, nodes, writer, f"{master.address} aborted FAILOVER", f"{target.address} does not respond")
+
     def test_row_16_frozen_before_the_fence(self):
         """Row 16, engine fenced: the fence is taken back, and the old master takes writes again."""
         master, target, _ = nodes = self.system()

@@ -105,6 +105,7 @@ class HandOverSupervisor {
                                     target_request()};
         readings_.last_blocked = SteadyClock::now();
         std::vector<Answer> answers = client_.ask(asks, Deadline::after(hand_over_request_timeout));
+        sent_ = SteadyClock::now();
         count_closed(asks[0], answers[0], readings_.disconnection);
         // "already in progress": a killed run started it.
         if (answers[0] && answers[0]->back().is_error() &&
@@ -126,6 +127,7 @@ class HandOverSupervisor {
         if (target_role_ == Role::replica) readings_.last_blocked = asked;
         if (!with_old_master) return;
         old_ = answers[1].and_then(redis::parse_node_view);
+        old_asked_ = asked;
         // If only redisctl cannot reach the target, the old master's link to it proves the promotion.
         if (*old_ && target_role_ == Role::unknown && follows_target(**old_) && (*old_)->link_up == true)
             promoted_ = true;
@@ -172,9 +174,11 @@ class HandOverSupervisor {
         // The server's TIMEOUT does not apply if another run or another user started the FAILOVER.
         const bool under_way = !old->failover_state.empty() && old->failover_state != "no-failover";
         const Millis own_limit = Millis(over_.timeout_ms) + server_timeout_margin;
-        const bool stuck = under_way && since(started_) > (old->failover_state == "failover-in-progress"
-                                                               ? std::min(hand_over_grace, own_limit)
-                                                               : own_limit);
+        // A silent target delays the evaluation of a poll, so the old master's view can be from before its TIMEOUT.
+        const bool is_overdue = old->failover_state == "failover-in-progress"
+                                    ? since(started_) > std::min(hand_over_grace, own_limit)
+                                    : old_asked_ - sent_ > own_limit;
+        const bool stuck = under_way && is_overdue;
         if (!under_way && old->role == Role::replica && target_role_ == Role::replica && since(started_) > limit)
             return fail(uncertain_error(
                 fmt::format("{} replicates from another master", over_.from),
@@ -245,6 +249,8 @@ class HandOverSupervisor {
     const HandOver over_;
     Readings& readings_;
     TimePoint started_{};
+    TimePoint sent_{};            // the server's TIMEOUT has begun by then
+    TimePoint old_asked_{};       // `old_` is no older
     std::string unanswered_;      // why FAILOVER was not answered
     std::string waiting_replid_;  // while it is unchanged, the old master has not contacted the target
     std::optional<Result<NodeView>> old_;
