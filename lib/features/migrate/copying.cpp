@@ -14,17 +14,11 @@ namespace redisctl::migrate {
 
 namespace {
 
-// Empty if the server does not answer, as while it loads.
-redis::InfoFields replication_of(const fleet::Outcome& outcome) {
-    if (!outcome.replies) return {};
-    return redis::read_info(outcome.replies->front(), "replication").value_or(redis::InfoFields());
-}
-
 constexpr Millis look_every{50}, report_interval{500};
 // A full resync is retried after a transient failure. Repeated failures indicate a permanent cause.
 constexpr int64_t most_copies = 3;
 
-// A replica cannot be slowed down, so a shortage that may pass is no reason to stop.
+// Unlike a restore, replication cannot pause while buffers drain. So only data that does not fit stops it.
 std::optional<Error> lasting_shortage(changes::MemoryWatch& memory, const redis::InfoFields& source,
                                       const redis::InfoFields& target) {
     memory.update(0, source);
@@ -35,10 +29,29 @@ std::optional<Error> lasting_shortage(changes::MemoryWatch& memory, const redis:
     return std::move(shortage->error);
 }
 
+// The names of the target's replicas that have no link to it. Their progress is added to `watch`.
+std::vector<std::string> unlinked_replicas(Context& context, const std::vector<fleet::Node>& replicas,
+                                           const redis::InfoFields& target, changes::SyncWatch& watch) {
+    std::vector<fleet::Call> calls;
+    calls.reserve(replicas.size());
+    for (const fleet::Node& replica : replicas) calls.push_back({&replica, {{"INFO"}}});
+    const std::vector<fleet::Outcome> outcomes = context.ask(calls);
+    std::vector<std::string> unlinked;
+    for (size_t i = 0; i < replicas.size(); i++) {
+        const Result<std::vector<redis::Value>>& replies = outcomes[i].replies;
+        // A server may not answer while it loads.
+        const auto info = replies ? redis::read_info(replies->front(), "replication") : fail(replies.error());
+        if (info) watch.record(replicas[i].name, changes::read_sync_progress(*info, target));
+        if (!info || redis::text_of(*info, "master_link_status") != "up") unlinked.push_back(replicas[i].name);
+    }
+    return unlinked;
+}
+
 }  // namespace
 
-Result<Copy> await_copy(Context& context, const fleet::Node& source, const fleet::Node& target, const Sides& sides,
-                        int64_t followers, std::optional<Millis> timeout, changes::MemoryWatch& memory) {
+Result<Copy> await_copy(Context& context, const CopyRoute& route, const Sides& sides, std::optional<Millis> timeout,
+                        changes::MemoryWatch& memory) {
+    const fleet::Node &source = route.source, &target = route.target;
     std::optional<int64_t> copies_before;
     Deadline report_at = Deadline::after(report_interval);
     auto watch = changes::SyncWatch::with_timeout(timeout, changes::idle_link_timeout);
@@ -74,11 +87,21 @@ Result<Copy> await_copy(Context& context, const fleet::Node& source, const fleet
         // A server accepts no REPLICAOF while it loads.
         const bool is_loading = !replication || redis::flag_of(*replication, "loading") == true;
         if (shortage && !is_loading) break;
-        if (replication && redis::text_of(*replication, "master_link_status") == "up") return Copy::complete;
+        if (replication && redis::text_of(*replication, "master_link_status") == "up") {
+            const std::vector<std::string> unlinked = unlinked_replicas(context, route.replicas, *replication, watch);
+            if (unlinked.empty()) return Copy::complete;
+            const std::string names = fmt::format("{}", fmt::join(unlinked, ", "));
+            if (std::optional<Error> failure = watch.failure()) return fail(*failure);
+            if (watch.has_expired())
+                return fail(ErrorCode::timeout, fmt::format("the data has reached {}, but not {}", target.name, names),
+                            "the replicas of the new instance need a full resync of their own", route.diagnosis.text());
+            report(fmt::format("full resync of {} (Ctrl-C stops waiting)", names));
+            continue;
+        }
         if (replication && redis::text_of(*replication, "role") == "master")
             return fail(ErrorCode::conflict, fmt::format("{} no longer replicates from {}", target.name, source.name),
                         "it was restarted or promoted during the full resync", sides.line("start"));
-        if (copies - *copies_before >= most_copies * followers)
+        if (copies - *copies_before >= most_copies * route.followers)
             return fail(Error{ErrorCode::refused, fmt::format("the full resync of {} keeps failing", target.name),
                               "see that server's log for the reason", sides.line("cancel"), "COPY_FAILS"});
         if (replication) watch.record(target.name, changes::read_sync_progress(*replication, stats));
@@ -95,34 +118,6 @@ Result<Copy> await_copy(Context& context, const fleet::Node& source, const fleet
         return fail(*shortage);
     }
     if (silence) return fail(*silence);
-    return Copy::left_alone;
-}
-
-Result<Copy> await_replicas(Context& context, const fleet::Node& target, const std::vector<fleet::Node>& replicas,
-                            std::optional<Millis> timeout, const Hint& diagnosis) {
-    std::vector<fleet::Call> calls{{&target, {{"INFO"}}}};
-    for (const fleet::Node& replica : replicas) calls.push_back({&replica, {{"INFO"}}});
-    auto watch = changes::SyncWatch::with_timeout(timeout, changes::idle_link_timeout);
-    Deadline report_at = Deadline::after(report_interval);
-    do {
-        const std::vector<fleet::Outcome> outcomes = context.ask(calls);
-        std::vector<std::string> unlinked;
-        for (size_t i = 0; i < replicas.size(); i++) {
-            const redis::InfoFields info = replication_of(outcomes[i + 1]);
-            if (redis::text_of(info, "master_link_status") != "up") unlinked.push_back(replicas[i].name);
-            if (info.empty()) continue;
-            watch.record(replicas[i].name, changes::read_sync_progress(info, replication_of(outcomes.front())));
-        }
-        if (unlinked.empty()) return Copy::complete;
-        const std::string names = fmt::format("{}", fmt::join(unlinked, ", "));
-        if (watch.has_expired() || watch.failure())
-            return fail(ErrorCode::timeout, fmt::format("the data has reached {}, but not {}", target.name, names),
-                        "the replicas of the new instance need a full resync of their own", diagnosis.text());
-        if (report_at.passed()) {
-            context.messages().progress(fmt::format("full resync of {} (Ctrl-C stops waiting)", names));
-            report_at = Deadline::after(report_interval);
-        }
-    } while (context.loop().pause(Deadline::after(look_every)));
     return Copy::left_alone;
 }
 

@@ -12,17 +12,22 @@
 
 namespace redisctl::migrate {
 
-// await_copy() reports progress until the target is in sync, or until Ctrl-C, which leaves the resync running.
-// `followers`: the number of nodes that may sync from the source. Errors: timeout; refused, if the resync keeps
-// restarting; conflict, if the target is a master again or runs out of memory (MEMORY_LIMIT); those of a node that
-// stops responding.
-enum class Copy { complete, left_alone };
-Result<Copy> await_copy(Context& context, const fleet::Node& source, const fleet::Node& target, const Sides& sides,
-                        int64_t followers, std::optional<Millis> timeout, changes::MemoryWatch& memory);
+struct CopyRoute {
+    const fleet::Node& source;
+    const fleet::Node& target;
+    // The target's replicas lose their link when it loads the data, and each needs a full resync of its own. A switch
+    // before they have it would restart that resync, and leave the new master without a replica.
+    std::vector<fleet::Node> replicas;
+    int64_t followers;  // the number of nodes that may sync from the source
+    Hint diagnosis;     // of the new instance's replication
+};
 
-// The target's replicas lose their link when it loads the data, and each needs a full resync of its own. A switch
-// before they have it would restart that resync, and leave the new master without a replica. Errors: timeout.
-Result<Copy> await_replicas(Context& context, const fleet::Node& target, const std::vector<fleet::Node>& replicas,
-                            std::optional<Millis> timeout, const Hint& diagnosis);
+enum class Copy { complete, left_alone };
+
+// Reports progress until the target and its replicas are in sync, or until Ctrl-C, which leaves the resync running.
+// Errors: timeout; refused, if a resync keeps restarting; conflict, if the target is a master again or a node runs out
+// of memory (MEMORY_LIMIT); those of a node that stops responding.
+Result<Copy> await_copy(Context& context, const CopyRoute& route, const Sides& sides, std::optional<Millis> timeout,
+                        changes::MemoryWatch& memory);
 
 }  // namespace redisctl::migrate

@@ -189,11 +189,9 @@ class Migration {
         if (report.outcome != done && report.outcome != noop && !is_only_unsaved) return started;
         const int64_t followers = is_led(state_, sides_.target) ? std::ssize(side_of(state_, sides_.target)) : 1;
         memory().budget().is_overridden = is_among(options_.of_switch.overrides, failover::check_names::maxmemory);
-        Result<Copy> copy = await_copy(context_, node(sides_.source), node(sides_.target), sides_, followers,
-                                       options_.copied_in, memory());
-        if (copy && *copy == Copy::complete)
-            copy = await_replicas(context_, node(sides_.target), new_replicas(), options_.copied_in,
-                                  Hint("replication-info", flags_to(context_, state_, node(sides_.target))));
+        const CopyRoute route{node(sides_.source), node(sides_.target), new_replicas(), followers,
+                              Hint("replication-info", flags_to(context_, state_, node(sides_.target)))};
+        const Result<Copy> copy = await_copy(context_, route, sides_, options_.copied_in, memory());
         if (!copy) {
             report.outcome = incomplete;
             report.errors.push_back(copy.error());
