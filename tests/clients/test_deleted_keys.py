@@ -17,7 +17,7 @@ GUIDE = (DOCS / "incident.md").read_text().split("## Keys were deleted by mistak
 BACKUP_GUIDE = (DOCS / "backup.md").read_text()
 MERGES = dict(re.findall(r"^A \*\*(.*?)\*\*.*\n\n    (.*)", BACKUP_GUIDE, re.MULTILINE))
 BULLMQ_GUIDE = BACKUP_GUIDE.split("### Renumber new BullMQ jobs")[1].split("\n### ")[0]
-RENUMBER = re.search(r"^    (redisctl .*)", BULLMQ_GUIDE.replace("\\\n", ""), re.MULTILINE)[1]
+RENUMBER, RESUME = re.findall(r"^    (redisctl .*)", BULLMQ_GUIDE.replace("\\\n", ""), re.MULTILINE)
 BULLMQ_MERGES = {
     f"bull:mail:{name}": kind
     for names, kind in re.findall(r"^\| (`.*`) \| (.*) \|$", BULLMQ_GUIDE, re.MULTILINE)
@@ -119,10 +119,12 @@ class DeletedKeys(Procedure):
         self.assertEqual(self.server.command("KEYS", "restored:*"), [])
 
 
-class BullMq(Procedure):
+class BullMqProcedure(Procedure):
+    packages = "node-defaults", libraries.NODE_PACKAGES
+
     def setUp(self):
         super().setUp()
-        node = libraries.node_with("node-defaults", libraries.NODE_PACKAGES, self.home)
+        node = libraries.node_with(*self.packages, self.home)
         self.application = node, libraries.with_settings("bullmq_jobs.mjs", "", self.home), self.server.port
         self.jobs = []
         self.record()
@@ -144,6 +146,8 @@ class BullMq(Procedure):
             self.merge(key, kind)
         for copy in self.server.command("KEYS", "restored:*"):
             self.server.command("DEL", copy)
+        _, command, *words = shlex.split(RESUME.replace("QUEUE", "bull:mail"))
+        self.ask(command, "--host", self.server.address, *words)
 
     def assert_each_job_runs_once(self) -> None:
         self.run_application("drain")
@@ -154,6 +158,32 @@ class BullMq(Procedure):
         self.restore("bull:mail:id")
         self.merge_copies()
 
+
+class BullMq5(BullMqProcedure):
+    """Its pause() renames the list of waiting jobs, and resume() renames it back."""
+
+    packages = "bullmq-5", ["bullmq@5.58.9"]
+
+    def test_the_queue_is_paused_after_the_deletion(self):
+        self.add(30, "plain")
+        self.server.command("FLUSHALL")
+        self.add(10, "plain")
+        self.run_application("pause")
+        self.recover()
+        self.run_application("resume")
+        self.assert_each_job_runs_once()
+
+    def test_the_queue_was_paused_before_the_deletion(self):
+        self.add(30, "plain")
+        self.run_application("pause")
+        self.server.command("FLUSHALL")
+        self.add(10, "plain")
+        self.recover()
+        self.run_application("resume")
+        self.assert_each_job_runs_once()
+
+
+class BullMq(BullMqProcedure):
     def test_producers_add_jobs_between_all_steps(self):
         kinds = "plain", "delayed", "prioritized"
         self.add(300, *kinds)

@@ -1,5 +1,5 @@
 // Numbered jobs on the BullMQ queue "mail". A job appends its number to the file `done`.
-// usage: bullmq_jobs.mjs PORT add KIND[,KIND…] NUMBER… | PORT drain | PORT abandon
+// usage: bullmq_jobs.mjs PORT add KIND[,KIND…] NUMBER… | PORT drain | PORT abandon | PORT pause | PORT resume
 import { appendFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Queue, Worker } from "bullmq";
@@ -35,5 +35,5 @@ async function abandon() {
   await worker.getNextJob("token");
 }
 
-await { add, drain, abandon }[action]();
+await { add, drain, abandon, pause: () => queue.pause(), resume: () => queue.resume() }[action]();
 process.exit(0);
