@@ -169,8 +169,11 @@ std::string render_redisctl(const Hint& hint, const Globals& globals, std::strin
         flags.push_back({"--dir", dir[1]});
     if (command != nullptr && command->uses == Uses::target)
         std::ranges::move(target_flags(globals), std::back_inserter(flags));
-    // Given both systems of a migration, heal or failover would make one follow the other.
-    if (command != nullptr && command->group == Group::change && !knows_migrations(command->name))
+    // Given both systems of a migration, heal or failover would make one follow the other, and a backup would not know
+    // which to save.
+    const bool is_for_one_system =
+        command != nullptr && (command->group == Group::change || command->name.starts_with("backup "));
+    if (is_for_one_system && !knows_migrations(command->name))
         for (const net::HostPort& host : globals.other_system)
             std::erase_if(flags, [&](const TargetFlag& flag) {
                 return flag.where == TargetFlag::Where::hosts && flag.value == net::to_string(host);

@@ -135,7 +135,8 @@ void bind_migrate_start(Spec& spec) {
                             "Sentinel of the new instance, if it is not discovered (repeatable)",
                             &flags->options.target.sentinels});
     spec.options.push_back({"--copy-users", "", "Copy the missing ACL users", &flags->options.copy_users});
-    spec.options.push_back({"--copy-settings", "", "Copy client-visible settings, such as maxmemory-policy",
+    spec.options.push_back({"--copy-settings", "",
+                            "Copy client-visible settings, such as maxmemory-policy, and encoding limits",
                             &flags->options.copy_settings});
     spec.options.push_back({"--replace-all", "", "Delete the new instance's keys first", &flags->options.replace_all});
     spec.options.push_back(

@@ -160,5 +160,5 @@ class Migrate(Migrating):
                 source.command("HSETEX", "session", "EX", 900, "FIELDS", 1, "token", 1)
                 source.command("DEL", *({"released", "idempotent", "session"} - {kept}))
                 change = self.migrate("start", pair, code=8, outcome="rolled-back")
-                self.assert_says(change, "UNKNOWN_VALUE", f"key {kept} .*{words}", hint="restore.*redisctl backup rdb")
+                self.assert_says(change, "UNKNOWN_VALUE", f"key {kept} .*{words}", hint=f"restore.*redisctl backup rdb --host {source.address}$")
                 self.assert_apart(source, target)

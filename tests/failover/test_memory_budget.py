@@ -3,6 +3,7 @@ import json
 import re
 
 import dying
+from program import redisctl
 from restoring import Restoring
 from servers import Server
 from test_migrate import Migrating
@@ -119,11 +120,29 @@ class Migration(Migrating):
         change = self.migrate("start", pair, code=6, outcome="refused")
         self.assert_says(change, "CHECK_FAILED", "maxmemory", replica.address, "config set maxmemory")
 
+    def test_lower_encoding_limits_refuse_until_they_are_copied(self):
+        source, target = pair = self.pair(to_options=(NO_COMPACT_HASHES, "maxmemory 14mb"))
+        add_compact_hashes(source)
+        change = self.migrate("start", pair, code=6, outcome="refused")
+        self.assert_says(change, "CHECK_FAILED", "maxmemory", "hash-max-ziplist-entries", "--copy-settings")
+        self.migrate("start", pair, "--copy-settings")
+        self.assertEqual(target.command("OBJECT", "ENCODING", "h:1"), b"listpack")
+
+    def test_the_hint_for_maxmemory_reaches_the_target(self):
+        source, target = pair = self.pair(to_options=("maxmemory 2mb",))
+        repeat(source, 3000, "'SET', 'page:' .. i, string.rep('x', 1000)")
+        hint = self.migrate("start", pair, code=6, outcome="refused").result["errors"][0]["hint"]
+        self.assertEqual(redisctl(*re.search(r"redisctl (config set .*)", hint)[1].split(), "--yes").code, 0)
+        self.migrate("start", pair)
+
     def test_a_copy_that_outgrows_the_estimate_is_cancelled(self):
         options = ("repl-diskless-sync-delay 0",)
-        source, target = pair = self.pair(options=options, to_options=(NO_COMPACT_HASHES, "maxmemory 14mb"))
+        source, target = pair = self.pair(options=options, to_options=("maxmemory 14mb",))
         add_compact_hashes(source)
-        answer = self.start("migrate start", *self.places(pair), "--yes").finish()
+        running = self.start("migrate start", *self.places(pair), "--yes", env=dying.at_intent("attach")).until_stopped()
+        target.command("CONFIG", "SET", *NO_COMPACT_HASHES.split())
+        running.go_on()
+        answer = running.finish()
         result = json.loads(answer.out.splitlines()[-1])  # the cancellation has its own result before it
         self.assertEqual((answer.code, result["outcome"]), (8, "rolled-back"), answer)
         self.assertEqual(result["errors"][0]["code"], "MEMORY_LIMIT")

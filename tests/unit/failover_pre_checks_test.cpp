@@ -321,19 +321,19 @@ TEST_CASE("The pair: what the new master must be able to do as well as the old o
         {"config", [](auto& w) { w.node("redis-0").settings = fail(denied("CONFIG GET")); },
          "warn: unknown: NOPERM: the node does not allow this user to run CONFIG GET"},
         {"maxmemory", [](auto& w) { (*w.node("redis-1").settings)["maxmemory"] = "999999"; },
-         "block: limit 976.6KiB, 976.6KiB in use"},
+         "block: limit 976.6KiB, the master uses 976.6KiB"},
         {"maxmemory", [](auto& w) { (*w.node("redis-1").settings)["maxmemory"] = "2000000"; },
-         "warn: limit 1.9MiB, 976.6KiB in use"},
+         "warn: limit 1.9MiB, the master uses 976.6KiB"},
         {"maxmemory",
          [](auto& w) {
              for (auto* n : {"redis-0", "redis-1"}) (*w.node(n).settings)["maxmemory"] = "2000000";
          },
-         "ok: limit 1.9MiB, 976.6KiB in use"},
+         "ok: limit 1.9MiB, the master uses 976.6KiB"},
         {"maxmemory",
          [](auto& w) {
              for (auto* n : {"redis-0", "redis-1"}) (*w.node(n).settings)["maxmemory"] = "999999";
          },
-         "ok: limit 976.6KiB, 976.6KiB in use"},
+         "ok: limit 976.6KiB, the master uses 976.6KiB"},
         {"maxmemory-policy",
          [](auto& w) {
              (*w.node("redis-1").settings)["maxmemory"] = "1000001";
@@ -537,7 +537,7 @@ TEST_CASE("An override turns a refusal into a warning, and only that") {
     options.overrides = {"maxmemory", "background-save", "latency", "persistence"};
     const auto checks = checks_of(world.state, options);
     CHECK(refusals(checks).empty());
-    CHECK(verdict(checks, "maxmemory") == "warn: limit 1B, 976.6KiB in use");
+    CHECK(verdict(checks, "maxmemory") == "warn: limit 1B, the master uses 976.6KiB");
     for (const Check& check : checks) CHECK(check.overridden == (check.name == "maxmemory"));
 }
 

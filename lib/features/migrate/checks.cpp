@@ -55,6 +55,9 @@ void check_databases(const StartFacts& start, const NodeState& source, const Nod
     const auto here = source.number("databases"), there = target.number("databases");
     Verdicts databases(out, "databases", start.sides.target, "at least as many as the source",
                        here ? fmt::format("start the target with: databases {}", *here) : "");
+    if (!here)
+        databases.hint("a server that refuses CONFIG usually refuses replicas too; restore a backup of it instead: " +
+                       Hint("backup rdb"));
     if (!here || !there) return databases.unknown(why_no_setting(here ? target : source, "databases"));
     databases.good_if(*there >= *here, fmt::format("{}; the source has {}", *there, *here));
 }
@@ -272,9 +275,9 @@ std::vector<Check> start_checks(const StartFacts& start) {
     for (Check& check : pair) {
         namespace names = failover::check_names;
         if (has_any_name(check, {names::maxmemory_policy, names::settings}))
-            check.hint =
-                "the target's settings will apply after the switch; --copy-settings copies the source's settings that "
-                "affect clients";
+            check.hint = fmt::format(
+                "the target's settings will apply after the switch{}",
+                start.copies_settings ? "" : "; --copy-settings copies the source's settings that affect clients");
         // Versions and logins are checked above. The replica count can be checked only once the target has replicas.
         if (has_any_name(check, {names::maxmemory, names::maxmemory_policy, names::persistence, names::backlog_size,
                                  names::maxclients, names::settings}))

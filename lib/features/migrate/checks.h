@@ -28,6 +28,7 @@ struct StartFacts {
     bool relayed = false;
     bool source_tls = false, target_tls = false;
     std::vector<std::string> refused_rules = {};  // of the users to copy
+    bool copies_settings = false;
 };
 // Whether the target can load the source's RDB only through a Translation.
 bool needs_translation(const InstanceState& state, const Sides& sides);

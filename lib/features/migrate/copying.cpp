@@ -113,10 +113,7 @@ Result<Copy> await_copy(Context& context, const CopyRoute& route, const Sides& s
         const std::string progress = watch.is_syncing() ? watch.describe() : target.name + " is connecting";
         report(fmt::format("full resync: {} (Ctrl-C stops waiting; the resync continues)", progress));
     } while (context.loop().pause(Deadline::after(look_every)));
-    if (shortage) {
-        shortage->hint = fmt::format("first stop the copy: {}\n{}", sides.line("cancel"), shortage->hint);
-        return fail(*shortage);
-    }
+    if (shortage) return fail(*shortage);
     if (silence) return fail(*silence);
     return Copy::left_alone;
 }

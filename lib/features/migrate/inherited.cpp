@@ -7,7 +7,6 @@
 #include <fmt/core.h>
 #include <fmt/ranges.h>
 
-#include <array>
 #include <set>
 #include <utility>
 
@@ -17,7 +16,11 @@ using namespace changes;
 
 namespace {
 
-constexpr std::array client_settings{"notify-keyspace-events", "maxmemory-policy", "timeout", "lua-time-limit"};
+std::vector<const char*> copied_settings() {
+    std::vector<const char*> names{"notify-keyspace-events", "maxmemory-policy", "timeout", "lua-time-limit"};
+    names.insert(names.end(), compact_encoding_limits.begin(), compact_encoding_limits.end());
+    return names;
+}
 
 }  // namespace
 
@@ -50,7 +53,7 @@ void add_users(Plan& plan, const InstanceState& state, const Sides& sides, const
 void add_client_settings(Plan& plan, const InstanceState& state, const Sides& sides) {
     Send send, undo;
     for (const std::string& node : side_of(state, sides.target))
-        for (const char* name : client_settings) {
+        for (const char* name : copied_settings()) {
             const std::string *wanted = state.node(sides.source)->find_setting(name),
                               *own = state.node(node)->find_setting(name);
             if (wanted == nullptr || own == nullptr || *wanted == *own) continue;
@@ -58,7 +61,8 @@ void add_client_settings(Plan& plan, const InstanceState& state, const Sides& si
             undo.to.push_back({node, {config_set(name, *own)}});
         }
     if (send.to.empty()) return;
-    add_step(plan, "copy-settings", "Copy the client-visible settings of the old instance.", "", std::move(send))
+    add_step(plan, "copy-settings",
+             "Copy the settings of the old instance that clients notice, and its encoding limits.", "", std::move(send))
         .undo = {std::move(undo)};
     if (!node_named(state, sides.target).pod.empty())
         plan.notes.emplace_back("the settings are lost when a pod is recreated: also add them to the chart's values");
@@ -76,7 +80,7 @@ void add_disinheriting(Plan& plan, const History& history) {
 
 InstanceState with_client_settings(InstanceState state, const Sides& sides) {
     auto& settings = state.nodes[*state.index_of(sides.target)].settings;
-    for (const char* name : client_settings)
+    for (const char* name : copied_settings())
         if (const std::string* wanted = state.node(sides.source)->find_setting(name); wanted != nullptr && settings)
             (*settings)[name] = *wanted;
     return state;

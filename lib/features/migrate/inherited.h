@@ -6,10 +6,16 @@
 #include "migrate/sides.h"
 #include "model/instance_state.h"
 
+#include <array>
 #include <string>
 #include <vector>
 
 namespace redisctl::migrate {
+
+// Above these numbers of elements, a collection leaves its compact encoding. The names with "ziplist" work in all
+// versions.
+inline constexpr std::array compact_encoding_limits{"hash-max-ziplist-entries", "zset-max-ziplist-entries",
+                                                    "set-max-intset-entries", "set-max-listpack-entries"};
 
 // Appends steps that copy these from the source to all nodes of the new instance.
 void add_users(changes::Plan& plan, const InstanceState& state, const Sides& sides,

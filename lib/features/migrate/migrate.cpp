@@ -8,6 +8,7 @@
 #include "fleet/relay_port.h"
 #include "kube/reads.h"
 #include "kube/request.h"
+#include "kube/resource.h"
 #include "migrate/checks.h"
 #include "migrate/copying.h"
 #include "migrate/history.h"
@@ -65,6 +66,9 @@ class Migration {
         TRY_ASSIGN(const Places places, places_of(context_, options_.target));
         const observe::AccessNeeded needed = [&](const InstanceState& known) {
             std::vector<kube::Access> all = failover::access_needed(known, options_.of_switch);
+            for (const kube::Service& service : known.movable_services)
+                if (options_.of_switch.move_services)
+                    all.push_back(kube::access_to("patch", kube::resource::services, known.ns, service.meta.name));
             std::ranges::move(access_to_led(known, options_.target.in_same_cluster()), std::back_inserter(all));
             return all;
         };
@@ -154,12 +158,14 @@ class Migration {
                 untranslated = begun.error();
         }
         const InstanceState then = options_.copy_settings ? with_client_settings(state, sides_) : state;
-        std::vector<Check> checks = start_checks({then, sides_, lacking, start_.masterauth_change, options_.replace_all,
-                                                  translated ? &untranslated : nullptr, options_.relayed,
-                                                  start_.over_tls, has_tls(sides_.target), rules.refused});
+        std::vector<Check> checks =
+            start_checks({then, sides_, lacking, start_.masterauth_change, options_.replace_all,
+                          translated ? &untranslated : nullptr, options_.relayed, start_.over_tls,
+                          has_tls(sides_.target), rules.refused, options_.copy_settings});
         TRY_ASSIGN(const Routes routes, routes_to(node(sides_.target)));
         check_services(routes, flags_to(context_, state, node(sides_.target)), checks);
-        check_target_memory(memory().budget(), checks);
+        check_target_memory(memory().budget(), then, sides_, checks);
+        warn_of_denied_services(routes, state.kubernetes, checks);
         TRY(override_start_checks(checks, options_.of_switch.overrides));
         Plan plan = plan_start(state, sides_, start_);
         const int64_t keys = redis::count_keys(target.info);
@@ -194,7 +200,10 @@ class Migration {
         const Result<Copy> copy = await_copy(context_, route, sides_, options_.copied_in, memory());
         if (!copy) {
             report.outcome = incomplete;
-            report.errors.push_back(copy.error());
+            report.errors.push_back(target_was_killed(context_, state_, sides_).value_or(copy.error()));
+            // cancel_if_out_of_memory() removes this line once it has done so.
+            if (Error& error = report.errors.back(); error.reason == changes::memory_limit_reached)
+                error.hint = fmt::format("first stop the copy: {}\n{}", sides_.line("cancel"), error.hint);
             return started;
         }
         started->achieved.push_back(*copy == Copy::complete ? sides_.target + " is fully synced"
@@ -343,8 +352,14 @@ class Migration {
         const bool ignores_new_sentinels = std::erase(overrides, new_sentinels_check) > 0;
         TRY_ASSIGN(std::vector<Check> checks, check_sentinel_clients(context_, state_, groups.old_ones, overrides));
         TRY(add_sentinel_checks(groups, ignores_new_sentinels, checks));
+        Plan plan = plan_finish(state_, sides_, history_, own_logins());
+        for (const kube::Service& service : state_.movable_services)
+            if (service.meta.annotations.contains(migrated_annotation))
+                plan.notes.push_back(fmt::format(
+                    "Service {} leads to the new master, but is deleted with the old release: move its clients first",
+                    service.meta.name));
         return run_plan(
-            plan_finish(state_, sides_, history_, own_logins()), std::move(checks), finish_command,
+            std::move(plan), std::move(checks), finish_command,
             returned_ ? fmt::format("Writes that {} accepted since its restart will not be migrated. ", sides_.source)
                       : "");
     }

@@ -129,6 +129,22 @@ void check_services(const Routes& routes, const Hint::Words& target_flags, std::
             .warn(fmt::format("writes through Service {} will fail after the switch: {}", name, why));
 }
 
+void warn_of_denied_services(const Routes& routes, const std::optional<model::KubernetesState>& kubernetes,
+                             std::vector<Check>& out) {
+    if (!kubernetes) return;
+    for (const MovedService& service : routes.ahead) {
+        const auto is_denied = [&](const kube::Review& review) {
+            const kube::Access& access = review.access;
+            return review.permission == kube::Permission::denied && access.verb == "patch" &&
+                   access.resource == "services" && access.name == service.name;
+        };
+        if (std::ranges::none_of(kubernetes->reviews, is_denied)) continue;
+        failover::Verdicts(out, "service-moves", {}, "a Service that follows the switch",
+                           "bind the Role redisctl-switch of rbac.yaml before the switch")
+            .warn(fmt::format("you may not patch Service {}, so the switch could not move it", service.name));
+    }
+}
+
 void add_own_selectors(Plan& plan, const Routes& routes) {
     for (const MovedService& service : routes.ahead) {
         const std::string own = selector_text(service.from);

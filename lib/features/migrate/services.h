@@ -28,6 +28,10 @@ Routes routes_back(const InstanceState& state, const kube::Labels& labels);
 // Warns of each Service that stays with the old instance. `target_flags` select the new one.
 void check_services(const Routes& routes, const Hint::Words& target_flags, std::vector<changes::Check>& out);
 
+// Warns of each Service that the caller may not change, for which `switch` would refuse.
+void warn_of_denied_services(const Routes& routes, const std::optional<model::KubernetesState>& kubernetes,
+                             std::vector<changes::Check>& out);
+
 // Appends steps that store each Service's original selector and targetPort in annotations, so that any machine can
 // restore them.
 void add_own_selectors(changes::Plan& plan, const Routes& routes);

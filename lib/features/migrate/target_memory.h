@@ -9,6 +9,7 @@
 #include "session/context.h"
 
 #include <functional>
+#include <optional>
 #include <vector>
 
 namespace redisctl::migrate {
@@ -17,7 +18,12 @@ namespace redisctl::migrate {
 changes::MemoryWatch watch_target_memory(Context& context, const InstanceState& state, const Sides& sides);
 
 // Completes the check `maxmemory`, which compares only the two masters' settings, with the rest of the budget.
-void check_target_memory(const changes::MemoryBudget& budget, std::vector<changes::Check>& checks);
+// `state`: with the settings that the target will have.
+void check_target_memory(const changes::MemoryBudget& budget, const InstanceState& state, const Sides& sides,
+                         std::vector<changes::Check>& checks);
+
+// MEMORY_LIMIT if the kernel has killed the target's container since `state` was read.
+std::optional<Error> target_was_killed(Context& context, const InstanceState& state, const Sides& sides);
 
 // If `started` has attached the target and then ended with MEMORY_LIMIT, the copy is cancelled before it kills the
 // target. Errors: those of the observer.

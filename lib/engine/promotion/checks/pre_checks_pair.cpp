@@ -102,7 +102,7 @@ void check_memory(const Pair& pair, Checks& out) {
     if (!limit) return memory.unknown(why_no_setting(pair.target, "maxmemory"));
     if (*limit == 0) return memory.good_if(true, "no limit");
     if (!used) return memory.unknown("the master does not report used_memory");
-    const std::string value = fmt::format("limit {}, {} in use", bytes(*limit), bytes(*used));
+    const std::string value = fmt::format("limit {}, the master uses {}", bytes(*limit), bytes(*used));
     // A full cache hovers around its limit.
     const bool is_as_large = own > 0 && *limit >= *own;
     if (is_as_large) return memory.good_if(true, value);
