@@ -102,6 +102,12 @@ class MoveToValkey(unittest.TestCase):
         keys = [key for log in self.logs for _, key, _ in self.acknowledged(log)]
         self.assertEqual(self.ask(pod, "EXISTS", *keys), len(keys))
 
+    def assert_status_explains_the_migration(self):
+        """Of the new release too, where a hint would undo a safeguard of the migration."""
+        status = self.shell.run(f"redisctl status -n {self.namespace} --instance valkey").screen
+        self.assertIn("MIGRATION_UNDER_WAY", status)
+        self.assertNotRegex(status, "replica-priority 100|sentinel sync|redisctl heal")
+
     def move(self, old_master, old_service):
         """Returns the application, which still uses the old address."""
         old_application = self.start_application(old_service)
@@ -111,6 +117,7 @@ class MoveToValkey(unittest.TestCase):
         for title, master in (("2.", old_master), ("3.", "valkey-0"), ("The way back", old_master)):
             self.type(*blocks_of(title))
             self.assert_writes_to(master)
+            self.assert_status_explains_the_migration()
         restored = get("service", old_service, "-n", self.namespace)
         self.assertEqual(restored["spec"], service["spec"])
         self.assertEqual(restored["metadata"]["annotations"], service["metadata"]["annotations"])

@@ -74,8 +74,26 @@ std::optional<Finding> finished_finding(const changes::Plan& plan, const Instanc
 
 Hint migration_status(const changes::Plan& plan, const std::string& source, const std::string& target) {
     const Hint::Words to_instance = migrate::flags_of(plan.other);
-    return Hint("migrate status", plan.ns.empty() ? Hint::Words{"--host", source} : Hint::Words(),
-                to_instance.empty() ? Hint::Words{"--to-host", target} : to_instance);
+    return Hint(
+        "migrate status",
+        plan.ns.empty() ? Hint::Words{"--host", source} : Hint::Words{"-n", plan.ns, "--instance", plan.instance},
+        to_instance.empty() ? Hint::Words{"--to-host", target} : to_instance);
+}
+
+bool has_outside_replica(const InstanceState& state, const std::string& master) {
+    const redis::NodeView* view = state.view_of(master);
+    const auto follows_it = [&](const NodeState& node) { return node.master_node == master; };
+    return view != nullptr && view->role == redis::Role::master &&
+           view->connected_replicas > std::ranges::count_if(state.nodes, follows_it);
+}
+
+// In Kubernetes, a journal has the name of the old instance only. The servers of the new one are in its baseline.
+bool has_new_server_of(const changes::Plan& plan, const InstanceState& state) {
+    return std::ranges::any_of(state.nodes, [&](const NodeState& node) {
+        const auto run_id = plan.baseline.run_ids.find(node.name);
+        return node.view && run_id != plan.baseline.run_ids.end() && run_id->second == node.view->run_id &&
+               std::ranges::count(plan.new_nodes, node.name) > 0;
+    });
 }
 
 // nullopt if the nodes no longer are as this change has left them.
@@ -87,11 +105,13 @@ std::optional<Finding> migration_finding(const changes::Plan& plan, const Instan
     const std::string& source = is_switched ? follower : plan.to;
     const std::string& target = is_switched ? plan.to : follower;
     const auto node = std::ranges::find(state.nodes, follower, &NodeState::name);
-    if (node == state.nodes.end() || !node->view || node->view->role != redis::Role::replica) return std::nullopt;
+    const bool is_following = node != state.nodes.end() && node->is_replica();
+    if (!is_following && !(is_switched && node == state.nodes.end() && has_outside_replica(state, target)))
+        return std::nullopt;
     return Finding{"MIGRATION_UNDER_WAY",
                    Severity::info,
                    state.full_name(),
-                   follower,
+                   is_following ? follower : target,
                    fmt::format("a migration from {} to {} is in progress: {} replicates from {}", source, target,
                                follower, plan.to),
                    migration_status(plan, source, target)};
@@ -119,8 +139,9 @@ void explain_migrations(Context& context, Observation& seen) {
     for (size_t i = 0; i < seen.instances.size() && !recorded.empty(); i++) {
         InstanceState& state = seen.instances[i];
         const changes::SystemId system = identify(context, state);
-        const auto last = std::ranges::find_if(
-            recorded, [&](const changes::Recorded& change) { return changes::concerns(change, system); });
+        const auto last = std::ranges::find_if(recorded, [&](const changes::Recorded& change) {
+            return changes::concerns(change, system) || has_new_server_of(change.plan, state);
+        });
         if (last != recorded.end() && last->ended) explain_migration(last->plan, state);
     }
 }
