@@ -311,6 +311,8 @@ class ImageChange {
             if (restarts())
                 std::erase_if(examined.findings,
                               [](const Finding& one) { return one.code == "MASTER_NOT_PERSISTENT"; });
+            // A restore that has run out of memory continues only after a rollout has raised the limit.
+            std::erase_if(examined.findings, [](const Finding& one) { return one.code == "RESTORE_UNFINISHED"; });
             if (job_.named) {
                 rules::disregard_stray_replicas(examined);
                 std::erase_if(examined.findings,
