@@ -15,6 +15,7 @@
 #include "cli/node_arguments.h"
 #include "cli/parser.h"
 #include "cli/requested_format.h"
+#include "cli/synonyms.h"
 #include "generated/version.h"
 #include "migrate/joined_instance.h"
 #include "output/document.h"
@@ -96,15 +97,16 @@ ExitCode failed(const Error& error, const Command& command, std::string_view con
     return exit_code(printed.error(), interrupt::signal_number());
 }
 
-// heal only shows its plan without --apply.
-bool lacks_apply(const Spec& spec) {
+// heal only shows its plan without --apply, and guard --print-values starts no guard.
+bool only_prints(const Spec& spec) {
     return std::ranges::any_of(spec.options, [](const Option& option) {
+        if (option.names == "--print-values") return *std::get<bool*>(option.target);
         return option.names == "--apply" && !*std::get<bool*>(option.target);
     });
 }
 
 bool only_plans(const Invocation& invocation) {
-    return invocation.flags.globals.change.dry_run || lacks_apply(invocation.spec);
+    return invocation.flags.globals.change.dry_run || only_prints(invocation.spec);
 }
 
 // --read-only as the variable that says the same.
@@ -132,6 +134,14 @@ Error with_named_systems(Error error, const Invocation& invocation) {
     error.message = fmt::format("unknown system '{}'; did you mean '{}'?", invocation.unknown_name, *meant);
     error.hint = Hint("help", "systems");
     return error;
+}
+
+std::optional<Error> as_subcommand(const Command& command, Globals globals, const Environment& environment) {
+    // The hints must not repeat the name, which no instance has.
+    const std::string word = std::exchange(globals.instance, {});
+    const Hint::Renderer renderer(
+        [&](const Hint& hint) { return render_hint(hint, command, globals, name_in(environment)); });
+    return guessed_subcommand(command.name, word);
 }
 
 ExitCode run_command(const Invocation& invocation, const Environment& outside, Output& output) {
@@ -166,8 +176,9 @@ ExitCode run_command(const Invocation& invocation, const Environment& outside, O
         const Error& error = result.error();
         const bool is_about_target = error.reason == reasons::no_kubeconfig ||
                                      (!invocation.flags.globals.instance.empty() && error.code == ErrorCode::not_found);
-        return failed(is_about_target ? with_named_systems(error, invocation) : error, command, context.kube_context(),
-                      output);
+        if (!is_about_target) return failed(error, command, context.kube_context(), output);
+        const std::optional<Error> guess = as_subcommand(command, context.globals(), environment);
+        return failed(guess.value_or(with_named_systems(error, invocation)), command, context.kube_context(), output);
     }
     // Nodes that were not asked any more did not fail to answer. A change knows by itself what an interrupt means.
     // So does the recorder, for which it is the normal end.

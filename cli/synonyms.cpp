@@ -1,5 +1,6 @@
 #include "cli/synonyms.h"
 
+#include "base/hint.h"
 #include "base/shell_words.h"
 #include "base/text.h"
 #include "cli/qualified_names.h"
@@ -190,6 +191,24 @@ Result<void> check_not_a_synonym(const std::vector<Word>& words, const KnownFlag
         return fail(ErrorCode::usage, fmt::format("unknown command '{}'; did you mean '{}'?", guess, *meant), {}, hint);
     }
     return {};
+}
+
+std::optional<Error> guessed_subcommand(std::string_view command, std::string_view instance) {
+    if (command != "guard" && command != "harden") return std::nullopt;
+    const std::string word = lower(instance);
+    std::string hint;
+    if (is_among(word, "status,state,show,list,ls,get,info,describe,check,health,alarms,alerts,ps,test,verify"))
+        hint = "to see how an instance is protected: " + Hint("status");
+    else if (is_among(word, "stop,remove,delete,rm,disable,off,down,kill,undo,revert"))
+        hint = "follow remove.md of the manual; to see what is installed: " + Hint("status");
+    else if (command == "guard" && is_among(word, "log,logs,events"))
+        hint = Hint::kubectl("logs", "-l", "app.kubernetes.io/component=guard", "--tail=-1", "-n", "NAMESPACE");
+    else if (command == "guard" && is_among(word, "values,config,start,run,enable,on,up,deploy,create,add,setup"))
+        hint = "to install a guard, start with its values: " + Hint("guard", "--print-values");
+    else
+        return std::nullopt;
+    return Error{ErrorCode::not_found, fmt::format("{} has no subcommand '{}'", command, word),
+                 "and no instance has that name", hint};
 }
 
 bool has_other_verb(std::string_view word, std::string_view command) {

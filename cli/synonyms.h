@@ -27,4 +27,8 @@ std::optional<std::string> command_or_flag_like(std::string_view word, const Kno
 // The one of the command's flags that stands for `flag`.
 std::optional<std::string> flag_for_synonym(std::string_view flag, const KnownFlags& known);
 
+// For a name that no instance has: in "guard status", it was meant as a subcommand. The usual hint would repeat the
+// command for another instance, and so start a guard.
+std::optional<Error> guessed_subcommand(std::string_view command, std::string_view instance);
+
 }  // namespace redisctl::cli

@@ -31,6 +31,7 @@ inline constexpr Resource endpoint_slices{"discovery.k8s.io", "v1", "endpointsli
 inline constexpr Resource network_policies{"networking.k8s.io", "v1", "networkpolicies"};
 inline constexpr Resource leases{"coordination.k8s.io", "v1", "leases"};
 inline constexpr Resource access_reviews{"authorization.k8s.io", "v1", "selfsubjectaccessreviews", false};
+inline constexpr Resource rules_reviews{"authorization.k8s.io", "v1", "selfsubjectrulesreviews", false};
 inline constexpr Resource access_reviews_of_others{"authorization.k8s.io", "v1", "subjectaccessreviews", false};
 // The custom resource of the Spotahome operator.
 inline constexpr Resource redis_failovers{"databases.spotahome.com", "v1", "redisfailovers"};

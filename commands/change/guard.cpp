@@ -2,9 +2,12 @@
 #include "commands/command.h"
 #include "commands/flags.h"
 #include "drain/evacuate.h"
+#include "guard/chart_values.h"
 #include "guard/job_process.h"
 #include "guard/loop.h"
+#include "output/json_text.h"
 #include "report/console.h"
+#include "report/fields.h"
 #include "report/result_view.h"
 #include "supervisor/supervisor.h"
 
@@ -21,6 +24,7 @@ struct GuardFlags {
     guard::GuardOptions options;
     std::string failover_after;  // the confirmation repeats it as typed
     std::string serve, instances;
+    bool prints_values = false;
 };
 
 // Prints one sentence per event, without step durations.
@@ -72,6 +76,35 @@ Result<ExitCode> guard_listed_instances(Context& context, const std::string& fil
     return ExitCode::ok;
 }
 
+void guard_values_fields(Fields& out, const guard::ChartValues& chart) {
+    out.texts("instances", chart.instances, "NAMESPACE/NAME");
+    out.custom("values", chart.values, {{"type", "object"}});
+    out.texts("notes", chart.notes);
+}
+
+Result<ExitCode> print_guard_values(Context& context, const GuardFlags& flags, const guard::GuardOptions& options) {
+    if (!flags.instances.empty() || options.serve || options.stands_by || !options.owner_role.empty())
+        return fail(ErrorCode::usage,
+                    "--print-values cannot be used with --instances, --serve, --standby or --owner-role",
+                    "the chart sets these flags", Hint("guard", "--print-values"));
+    TRY_ASSIGN(const guard::ChartValues chart, guard::chart_values(context, options));
+    output::Output& output = context.output();
+    output::Document document("GuardValues", context.kube_context());
+    document.add_item(fields_of(guard_values_fields, chart).json);
+    for (const std::string& name : chart.instances) document.add_name(name);
+    document.set_text(output::yaml_text(chart.values));
+    TRY(output.print(document));
+    if (output::is_document(output.settings().format)) return ExitCode::ok;
+
+    for (const std::string& note : chart.notes) output.note(note);
+    const Hint::Words place =
+        chart.ns.empty() ? Hint::Words{"-n", "redisctl", "--create-namespace"} : Hint::Words{"-n", chart.ns};
+    output.note("Save the values as guard.yaml, and deploy them: " +
+                Hint::helm("upgrade", "--install", "redisctl", "/usr/share/redisctl/chart", place, "--reuse-values",
+                           "-f", "guard.yaml", "--set", "image=IMAGE"));
+    return ExitCode::ok;
+}
+
 Result<ExitCode> run(Context& context, const GuardFlags& flags) {
     if (guard::is_job_process(context.environment())) {
         TRY(guard::run_job(context));
@@ -86,6 +119,7 @@ Result<ExitCode> run(Context& context, const GuardFlags& flags) {
     if (context.globals().change.step)
         return fail(ErrorCode::usage, "--step cannot be used with guard", "guard runs unattended",
                     Hint("guard", "--dry-run"));
+    if (flags.prints_values) return print_guard_values(context, flags, options);
     if (!flags.instances.empty()) return guard_listed_instances(context, flags.instances, options);
     GuardConsole console(context, flags);
     TRY_ASSIGN(const changes::Ended result, guard::keep_guard(context, options, console));
@@ -99,6 +133,7 @@ Result<ExitCode> run(Context& context, const GuardFlags& flags) {
 void bind_guard(Spec& spec) {
     auto flags = std::make_shared<GuardFlags>();
     spec.options = {
+        {"--print-values", "", "Print the values of the guard's Helm chart, and start no guard", &flags->prints_values},
         {"--interval", "DURATION", "Interval between checks (default: 1s)", &flags->options.interval},
         {"--failover-after", "DURATION",
          "Promote a replica when the master has been down this long; only in Kubernetes without Sentinels "
@@ -118,10 +153,13 @@ void bind_guard(Spec& spec) {
         override_option(flags->options.overrides)};
     spec.description =
         "Runs until it is stopped, repairs what is safe to repair, and raises an alarm for the rest.\n"
-        "With --failover-after it also replaces a dead master. Run it in the cluster, from redisctl's Helm chart.";
-    spec.examples = {"redisctl guard", "redisctl guard --instance my-redis --yes --json",
-                     "redisctl guard --standby --serve 0.0.0.0:9122 --yes", "redisctl guard --failover-after 30s --yes",
-                     "redisctl guard --master-service redis-writes --yes"};
+        "With --failover-after it also replaces a dead master. Run it in the cluster, from redisctl's Helm chart; "
+        "--print-values prints the chart's values for one instance, or for all in scope.";
+    spec.documents = {{"GuardValues", {schema_of<guard_values_fields>}}};
+    spec.examples = {
+        "redisctl guard --print-values --failover-after 10s", "redisctl guard",
+        "redisctl guard --instance my-redis --yes --json",    "redisctl guard --standby --serve 0.0.0.0:9122 --yes",
+        "redisctl guard --failover-after 30s --yes",          "redisctl guard --master-service redis-writes --yes"};
     spec.has_other_target = [flags](const Globals&, const Environment&) { return !flags->instances.empty(); };
     spec.run = [flags](Context& context) { return run(context, *flags); };
 }

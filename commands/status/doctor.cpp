@@ -9,6 +9,7 @@
 #include "observe/roles.h"
 #include "report/answer.h"
 #include "report/fields.h"
+#include "report/instance_fields.h"
 #include "report/merged_report.h"
 #include "report/node_columns.h"
 #include "report/sentences.h"
@@ -16,6 +17,7 @@
 #include "rules/codes/finding_codes.h"
 #include "rules/disabled_commands.h"
 #include "rules/findings.h"
+#include "rules/protection.h"
 
 #include <algorithm>
 
@@ -97,6 +99,7 @@ void doctor_fields(Fields& out, const InstanceState& state, const std::vector<Ar
     out.instance(state.name, state.ns);
     out.add("system", state.system);
     out.one_of("health", model::health_name(state.health), {"healthy", "degraded", "critical", "unknown"});
+    out.object("protection", protection_fields, rules::protection_of(state));
     out.list("areas", area_fields, areas);
 }
 
@@ -112,9 +115,10 @@ void add_item(output::Document& document, const Overview& all, size_t index, std
 }
 
 // A note that something could not be read qualifies the verdict, so it is always shown. So are an accepted finding,
-// recent trouble, and work that the user has yet to finish.
+// recent trouble, work that the user has yet to finish, and that a failover would not last.
 bool is_minor_note(const Finding& finding) {
     if (finding.severity != Severity::info || rules::is_accepted(finding)) return false;
+    if (finding.code == "FAILOVER_NOT_PERMANENT") return false;
     return !finding.code.ends_with("_UNKNOWN") && !finding.code.ends_with("_UNFINISHED") && finding.evidence.empty();
 }
 
@@ -131,16 +135,6 @@ std::string finding_totals(const std::vector<Finding>& findings) {
     return some_of(parts);
 }
 
-// Empty if something would replace a failed master, or if no guard could.
-std::string missing_failover_sentence(const InstanceState& state) {
-    const NodeState* master = state.only_master();
-    const bool could_have_guard = master != nullptr && master->view && state.nodes.size() > 1;
-    if (!state.kubernetes || !could_have_guard || !state.sentinels.empty()) return {};
-    const std::optional<bool> has_guard = state.kubernetes->has_failover_guard;
-    if (!has_guard) return "It is unknown whether a guard would replace a failed master";
-    return *has_guard ? "" : "Found no Sentinel and no guard that would replace a failed master";
-}
-
 std::string doctor_screen(Context& context, const InstanceState& state, std::vector<Finding> findings) {
     std::erase_if(findings, [&](const Finding& finding) {
         return !finding.instance.empty() && finding.instance != state.full_name();
@@ -149,10 +143,9 @@ std::string doctor_screen(Context& context, const InstanceState& state, std::vec
     const bool has_unknown_script = std::ranges::count(findings, "START_SCRIPT_UNKNOWN", &Finding::code) > 0;
     if (has_unknown_script || !std::ranges::all_of(areas_of(state), &Area::known))
         totals += "; not everything could be checked";
-    if (const std::string sentence = missing_failover_sentence(state); !sentence.empty()) totals += ".\n" + sentence;
     std::erase_if(findings, is_minor_note);
     return verdict_text(context.output(), state, context.kube_context(), findings) +
-           screen_lines(context.output(), "", totals + ".");
+           protection_line(context.output(), state) + screen_lines(context.output(), "", totals + ".");
 }
 
 Result<void> print_doctor_screens(Context& context, const Observation& seen, const output::Document& document) {

@@ -7,7 +7,9 @@
 #include "health/assessment.h"
 #include "observe/observe.h"
 #include "report/answer.h"
+#include "report/fields.h"
 #include "report/instance_fields.h"
+#include "rules/protection.h"
 
 #include <memory>
 
@@ -40,7 +42,12 @@ Result<ExitCode> run_status(Context& context, bool draw) {
     for (size_t i = 0; i < seen.instances.size(); i++) {
         const InstanceState& state = seen.instances[i];
         Json item = to_json(state);
+        const rules::Protection protection = rules::protection_of(state);
         item["verdict"] = verdict(state);
+        item["protection"] = fields_of(protection_fields, protection).json;
+        const bool has_headers = context.output().settings().headers == output::Headers::shown;
+        if (is_one_instance && has_headers && !state.has_no_servers())
+            document.add_table({"", {{"PROTECTION"}}, {{rules::protection_sentence(protection)}}});
         if (i < all.systems.size()) item["namedSystem"] = all.systems[i];
         document.add_item(std::move(item));
         document.add_name(all.names[i]);

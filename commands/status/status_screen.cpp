@@ -5,6 +5,7 @@
 #include "commands/status/status_tables.h"
 #include "output/render.h"
 #include "report/sentences.h"
+#include "rules/protection.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -90,6 +91,11 @@ std::string verdict_text(const output::Output& output, const InstanceState& stat
     return text + output::render_findings(findings, output.settings().out);
 }
 
+std::string protection_line(const output::Output& output, const InstanceState& state) {
+    if (state.has_no_servers()) return {};
+    return screen_lines(output, "Protection: ", rules::protection_sentence(rules::protection_of(state)));
+}
+
 std::string status_screen(const output::Output& output, const InstanceState& state, std::string_view context,
                           const std::vector<Finding>& findings) {
     std::string text = verdict_text(output, state, context, findings);
@@ -98,7 +104,7 @@ std::string status_screen(const output::Output& output, const InstanceState& sta
     if (!nodes.rows.empty())
         text += output::render_table(nodes, output::Detail::normal, output::Headers::shown, output.settings().out);
     if (!state.sentinels.empty()) text += screen_lines(output, "Sentinels: ", sentinel_summary(state));
-    return text + service_summary(output, state);
+    return text + service_summary(output, state) + protection_line(output, state);
 }
 
 Result<void> print_screen(output::Output& output, const std::string& screen, const InstanceState& state,

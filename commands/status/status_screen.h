@@ -27,4 +27,7 @@ std::string status_screen(const output::Output& output, const InstanceState& sta
 Result<void> print_screen(output::Output& output, const std::string& screen, const InstanceState& state,
                           std::string_view context, const output::Document& document);
 
+// "Protection: failovers are permanent; …"; empty for an instance without pods.
+std::string protection_line(const output::Output& output, const InstanceState& state);
+
 }  // namespace redisctl

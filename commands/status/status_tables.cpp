@@ -7,6 +7,7 @@
 #include "report/node_columns.h"
 #include "rules/causes.h"
 #include "rules/pod_causes.h"
+#include "rules/protection.h"
 #include "rules/worker_findings.h"
 #include "session/all_targets.h"
 
@@ -199,6 +200,7 @@ output::Table overview_table(const std::vector<InstanceState>& states, const std
                          {"MASTER"},
                          {"REPLICAS"},
                          output::numbers("LAG"),
+                         {"PROTECTION", output::Show::if_room},
                          {"TYPE", output::Show::if_room},
                          output::numbers("MEMORY", output::Show::if_room),
                          output::numbers("RESTARTS", output::Show::if_room)},
@@ -222,6 +224,7 @@ output::Table overview_table(const std::vector<InstanceState>& states, const std
                               state->masters.agreed,
                               fmt::format("{}/{}", linked, replicas),
                               last ? node_column("LAG").cell(*last) : output::Cell(),
+                              rules::protection_summary(rules::protection_of(*state)),
                               model::setup_title(state->system),
                               memory_cell(*state),
                               total_restarts(*state)});

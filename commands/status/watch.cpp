@@ -82,7 +82,8 @@ class LiveView {
         target.begin_operation("watch");
         if (sources_) target.look_until(Deadline::after(patience()));
         // Discovering Sentinels can take seconds, so only the first observation tries it. The context keeps them.
-        TRY_ASSIGN(Observation seen, health::assess(target, health::Depth::health, {.discovers_sentinels = !sources_}));
+        const observe::Options options{.purpose = observe::Purpose::protection, .discovers_sentinels = !sources_};
+        TRY_ASSIGN(Observation seen, health::assess(target, health::Depth::health, options));
         // The timeline knows an instance by its full name, which another cluster may use too.
         const AllTargets* targets = AllTargets::current();
         if (targets != nullptr && targets->is_in_other_cluster(target))

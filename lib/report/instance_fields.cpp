@@ -96,6 +96,15 @@ void witness_fields(Fields& out, const Witness& witness) {
     out.add("says", witness.says);
 }
 
+void protection_fields(Fields& out, const rules::Protection& protection) {
+    out.add("permanent", protection.is_permanent,
+            "whether a failover survives restarts and deployments; null if unknown, or without a replica");
+    out.one_of("automaticFailover", rules::name_of(protection.by), {"guard", "sentinel", "none", "unknown"});
+    out.add("failoverAfterMs", protection.after ? std::optional<int64_t>(protection.after->count()) : std::nullopt,
+            "how long the master must be down");
+    out.add("summary", rules::protection_sentence(protection));
+}
+
 Json to_json(const NodeState& node) {
     return fields_of(node_fields, node).json;
 }

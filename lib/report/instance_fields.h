@@ -3,6 +3,7 @@
 #pragma once
 
 #include "model/instance_state.h"
+#include "rules/protection.h"
 
 #include <nlohmann/json_fwd.hpp>
 
@@ -17,6 +18,7 @@ class Fields;
 nlohmann::ordered_json to_json(const InstanceState& state);
 nlohmann::ordered_json to_json(const NodeState& node);
 void witness_fields(Fields& out, const model::Witness& witness);
+void protection_fields(Fields& out, const rules::Protection& protection);
 
 // The schemas of "Instance", "Node", "Sentinel", "Service" and "Witness".
 std::vector<std::pair<std::string, nlohmann::ordered_json>> instance_schemas();

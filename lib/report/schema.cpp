@@ -1,6 +1,8 @@
 #include "report/schema.h"
 
 #include "output/json_text.h"
+#include "report/fields.h"
+#include "report/instance_fields.h"
 #include "report/schema_pieces.h"
 
 #include <string>
@@ -15,7 +17,9 @@ using namespace pieces;
 Json status_item() {
     Json instance = definition("Instance");
     instance["properties"]["verdict"] = text("the state of the instance in one sentence");
+    instance["properties"]["protection"] = schema_of<protection_fields>();
     instance["required"].push_back("verdict");
+    instance["required"].push_back("protection");
     return instance;
 }
 

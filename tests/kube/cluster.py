@@ -285,6 +285,9 @@ class Cluster(Fake):
     def answer(self, request, kind: str, name: str, query: dict):
         if kind == "selfsubjectaccessreviews":
             return Answer(201, {"kind": "SelfSubjectAccessReview", "spec": {}, "status": {"allowed": True}})
+        if kind == "selfsubjectrulesreviews":
+            rule = {"verbs": ["*"], "apiGroups": ["*"], "resources": ["*"]}
+            return Answer(201, {"kind": "SelfSubjectRulesReview", "status": {"resourceRules": [rule], "incomplete": False}})
         if kind == "selfsubjectreviews":
             return Answer(201, {"kind": "SelfSubjectReview", "status": {"userInfo": {"username": "oidc:on-call"}}})
         if kind not in KINDS:

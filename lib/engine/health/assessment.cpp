@@ -3,6 +3,7 @@
 #include "health/acceptance.h"
 #include "health/complaints.h"
 #include "health/diagnosis.h"
+#include "health/guard_alarms.h"
 #include "health/hardening.h"
 #include "health/lost_data.h"
 #include "health/migrations.h"
@@ -29,6 +30,11 @@ observe::Leftovers leftovers_at(Depth depth) {
     return depth == Depth::health ? observe::Leftovers::on_suspicion : observe::Leftovers::always;
 }
 
+observe::Purpose purpose_at(Depth depth) {
+    if (depth == Depth::guard) return observe::Purpose::guard;
+    return depth == Depth::health ? observe::Purpose::health : observe::Purpose::protection;
+}
+
 void add_recent_trouble(Context& context, Observation& seen) {
     for (InstanceState& state : seen.instances) {
         std::set<std::string> refusing_us;
@@ -42,7 +48,7 @@ void add_recent_trouble(Context& context, Observation& seen) {
 }  // namespace
 
 Result<Observation> assess(Context& context, Depth depth, observe::Options options, const Examination& examine) {
-    options.purpose = depth == Depth::guard ? observe::Purpose::guard : observe::Purpose::health;
+    options.purpose = std::max(options.purpose, purpose_at(depth));
     context.reads_stalls = depth == Depth::trends;
     TRY_ASSIGN(Observation seen, observe::observe(context, options));
     observe::read_operations(context, seen, leftovers_at(depth));
@@ -63,6 +69,8 @@ Result<Observation> assess(Context& context, Depth depth, observe::Options optio
     }
     if (depth >= Depth::causes) add_complaints(context, seen.instances);
     if (depth == Depth::trends) add_recent_trouble(context, seen);
+    // Neither a guard nor the exporter reads this far, so these findings never become alarms or alerts again.
+    if (depth >= Depth::causes) add_guard_alarms(context, seen.instances);
     // These come last, because they withdraw the hints of other findings.
     for (InstanceState& state : seen.instances) {
         for (const std::string& replica : replicas_with_unsaved_writes(context, state))

@@ -16,7 +16,7 @@ namespace redisctl::health {
 enum class Depth : uint8_t {
     guard,   // lost data, unsaved writes and unfinished changes, of one instance
     health,  // instances without pods, leftovers, upgrades, migrations, the operator, and standing risks
-    causes,  // the settings and logs behind a finding
+    causes,  // the settings and logs behind a finding, and the alarms of guards
     trends,  // further samples of suspicious counters
 };
 

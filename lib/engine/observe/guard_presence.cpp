@@ -8,18 +8,22 @@
 
 namespace redisctl::observe {
 
+model::GuardLease guard_lease_of(const std::optional<kube::Lease>& found) {
+    if (!found) return {};
+    const changes::LockHolder lock = changes::LeaseLock::holder_of(*found, guard_lease_terms);
+    const model::WallTime renewed_at(std::chrono::seconds(parse_rfc3339(found->renewed).value_or(0)));
+    if (lock.holder.empty()) return {false, std::nullopt, renewed_at};
+    model::GuardLease lease{true, parse_guard_record(lock.note), renewed_at};
+    if (lease.record && lease.record->holder != lock.holder) lease.record.reset();
+    return lease;
+}
+
 Result<model::GuardLease> read_guard_lease(kube::Client& client, const fleet::InstanceResources& instance) {
     constexpr Millis timeout{8'000};
     TRY_ASSIGN(const std::optional<kube::Lease> found,
                changes::LeaseLock::read_confirmed(client, instance.ns, guard_lock_name(instance.name),
                                                   Deadline::after(timeout), guard_lease_terms));
-    const changes::LockHolder lock =
-        found ? changes::LeaseLock::holder_of(*found, guard_lease_terms) : changes::LockHolder();
-    if (lock.holder.empty()) return model::GuardLease{};
-    const model::WallTime renewed_at(std::chrono::seconds(parse_rfc3339(found->renewed).value_or(0)));
-    model::GuardLease lease{true, parse_guard_record(lock.note), renewed_at};
-    if (lease.record && lease.record->holder != lock.holder) lease.record.reset();
-    return lease;
+    return guard_lease_of(found);
 }
 
 std::string guard_lock_name(const std::string& instance) {

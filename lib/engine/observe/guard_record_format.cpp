@@ -155,6 +155,23 @@ void parse_masters_progress(const Json& object, model::GuardRecord& record) {
     record.cannot_save_since = stored_time_at(object, "cannotSaveSinceMs");
 }
 
+void store_reports(Json& object, const model::GuardRecord& record) {
+    for (const model::RecordedAlarm& alarm : record.alarms)
+        object["alarms"].push_back(
+            {{"subject", alarm.subject}, {"code", alarm.code}, {"message", alarm.message}, {"advice", alarm.advice}});
+    if (!record.permitted_pods.empty()) object["permittedPods"] = record.permitted_pods;
+}
+
+void parse_reports(const Json& object, model::GuardRecord& record) {
+    if (const auto alarms = object.find("alarms"); alarms != object.end() && alarms->is_array())
+        for (const Json& alarm : *alarms)
+            record.alarms.push_back({text_at(alarm, "subject"), text_at(alarm, "code"), text_at(alarm, "message"),
+                                     text_at(alarm, "advice")});
+    if (const auto pods = object.find("permittedPods"); pods != object.end() && pods->is_array())
+        for (const Json& pod : *pods)
+            if (pod.is_string()) record.permitted_pods.push_back(pod.get<std::string>());
+}
+
 }  // namespace
 
 std::string guard_record_text(const model::GuardRecord& record) {
@@ -174,6 +191,7 @@ std::string guard_record_text(const model::GuardRecord& record) {
     if (record.written_offset > 0) object["writtenOffset"] = record.written_offset;
     if (record.api_down_at) object["apiDownAtMs"] = stored_time(record.api_down_at);
     store_masters_progress(object, record);
+    store_reports(object, record);
     store_if_set(object, "staleEndpointsSinceMs", record.stale_endpoints_since);
     store_if_set(object, "otherMasterSinceMs", record.other_master_since);
     store_if_set(object, "besideMasterSinceMs", record.beside_master_since);
@@ -199,6 +217,7 @@ std::optional<model::GuardRecord> parse_guard_record(std::string_view text) {
     record.written_replid = text_at(object, "writtenReplid");
     record.written_offset = stored_number_at(object, "writtenOffset", INT64_MAX).value_or(0);
     parse_masters_progress(object, record);
+    parse_reports(object, record);
     record.stale_endpoints_since = stored_time_at(object, "staleEndpointsSinceMs");
     record.other_master_since = stored_time_at(object, "otherMasterSinceMs");
     record.beside_master_since = stored_time_at(object, "besideMasterSinceMs");

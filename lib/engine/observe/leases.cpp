@@ -1,6 +1,7 @@
 #include "observe/leases.h"
 
 #include "changes/lock/lease_lock.h"
+#include "observe/guard_presence.h"
 
 #include <utility>
 
@@ -13,45 +14,55 @@ constexpr size_t most_leases_read_by_name = 10;
 
 }  // namespace
 
-PendingLeases::PendingLeases(Context& context, const std::vector<const fleet::InstanceResources*>& instances)
+PendingLeases::PendingLeases(Context& context, const std::vector<const fleet::InstanceResources*>& instances,
+                             bool with_guards)
     : context_(context) {
     kube::Client* client = context.client();
     if (client == nullptr) return;
-    if (instances.size() > most_leases_read_by_name)
-        listing_ = kube::list_leases(*client, context.selected_namespace(), changes::lease_selector);
+    using changes::LeaseLock;
     for (const fleet::InstanceResources* instance : instances) {
-        const std::string name = changes::LeaseLock::lease_name(instance->name);
-        if (listing_)
-            instances_.emplace(instance->ns + "/" + name, instance->full_name());
-        else
-            readings_.emplace(instance->full_name(), kube::read_lease(*client, instance->ns, name, deadline_));
+        const std::string name = instance->full_name();
+        wanted_.push_back({name, false, instance->ns, LeaseLock::lease_name(instance->name)});
+        if (with_guards)
+            wanted_.push_back({name, true, instance->ns, LeaseLock::lease_name(guard_lock_name(instance->name))});
     }
+    if (instances.size() > most_leases_read_by_name) {
+        listing_ = kube::list_leases(*client, context.selected_namespace(), changes::lease_selector);
+        return;
+    }
+    for (Wanted& lease : wanted_) lease.reading = kube::read_lease(*client, lease.ns, lease.name, deadline_);
 }
 
-InstanceLeases PendingLeases::await() {
+PendingLeases::Leases PendingLeases::await() {
     if (listing_) return await_listing();
-    InstanceLeases leases;
-    for (auto& [instance, reading] : readings_) {
-        Result<kube::Lease> lease = kube::await(*context_.client(), reading, deadline_);
+    Leases leases;
+    for (Wanted& wanted : wanted_) {
+        auto& found = wanted.is_of_guard ? leases.guards : leases.locks;
+        Result<kube::Lease> lease = kube::await(*context_.client(), *wanted.reading, deadline_);
         if (lease)
-            leases.emplace(instance, std::optional(std::move(*lease)));
+            found.emplace(wanted.instance, std::optional(std::move(*lease)));
         else if (lease.error().code == ErrorCode::not_found)
-            leases.emplace(instance, std::optional<kube::Lease>());
+            found.emplace(wanted.instance, std::optional<kube::Lease>());
         else
-            leases.emplace(instance, fail(lease.error()));
+            found.emplace(wanted.instance, fail(lease.error()));
     }
     return leases;
 }
 
-InstanceLeases PendingLeases::await_listing() {
-    Result<std::vector<kube::Lease>> listed = kube::await(*context_.client(), *listing_, deadline_);
-    const InstanceLease missing = listed ? InstanceLease(std::optional<kube::Lease>()) : fail(listed.error());
-    InstanceLeases leases;
-    for (const auto& [key, instance] : instances_) leases.emplace(instance, missing);
-    if (!listed) return leases;
-    for (kube::Lease& lease : *listed)
-        if (const auto instance = instances_.find(lease.meta.ns + "/" + lease.meta.name); instance != instances_.end())
-            leases.at(instance->second) = std::optional(std::move(lease));
+PendingLeases::Leases PendingLeases::await_listing() {
+    const Result<std::vector<kube::Lease>> listed = kube::await(*context_.client(), *listing_, deadline_);
+    std::map<std::string, const kube::Lease*> by_name;
+    if (listed)
+        for (const kube::Lease& lease : *listed) by_name.emplace(lease.meta.ns + "/" + lease.meta.name, &lease);
+    Leases leases;
+    for (const Wanted& wanted : wanted_) {
+        auto& found = wanted.is_of_guard ? leases.guards : leases.locks;
+        const auto lease = by_name.find(wanted.ns + "/" + wanted.name);
+        if (listed)
+            found.emplace(wanted.instance, lease == by_name.end() ? std::nullopt : std::optional(*lease->second));
+        else
+            found.emplace(wanted.instance, fail(listed.error()));
+    }
     return leases;
 }
 

@@ -14,24 +14,33 @@
 
 namespace redisctl::observe {
 
-// nullopt: no change has locked the instance yet.
+// nullopt: it does not exist.
 using InstanceLease = Result<std::optional<kube::Lease>>;
-using InstanceLeases = std::map<std::string, InstanceLease>;  // by the full name of the instance
 
 class PendingLeases {
   public:
-    // Starts the requests; none on plain hosts.
-    PendingLeases(Context& context, const std::vector<const fleet::InstanceResources*>& instances);
+    // Starts the requests for the locks of the instances, and for their guards' Leases; none on plain hosts.
+    PendingLeases(Context& context, const std::vector<const fleet::InstanceResources*>& instances,
+                  bool with_guards = false);
 
-    InstanceLeases await();
+    // By the full name of the instance.
+    struct Leases {
+        std::map<std::string, InstanceLease> locks, guards;
+    };
+    Leases await();
 
   private:
-    InstanceLeases await_listing();
+    struct Wanted {
+        std::string instance;
+        bool is_of_guard = false;
+        std::string ns, name;
+        std::optional<kube::Reading<kube::Lease>> reading = {};
+    };
+    Leases await_listing();
 
     Context& context_;
     const Deadline deadline_ = Deadline::after(Millis(5'000));
-    std::map<std::string, std::string> instances_;  // by the Lease's "namespace/name"
-    std::map<std::string, kube::Reading<kube::Lease>> readings_;
+    std::vector<Wanted> wanted_;
     std::unique_ptr<kube::Listing<kube::Lease>> listing_;  // instead of many readings
 };
 

@@ -29,7 +29,7 @@ struct Options {
     AccessNeeded access = {};  // for Depth::preflight
     // Called before the details of an instance are read, so that the caller's own requests can run meanwhile.
     std::function<void(const InstanceState&)> on_members = {};
-    Purpose purpose = Purpose::work;  // health/assessment.h sets it
+    Purpose purpose = Purpose::work;  // health/assessment.h raises it to what its depth needs
     bool discovers_sentinels = true;  // that can take seconds; the context keeps those that it has discovered
 };
 

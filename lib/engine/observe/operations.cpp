@@ -282,7 +282,7 @@ std::vector<Recorded> read_replaced_journals(Context& context, const InstanceSta
         return !is_stopped_switch_of(journal, state) || !changes::concerns(journal, system);
     });
     if (journals.empty()) return {};
-    const InstanceLease lease = PendingLeases(context, {&state}).await().at(state.full_name());
+    const InstanceLease lease = PendingLeases(context, {&state}).await().locks.at(state.full_name());
     if (!lease || !*lease) return {};
     std::erase_if(journals, [&](const Recorded& journal) { return !has_moved_on(**lease, journal); });
     return journals;

@@ -5,6 +5,7 @@
 #include "kube/revision.h"
 #include "model/join.h"
 #include "observe/container_logs.h"
+#include "observe/guard_presence.h"
 #include "observe/members/reported_nodes.h"
 #include "observe/mounted_files.h"
 #include "observe/operators.h"
@@ -140,7 +141,7 @@ InstanceState state_of(const Context& context, const fleet::Instance& instance, 
 
 Result<Observation> roles(Context& context, Extras extras, Purpose purpose) {
     using WithoutPods = Context::WithoutPods;
-    const bool is_for_health = purpose == Purpose::health;
+    const bool is_for_health = purpose >= Purpose::health;
     Observation result;
     TRY_ASSIGN(result.found,
                context.find(Context::Services::listed, is_for_health ? WithoutPods::included : WithoutPods::left_out));
@@ -152,7 +153,7 @@ Result<Observation> roles(Context& context, Extras extras, Purpose purpose) {
     std::vector<const fleet::InstanceResources*> with_lease;
     for (const fleet::Instance& instance : instances)
         if (purpose != Purpose::work && !instance.has_no_pods()) with_lease.push_back(&instance);
-    PendingLeases leases(context, with_lease);
+    PendingLeases leases(context, with_lease, purpose == Purpose::protection);
     std::optional<PendingOperator> pending_operator;
     if (is_for_health) pending_operator.emplace(context, instances);
     ProxyLogs proxy_logs = start_reading_proxy_logs(context, instances);
@@ -180,7 +181,11 @@ Result<Observation> roles(Context& context, Extras extras, Purpose purpose) {
         TRY(specs.add_to(result.instances));
     }
     if (sets) count_pods(*sets, result);
-    result.leases = leases.await();
+    auto [locks, guards] = leases.await();
+    result.leases = std::move(locks);
+    for (InstanceState& state : result.instances)
+        if (const auto lease = guards.find(state.full_name()); lease != guards.end())
+            state.guard = lease->second.map(guard_lease_of);
     if (pending_operator) TRY(pending_operator->add_to(result));
     for (InstanceState& state : result.instances) report_patched_scripts(context, state);
     return result;

@@ -22,7 +22,7 @@ struct Observation {
     fleet::Found found;  // the discovery that it started from
     std::vector<InstanceState> instances;
     std::vector<InstanceState> outdated = {};                   // earlier states of this observation, oldest first
-    InstanceLeases leases = {};                                 // from Purpose::guard on
+    std::map<std::string, InstanceLease> leases = {};           // by instance; from Purpose::guard on
     model::Fact<std::vector<kube::Deployment>> operators = {};  // with Purpose::health, if an instance has one
     std::map<std::string, std::vector<rules::ContainerLog>> proxy_logs = {};  // by instance, for `status` and `doctor`
 
@@ -35,8 +35,8 @@ struct Observation {
 enum class Extras { none, routes, everything };
 
 // What is read beside the nodes. A guard needs the Leases. A report on health also needs the operator, and the
-// instances without pods.
-enum class Purpose : uint8_t { work, guard, health };
+// instances without pods. One on protection also needs the guards' Leases.
+enum class Purpose : uint8_t { work, guard, health, protection };
 
 // A node that does not respond is part of the state. On plain hosts, the masters and replicas that the hosts report are
 // asked too. Errors: those of Context::find().

@@ -13,6 +13,7 @@
 #include "rules/hardening_findings.h"
 #include "rules/links/link_findings.h"
 #include "rules/pod_scripts.h"
+#include "rules/protection.h"
 #include "rules/rotation_findings.h"
 #include "session/rotation_start.h"
 
@@ -36,10 +37,7 @@ constexpr Millis examination_timeout{15'000};
 class PendingSurroundings {
   public:
     PendingSurroundings(kube::Client& client, const InstanceState& state)
-        : client_(client),
-          policies_(kube::list_network_policies(client, state.ns)),
-          guard_lease_(kube::read_lease(
-              client, state.ns, changes::LeaseLock::lease_name(observe::guard_lock_name(state.name)), deadline_)) {
+        : client_(client), policies_(kube::list_network_policies(client, state.ns)) {
         for (const kube::Pod* pod : state.pods)
             pods_.emplace(pod->meta.name, kube::read_pod_condition(client, pod->meta.ns, pod->meta.name, deadline_));
         if (const std::string name = observe::failover_name(state); !name.empty() && state.traits().has_operator())
@@ -56,19 +54,10 @@ class PendingSurroundings {
         return around;
     }
 
-    // A Lease that exists is read again, because it may have expired since.
-    Result<model::GuardLease> await_guard_lease(const InstanceState& state) {
-        const Result<kube::Lease> lease = kube::await(client_, guard_lease_, Deadline::after(examination_timeout));
-        if (lease) return observe::read_guard_lease(client_, state);
-        if (lease.error().code == ErrorCode::not_found) return model::GuardLease{};
-        return fail(lease.error());
-    }
-
   private:
     kube::Client& client_;
     const Deadline deadline_ = Deadline::after(examination_timeout);
     std::unique_ptr<kube::Listing<kube::NetworkPolicy>> policies_;
-    kube::Reading<kube::Lease> guard_lease_;
     std::map<std::string, kube::Reading<kube::PodCondition>> pods_;
     std::optional<kube::Reading<kube::FailoverWishes>> spec_;
 };
@@ -124,11 +113,12 @@ void add_sentinel_findings(std::vector<Finding>& findings, std::vector<Finding> 
     add_new(findings, std::move(more));
 }
 
-void examine_guard(const Result<model::GuardLease>& lease, InstanceState& state) {
+void examine_guard(kube::Client& client, InstanceState& state) {
+    // A Lease that exists is read again, because it may have expired since, or only look expired by this clock.
+    if (state.guard && state.guard->renewed_at != model::WallTime())
+        state.guard = observe::read_guard_lease(client, state);
+    const Result<model::GuardLease>& lease = state.guard;
     if (!lease) return;  // the Role that only reads has no access to Leases
-    // An older guard keeps no record, so its flags are unknown.
-    if (state.kubernetes && (lease->record || !lease->is_held))
-        state.kubernetes->has_failover_guard = lease->record && lease->record->failover_after;
     add_new(state.findings, rules::find_about_guard(*lease, state, observe::guard_budget_name(state.name)));
     if (rules::has_working_guard(*lease))
         add_new(state.findings, rules::find_drain_limits(state, observe::guard_budget_name(state.name)));
@@ -147,12 +137,15 @@ void examine_instance(Context& context, InstanceState& state, PendingSurrounding
     rules::find_about_scripts(about_scripts, state);
     rules::find_about_hardening(about_scripts, state);
     add_new(findings, about_scripts.take());
-    if (pending != nullptr) examine_guard(pending->await_guard_lease(state), state);
+    if (pending != nullptr) examine_guard(*context.client(), state);
     rules::explain_link_findings(state, faulty, findings);
     add_new(findings, rules::find_link_faults(state, faulty, findings));
     add_new(findings, find_reverted_passwords(context, state));
     add_new(findings, find_open_rotation(context, state));
     add_new(findings, doctor::find_failover_obstacles(state, findings));
+    rules::Findings about_chart(state);
+    rules::find_temporary_failovers(about_chart, state);
+    add_new(findings, about_chart.take());
 }
 
 }  // namespace

@@ -66,6 +66,19 @@ std::vector<Alarm> alarms_from_findings(const InstanceState& state, bool is_savi
     return alarms;
 }
 
+std::vector<model::RecordedAlarm> AlarmLog::recorded() const {
+    // The annotations of an object are limited to 256 KiB, and a rejected renewal would cost the guard its Lease.
+    constexpr size_t most_alarms = 20, longest_text = 600;
+    std::vector<model::RecordedAlarm> alarms;
+    for (const auto& [subject, error] : open_) {
+        if (subject.empty() || alarms.size() == most_alarms) continue;
+        const std::string message = error.cause.empty() ? error.message : error.message + ": " + error.cause;
+        alarms.push_back(
+            {subject, std::string(error.name()), message.substr(0, longest_text), error.hint.substr(0, longest_text)});
+    }
+    return alarms;
+}
+
 AlarmLog::Changes AlarmLog::add(const std::vector<Alarm>& alarms) {
     Changes changes;
     std::set<std::string> subjects;

@@ -4,6 +4,7 @@
 #include "attachment/alarm.h"
 #include "base/error.h"
 #include "base/time.h"
+#include "model/guard_record.h"
 #include "model/instance_state.h"
 
 #include <map>
@@ -33,6 +34,8 @@ class AlarmLog {
     Changes add(const std::vector<Alarm>& alarms);
 
     const std::map<std::string, Error>& open() const { return open_; }
+    // For the Lease. A failed poll is left out, because the record has its own field for that.
+    std::vector<model::RecordedAlarm> recorded() const;
 
   private:
     std::map<std::string, Error> open_;

@@ -19,6 +19,7 @@ struct GuardStatus {
     std::string master;
     std::optional<model::WallTime> observed_at;
     std::optional<bool> can_fence;  // only with --failover-after
+    std::vector<std::string> permitted_pods;  // see model::GuardRecord
     int64_t changes = 0, failed_polls = 0;
     TimePoint progressed_at = SteadyClock::now();
     std::optional<model::WallTime> api_down_at;  // also without the Lease; it is added to the next record

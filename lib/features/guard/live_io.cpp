@@ -180,6 +180,9 @@ void LiveIo::add_other_duties(const Poll& poll, Reconciliation& out) {
     // Holding back the eviction of a standalone server would block the drain for good.
     if (!options_.ignores_drains && poll.mode != GuardMode::standalone)
         drains_.on_poll(poll.state, log_.status.master, !poll.is_cluster_settling, out);
+    // The request must not delay a failover.
+    if (poll.is_serving || (poll.mode == GuardMode::beside_sentinels && poll.state.health == model::Health::healthy))
+        log_.status.permitted_pods = permissions_.permitted_pods(context_, poll.state.ns);
     if (!poll.is_serving || !options_.failover_after) return;
     if (std::optional<Alarm> alarm = permissions_.on_poll(context_, poll.state))
         out.alarms.push_back(std::move(*alarm));

@@ -3,11 +3,13 @@
 #include "checks/instance_checks.h"
 #include "kube/access_review.h"
 #include "kube/resource.h"
+#include "kube/rules_review.h"
 #include "promotion/access_needed.h"
 #include "promotion/switch_options.h"
 
 #include <fmt/core.h>
 
+#include <utility>
 #include <vector>
 
 namespace redisctl::guard {
@@ -53,6 +55,15 @@ std::optional<Alarm> PermissionWatch::on_poll(Context& context, const InstanceSt
                   {ErrorCode::forbidden, fmt::format("the guard could not replace the master of {}", state.name),
                    check.value, check.hint, "FAILOVER_NOT_PERMITTED"}};
     return alarm_;
+}
+
+const std::vector<std::string>& PermissionWatch::permitted_pods(Context& context, const std::string& ns) {
+    if (!pods_known_until_.passed()) return permitted_pods_;
+    pods_known_until_ = Deadline::after(granted_permission_lifetime);
+    const kube::Access patch_pods = kube::access_to("patch", kube::resource::pods, ns, "");
+    if (auto names = kube::permitted_names(*context.client(), patch_pods, Deadline::after(permission_review_timeout)))
+        permitted_pods_ = std::move(*names);
+    return permitted_pods_;
 }
 
 }  // namespace redisctl::guard

@@ -10,6 +10,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 namespace redisctl::guard {
 
@@ -17,8 +18,12 @@ class PermissionWatch {
   public:
     // Call it after each poll of a steady instance.
     std::optional<Alarm> on_poll(Context& context, const InstanceState& state);
+    // The pods that the guard's Role names; empty if it may change all pods, or if that is unknown.
+    const std::vector<std::string>& permitted_pods(Context& context, const std::string& ns);
 
   private:
+    std::vector<std::string> permitted_pods_;
+    Deadline pods_known_until_ = Deadline::after(Millis(0));
     std::set<std::string> granted_;
     std::optional<Alarm> alarm_;
     Deadline granted_until_ = Deadline::after(Millis(0));

@@ -283,6 +283,8 @@ void Reconciler::store_record() {
     Lease& lease = io_.lease();
     record_.holder = lease.holder();
     record_.interval = options_.interval;
+    record_.alarms = log_.alarms().recorded();
+    record_.permitted_pods = log_.status.permitted_pods;
     record_.failover_after = mode_.mode() == GuardMode::repairs_roles ? options_.failover_after : std::nullopt;
     if (lease.take_outage()) log_.status.api_down_at = model::wall_clock_now();
     record_.api_down_at = std::max(record_.api_down_at, log_.status.api_down_at);

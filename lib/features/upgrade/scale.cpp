@@ -8,10 +8,12 @@
 #include "kube/changes.h"
 #include "kube/request.h"
 #include "model/addresses.h"
+#include "observe/guard_presence.h"
 #include "observe/observe.h"
 #include "observe/roles.h"
 #include "promotion/access_needed.h"
 #include "promotion/switch_options.h"
+#include "rules/guard_alarms.h"
 #include "rules/pod_readiness.h"
 #include "runner/data_replacement.h"
 #include "runner/wait.h"
@@ -21,6 +23,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <functional>
 #include <optional>
 #include <utility>
@@ -62,6 +65,7 @@ class Scale {
         changes::Plan plan = change_.empty_plan();
         plan.checks = scale_checks(state, target_, options_);
         plan.notes = target_.notes;
+        warn_of_unguarded_pods(state);
         changes::Proposal proposal{.about = fmt::format("{} -> {} pods", target_.count, options_.count)};
         // The switch away from a pod that is removed already reports this.
         proposal.expected_findings = {"HOME_DRIFT"};
@@ -75,6 +79,24 @@ class Scale {
     }
 
   private:
+    // The guard's Role may list the pods by name.
+    void warn_of_unguarded_pods(const InstanceState& state) {
+        if (options_.what != Scaled::replicas || target_.workload.kind != "StatefulSet") return;
+        if (options_.count <= target_.count) return;
+        const Result<model::GuardLease> lease = observe::read_guard_lease(*context_.client(), state);
+        if (!lease || !lease->record || lease->record->permitted_pods.empty()) return;
+        std::vector<std::string> unlisted;
+        for (int64_t index = target_.count; index < options_.count; index++) {
+            std::string pod = fmt::format("{}-{}", target_.workload.name, target_.first_ordinal + index);
+            if (std::ranges::count(lease->record->permitted_pods, pod) == 0) unlisted.push_back(std::move(pod));
+        }
+        if (unlisted.empty()) return;
+        context_.messages().warn(
+            {ErrorCode::forbidden, fmt::format("the guard's Role does not list {}", some_of(unlisted)),
+             "a guard cannot replace or move a master in a pod that redisPods leaves out",
+             "when the new pods are running, " + rules::renew_guard_values_hint(state), rules::failover_not_permitted});
+    }
+
     // Pods of the highest ordinals go first.
     bool leaves(const std::string& node) const {
         const std::string prefix = target_.workload.name + "-";

@@ -90,6 +90,13 @@ struct RecordedNode {
     bool operator==(const RecordedNode&) const = default;
 };
 
+// An open alarm, as the guard has logged it.
+struct RecordedAlarm {
+    std::string subject, code, message, advice;
+
+    bool operator==(const RecordedAlarm&) const = default;
+};
+
 struct GuardRecord {
     // The process that the other nodes must follow; empty while it is unknown.
     std::string master, master_run_id, master_pod_uid;
@@ -113,13 +120,15 @@ struct GuardRecord {
     bool has_abandoned_change = false;    // `heal` has yet to do the rest of it
     std::optional<WallTime> api_down_at;  // when a guard last found the API server unavailable
 
-    // About the guard that has written the record, for `doctor` and `evacuate`.
+    // About the guard that has written the record, for the commands that report on it.
     std::string holder;
     Millis interval{0};
     std::optional<Millis> failover_after;
     std::string blind_because;                    // why its latest poll failed; empty if it did not
     std::optional<WallTime> beside_master_since;  // every active guard since then has run on the master's worker
     std::string guard_namespace, guard_pod;       // only while it does
+    std::vector<RecordedAlarm> alarms;
+    std::vector<std::string> permitted_pods;  // that its Role names; empty if it may change all, or that is unknown
 
     bool operator==(const GuardRecord&) const = default;
 };
@@ -127,7 +136,7 @@ struct GuardRecord {
 struct GuardLease {
     bool is_held = false;
     std::optional<GuardRecord> record;  // only if the holder has written it
-    WallTime renewed_at = {};           // by the guard's clock, like the times in its record
+    WallTime renewed_at = {};           // by the guard's clock, like the times in its record; zero without a Lease
 };
 
 }  // namespace redisctl::model

@@ -6,6 +6,7 @@
 #include "kube/access_review.h"
 #include "kube/managed_by.h"
 #include "kube/objects.h"
+#include "model/guard_record.h"
 #include "model/node_state.h"
 #include "model/operation.h"
 #include "model/sentinel_state.h"
@@ -67,7 +68,6 @@ struct KubernetesState {
     Fact<std::string> lock_holder;                           // of the instance's Lease; empty if it is free
     std::optional<int64_t> credential_seconds;  // until it expires; nullopt if it does not, or that is unknown
     std::optional<Error> services_error;        // why the Services or their endpoints could not be listed
-    std::optional<bool> has_failover_guard;     // a guard with --failover-after; only `doctor` reads it
     // The readable ones of the master Services' owners, by kube::managed_by().
     std::map<std::string, kube::GitOpsPolicy> gitops_policies;
 };
@@ -96,6 +96,8 @@ struct InstanceState : fleet::InstanceResources {
 
     std::vector<std::string> sets_in_upgrade;   // its listed StatefulSets that have the annotation of a rollout
     Fact<Operations> operations;                // for a verdict on health (health/assessment.h)
+    Fact<GuardLease> guard;                     // in Kubernetes, for a report on protection (observe::Purpose)
+    bool has_unread_sentinels = false;          // on plain hosts, Sentinels may exist that are not among `sentinels`
     SentinelGroup sentinel_group;               // Depth::details and Depth::measurements
     std::optional<KubernetesState> kubernetes;  // from Depth::measurements on
 

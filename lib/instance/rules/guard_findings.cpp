@@ -71,13 +71,7 @@ std::vector<Finding> find_about_guard(const model::GuardLease& lease, const Inst
     if (!lease.record) return {};
 
     const model::GuardRecord& record = *lease.record;
-    if (const std::string why = why_guard_is_blind(record, lease.renewed_at); !why.empty()) {
-        Findings out(state);
-        out.add(Severity::warning, "GUARD_BLIND", "",
-                printable(fmt::format("the guard ({}) does not see the instance: {}", record.holder, why)),
-                "read the guard's log; check its permissions, and NetworkPolicies between it and Redis");
-        return out.take();
-    }
+    if (!has_working_guard(lease)) return {};
     const NodeState* master = state.only_master();
     if (!record.failover_after || master == nullptr || !master->view) return {};
     const Finding forecast = fencing_forecast(state, *master);

@@ -24,7 +24,7 @@ Finding fencing_forecast(const InstanceState& state, const NodeState& master);
 std::vector<Finding> find_abandoned_budget(const model::GuardLease& lease, const InstanceState& state,
                                            const std::string& budget_name);
 
-// GUARD_GONE, GUARD_BLIND, or the result of fencing_forecast().
+// GUARD_GONE, GUARD_BESIDE_MASTER, or the result of fencing_forecast().
 std::vector<Finding> find_about_guard(const model::GuardLease& lease, const InstanceState& state,
                                       const std::string& budget_name);
 

@@ -12,6 +12,7 @@
 namespace redisctl::rules {
 
 void report_unread_sentinels(InstanceState& state, const Error& error) {
+    state.has_unread_sentinels = true;
     Findings out(state);
     out.add(Severity::info, "CONDITION_UNKNOWN", "", fmt::format("{}: {}", error.message, error.cause),
             out.command("status", "--sentinel", "HOST:26379"));

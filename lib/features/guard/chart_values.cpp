@@ -1,0 +1,126 @@
+#include "guard/chart_values.h"
+
+#include "guard/guarded_objects.h"
+#include "guard/mode.h"
+#include "guard/startup.h"
+#include "observe/observe.h"
+
+#include <fmt/core.h>
+
+#include <optional>
+#include <utility>
+
+namespace redisctl::guard {
+
+namespace {
+
+std::string duration_value(Millis duration) {
+    const int64_t ms = duration.count();
+    return ms % 1000 == 0 ? fmt::format("{}s", ms / 1000) : fmt::format("{}ms", ms);
+}
+
+// What the chart sets for all instances, or has no value for.
+Result<Json> shared_guard_values(const GuardOptions& options) {
+    if (!options.save_directory.empty() && !options.save_directory.starts_with("s3://"))
+        return fail(ErrorCode::usage, "with --print-values, --save-dir must be an s3:// URL",
+                    "the guard's pod has no such directory", "for a volume, set guard.existingClaim in the values");
+    Json guard = Json::object();
+    if (options.ignores_drains) guard["evacuate"] = false;
+    if (!options.save_directory.empty()) guard["dir"] = options.save_directory;
+    if (options.interval != GuardOptions().interval)
+        guard["extraArgs"].push_back("--interval=" + duration_value(options.interval));
+    for (const std::string& check : options.overrides) guard["extraArgs"].push_back("--override=" + check);
+    return guard;
+}
+
+class ValuesBuilder {
+  public:
+    ValuesBuilder(Context& context, const GuardOptions& options, bool is_list)
+        : context_(context), options_(options), is_list_(is_list) {}
+
+    // Errors: why the instance can have no guard, or no lists.
+    Result<void> add(const InstanceState& state) {
+        GuardOptions own = options_;
+        // One flag serves a list in which some instances have Sentinels.
+        if (is_list_ && mode_for(state) != GuardMode::repairs_roles) own.failover_after.reset();
+        if (std::optional<Error> why = why_no_guard(context_, own, state)) return fail(*why);
+        if (!own.failover_after && state.guard && state.guard->record)
+            own.failover_after = state.guard->record->failover_after;
+        TRY_ASSIGN(const GuardedObjects objects, guarded_objects(context_, state));
+
+        Json entry = Json::object();
+        if (is_list_) entry["namespace"] = state.ns;
+        entry["instance"] = state.name;
+        const auto set_guard_value = [&](const char* name, const std::string& value) {
+            (is_list_ ? entry : entry["guard"])[name] = value;
+        };
+        if (own.failover_after) set_guard_value("failoverAfter", duration_value(*own.failover_after));
+        if (!own.master_service.empty()) set_guard_value("masterService", own.master_service);
+        add_lists(entry, objects);
+        add_notes(state, own, objects);
+
+        result.instances.push_back(state.full_name());
+        if (is_list_) {
+            result.values["instances"].push_back(std::move(entry));
+        } else {
+            result.values = std::move(entry);
+            result.ns = state.ns;
+        }
+        return {};
+    }
+
+    ChartValues result;
+
+  private:
+    // An empty list is printed too, so that it replaces an earlier one after --reuse-values.
+    static void add_lists(Json& entry, const GuardedObjects& objects) {
+        entry["redisSecrets"] = objects.secrets;
+        entry["redisPods"] = objects.pods;
+        entry["redisServices"] = objects.services;
+        entry["redisConfigMaps"] = objects.config_maps;
+        entry["redisBudgets"] = objects.budgets;
+    }
+
+    void add_notes(const InstanceState& state, const GuardOptions& own, const GuardedObjects& objects) {
+        if (objects.pods.empty())
+            result.notes.push_back(fmt::format(
+                "The pods of {} have no stable names, so its guard may change every pod and Service of the namespace.",
+                state.full_name()));
+        if (!own.failover_after && mode_for(state) == GuardMode::repairs_roles)
+            result.notes.push_back(fmt::format("This guard does not replace a dead master of {}. To change that: {}",
+                                               state.full_name(), Hint::again("--failover-after", "10s")));
+    }
+
+    Context& context_;
+    const GuardOptions& options_;
+    const bool is_list_;
+};
+
+}  // namespace
+
+Result<ChartValues> chart_values(Context& context, const GuardOptions& options) {
+    TRY_ASSIGN(const Json shared, shared_guard_values(options));
+    TRY_ASSIGN(const Observation seen, observe::observe(context, {.depth = observe::Depth::measurements,
+                                                                  .purpose = observe::Purpose::protection}));
+    const bool is_list = seen.instances.size() != 1 || context.globals().all_namespaces;
+    if (seen.instances.size() > 1 && !options.master_service.empty())
+        return fail(ErrorCode::usage, "--master-service names the Service of one instance", {},
+                    Hint::again("--instance", "NAME"));
+
+    ValuesBuilder builder(context, options, is_list);
+    std::optional<Error> refusal;
+    for (const InstanceState& state : seen.instances) {
+        const Result<void> added = builder.add(state);
+        if (added) continue;
+        // Anything else would drop an instance that has a guard from the list, and so remove its protection.
+        if (!is_list || added.error().reason != "NO_HOME") return fail(added.error());
+        refusal = added.error();
+        builder.result.notes.push_back(fmt::format("{} is left out: {}.", state.full_name(), refusal->cause));
+    }
+    if (builder.result.instances.empty())
+        return fail(refusal.value_or(Error{ErrorCode::not_found, "found no instance", {}, Hint("status")}));
+    if (!shared.empty()) builder.result.values.merge_patch({{"guard", shared}});
+    return std::move(builder.result);
+}
+
+}  // namespace redisctl::guard

@@ -1,0 +1,78 @@
+#include "rules/guard_alarms.h"
+
+#include "base/text.h"
+#include "rules/codes/error_words.h"
+#include "rules/findings.h"
+#include "rules/guard_findings.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <string_view>
+
+namespace redisctl::rules {
+
+namespace {
+
+const model::GuardRecord* record_of_guard(const InstanceState& state) {
+    return state.guard && state.guard->record ? &*state.guard->record : nullptr;
+}
+
+bool is_reported_otherwise(const InstanceState& state, const model::RecordedAlarm& alarm) {
+    const auto has = [&](std::string_view code) {
+        return std::ranges::count(state.findings, code, &Finding::code) > 0 ||
+               std::ranges::count(state.ignored, code) > 0;
+    };
+    if (alarm.code == "TWO_MASTERS" && has("SPLIT_BRAIN")) return true;
+    if (alarm.code == "NOT_LINKED" && (has("REPLICA_LINK_DOWN") || has("REPLICA_SYNCING"))) return true;
+    return has(alarm.code);
+}
+
+// The code is another program's text, which may be newer than this one.
+std::string explanation_of_alarm(const model::RecordedAlarm& alarm) {
+    return Hint("explain", find_explanation(alarm.code) != nullptr ? alarm.code : "GUARD_ALARM");
+}
+
+void find_guard_alarms(Findings& out, const InstanceState& state, const model::GuardRecord& record) {
+    if (const std::string why = why_guard_is_blind(record, state.guard->renewed_at); !why.empty())
+        return out.add(Severity::warning, "GUARD_BLIND", "",
+                       printable(fmt::format("the guard ({}) does not see the instance: {}", record.holder, why)),
+                       "read the guard's log; check its permissions, and NetworkPolicies between it and Redis");
+
+    for (const model::RecordedAlarm& alarm : record.alarms) {
+        if (is_reported_otherwise(state, alarm)) continue;
+        const bool lacks_permission = alarm.code == failover_not_permitted;
+        out.add(Severity::warning, "GUARD_ALARM", state.node(alarm.subject) != nullptr ? alarm.subject : "",
+                printable(fmt::format("the guard reports {}: {}", alarm.code, alarm.message)),
+                lacks_permission ? renew_guard_values_hint(state) : explanation_of_alarm(alarm));
+        // Its commands were written for the guard's own cluster and flags, so they are quoted, and are no hint.
+        if (!lacks_permission && !alarm.advice.empty())
+            out.last().evidence.push_back(
+                {"advice of the guard", printable(fmt::to_string(fmt::join(split(alarm.advice, '\n'), "; ")))});
+    }
+}
+
+}  // namespace
+
+bool may_have_outdated_alarm(const InstanceState& state) {
+    const model::GuardRecord* record = record_of_guard(state);
+    if (record == nullptr || state.health != model::Health::healthy) return false;
+    return std::ranges::any_of(record->alarms, [&](const model::RecordedAlarm& alarm) {
+        const bool is_about_guard = alarm.code == failover_not_permitted || alarm.code == "SAVE_NOT_COPIED";
+        return !is_about_guard && !is_reported_otherwise(state, alarm);
+    });
+}
+
+std::string renew_guard_values_hint(const InstanceState& state) {
+    return "deploy the guard's chart with the values of: " + Findings(state).command("guard", "--print-values");
+}
+
+void report_guard_alarms(InstanceState& state) {
+    if (record_of_guard(state) == nullptr) return;
+    Findings out(state);
+    find_guard_alarms(out, state, *record_of_guard(state));
+    add_findings(state, out);
+}
+
+}  // namespace redisctl::rules
