@@ -16,8 +16,8 @@ from testbed import helm
 from testbed.places import ROOT
 from testbed.worker import Worker
 from world import guards, placed, systems, workers
-from world.kubectl import OWN, eventually, get, kubectl, pods, ready
-from world.program import REDISCTL, environment
+from world.kubectl import OWN, eventually, pods, ready
+from world.program import REDISCTL, environment, redisctl
 from world.releases import Release
 
 NAME = "redis"
@@ -91,19 +91,20 @@ class Recipes(unittest.TestCase):
         return reader
 
     def start_guard(self) -> None:
-        """IMAGE lacks the program, so the installed Deployment mounts it from this machine."""
         namespace = self.redis.namespace
         self.addCleanup(subprocess.run, [helm.program(3), "uninstall", "redisctl", "-n", namespace], check=True, stdout=subprocess.DEVNULL)
-        pod = get("deployment", guards.DEPLOYMENT, "-n", namespace)["spec"]["template"]["spec"]
-        guards.mount_program(pod)
-        pod["containers"][0]["image"] = IMAGE
-        patch = [{"op": "replace", "path": "/spec/template/spec", "value": pod}]
-        kubectl("patch", "deployment", guards.DEPLOYMENT, "-n", namespace, "--type=json", "-p", json.dumps(patch))
+        guards.mount_program_in_release(namespace, IMAGE)
 
         def are_guards_ready() -> bool:
             return sum(ready(pod) for name, pod in pods(namespace).items() if name.startswith(guards.DEPLOYMENT)) == 2
 
         eventually("the guard and its standby are ready", are_guards_ready, 180, 1)
+
+    def is_guarded(self) -> bool:
+        """With the printed lists, the guard lacks no permission."""
+        document = redisctl("status", "-n", self.redis.namespace, "--json").document
+        has_alarm = any(finding["code"] in ("GUARD_ALARM", "GUARD_BLIND") for finding in document["findings"])
+        return not has_alarm and document["items"][0]["protection"]["automaticFailover"] in ("guard", "sentinel")
 
     def follow(self, title: str, master_service: str | None = None) -> None:
         redis, reader = self.redis, self.open_shell()
@@ -122,6 +123,7 @@ class Recipes(unittest.TestCase):
         if master_service:
             eventually(f"{master_service} leads to {promoted}", lambda: redis.leads_to(master_service) == [promoted])
         redis.run("status")
+        eventually("status shows a guard without alarms", self.is_guarded, 30, 1)
 
         # A drain needs this failover, so the names in the recipe must allow it.
         account = f"system:serviceaccount:{redis.namespace}:{guards.DEPLOYMENT}"

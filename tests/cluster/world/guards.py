@@ -1,5 +1,6 @@
 """Guards in pods, from docs/kubernetes/guard.yaml and with only its permissions."""
 import contextlib
+import json
 import platform
 import re
 import shutil
@@ -11,7 +12,7 @@ from testbed.places import LOG, ROOT
 
 from . import api, systems
 from .in_cluster import MANIFESTS
-from .kubectl import KUBECONFIG, eventually, kubectl, pods, ready
+from .kubectl import KUBECONFIG, eventually, get, kubectl, pods, ready
 from .placed import Placed
 from .program import REDISCTL
 
@@ -36,6 +37,15 @@ def mount_program(pod: dict) -> None:
     for name, source, target in (("libraries", libraries, libraries), ("program", str(program), "/host/redisctl")):
         pod["volumes"].append({"name": name, "hostPath": {"path": source}})
         container["volumeMounts"].append({"name": name, "mountPath": target, "readOnly": True})
+
+
+def mount_program_in_release(namespace: str, image: str) -> None:
+    """The image of a release of redisctl's chart lacks the program, so its Deployment mounts it from this machine."""
+    pod = get("deployment", DEPLOYMENT, "-n", namespace)["spec"]["template"]["spec"]
+    mount_program(pod)
+    pod["containers"][0]["image"] = image
+    patch = [{"op": "replace", "path": "/spec/template/spec", "value": pod}]
+    kubectl("patch", "deployment", DEPLOYMENT, "-n", namespace, "--type=json", "-p", json.dumps(patch))
 
 
 def processes_of(container_status: dict) -> list[Path]:

@@ -46,7 +46,7 @@ class RealChart(Hardened):
         self.sync()
 
     def leave(self) -> None:
-        """The way back in docs/harden.md."""
+        """The core of docs/remove.md, under writers on three workers. test_removal.py types the whole page."""
         with self.unharmed_by("the way back", self.initial):
             self.check_result(self.redis.change("return-home", XDG_STATE_HOME=self.state), 0, "done", True)
             self.redis.helm(self.redis.major, "upgrade", "--take-ownership")
