@@ -101,7 +101,12 @@ class WithGuard(Guarded):
         listed = {"verbs": ["patch"], "apiGroups": [""], "resources": ["pods"],
                   "resourceNames": [f"{NAME}-{ordinal}" for ordinal in range(4)]}
         review = {"kind": "SelfSubjectRulesReview", "status": {"resourceRules": [listed]}}
-        self.cluster.on("POST", "selfsubjectrulesreviews", Answer(201, review), for_ever=True)
+
+        def answer(request):
+            self.cluster.say(request, Answer(201, review))
+            return True
+
+        self.cluster.on("POST", "selfsubjectrulesreviews", answer, for_ever=True)
         self.guard()
         eventually("the guard records its pods", lambda: self.record().get("permittedPods"), SECONDS, 0.2)
         within, beyond = (redisctl("scale", "replicas", count, "--dry-run", *self.target) for count in ("4", "6"))
