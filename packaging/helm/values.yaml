@@ -38,6 +38,9 @@ redisBudgets: []
 rbac:
   # With false, bind roles of your own: see docs/rbac.yaml.
   create: true
+  # Whether the Roles get the rules for the Spotahome operator's RedisFailovers: true, false, or auto, which means
+  # if the cluster has that API.
+  operator: auto
 
 # A Secret with the AWS_… variables. On EKS, annotate the accounts instead.
 # Only a component with an s3:// directory gets either.
@@ -61,6 +64,8 @@ guard:
   # With neither, they end with the guard's pod.
   dir: ""
   existingClaim: ""
+  # A Secret with the key `passphrase` encrypts the files that the guard copies there. Keep a copy outside the cluster.
+  passphraseSecret: ""
   # The chart binds its roles to this account, and creates none.
   existingServiceAccount: ""
   podAnnotations: {}
