@@ -1,6 +1,7 @@
 #include "redis/metrics.h"
 
 #include "backup_store/catalog.h"
+#include "backup_store/catalog_watch.h"
 #include "backup_store/identity.h"
 #include "base/interrupt.h"
 #include "base/json_values.h"
@@ -22,8 +23,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <map>
 #include <memory>
+#include <optional>
 
 namespace redisctl {
 
@@ -32,10 +33,17 @@ namespace {
 constexpr std::string_view metrics_path = "/metrics", text_type = "text/plain; version=0.0.4; charset=utf-8";
 // Prometheus waits for 10 s by default; a silent node shall not cost it the others.
 constexpr Millis scrape_in{5'000}, named_system_scrape_in{2'000};
+constexpr Millis store_poll_interval{1'000};
 
 struct MetricsOptions {
     std::vector<std::string> nodes;
-    std::string serve, backups, instances;
+    std::string serve, backups, recordings, instances;
+};
+
+// The catalogs of --dir and --recordings. One is absent without its flag, and until it has been read.
+struct Stores {
+    std::optional<backup::SharedCatalog> backups, recordings;
+    bool expects_recording = false;  // with --recordings; otherwise, recordings may be among the backups
 };
 
 struct SentinelMetrics {
@@ -78,21 +86,33 @@ void add_nodes(Collected& collected) {
     }
 }
 
+// The times of a store that cannot be read are unknown, and so are left out.
+void add_stores(const Stores& stores, const backup::Manifest& instance, redis::Metrics& metrics) {
+    const redis::MetricLabels labels{{"namespace", instance.ns}, {"instance", instance.instance}};
+    const auto add_store = [&](const char* name, const std::optional<backup::SharedCatalog>& catalog) {
+        if (!catalog) return std::shared_ptr<const backup::Catalog>();
+        redis::MetricLabels of_store = labels;
+        of_store.emplace_back("store", name);
+        metrics.add_gauge("redisctl_backup_store_up", "1 if the latest read of the directory succeeded",
+                          std::move(of_store), catalog->has_value() ? 1 : 0);
+        return catalog->value_or(nullptr);
+    };
+    if (const auto backups = add_store("backups", stores.backups)) {
+        metrics.add_last_backup(backup::time_of_last_good(*backups, instance).value_or(0), labels);
+        const std::optional<int64_t> recorded = backup::time_of_last_recording(*backups, instance);
+        if (recorded && !stores.expects_recording) metrics.add_last_recording(*recorded, labels);
+    }
+    if (const auto recordings = add_store("recordings", stores.recordings))
+        metrics.add_last_recording(backup::time_of_last_recording(*recordings, instance).value_or(0), labels);
+}
+
 // Adds the observed state. If nodes are named, only what concerns them.
-Result<void> add_instances(Context& context, const MetricsOptions& options, Collected& collected) {
+Result<void> add_instances(Context& context, const MetricsOptions& options, const Stores& stores,
+                           Collected& collected) {
     TRY_ASSIGN(const NodeNames wanted, NodeNames::among(collected.asked.found, options.nodes, context.globals().nodes));
     const bool everything = options.nodes.empty() && context.globals().nodes.empty();
-    std::map<std::string, int64_t> backups;
-    std::map<std::string, std::optional<int64_t>> recordings;
-    if (!options.backups.empty()) {
-        TRY_ASSIGN(const backup::Catalog catalog, backup::read_catalog(context, options.backups));
-        for (const fleet::Instance& one : collected.asked.found.inventory.instances) {
-            const backup::Manifest instance = backup::manifest_for(context, InstanceState(one));
-            backups[one.full_name()] = backup::time_of_last_good(catalog, instance).value_or(0);
-            recordings[one.full_name()] = backup::time_of_last_recording(catalog, instance);
-        }
-    }
     for (const InstanceState& state : collected.states) {
+        const fleet::Instance& found = collected.asked.found.inventory.instances[collected.instances.size()];
         InstanceMetrics& instance = collected.instances.emplace_back();
         for (const SentinelState& sentinel : state.sentinels) {
             if (!wanted.has(sentinel)) continue;
@@ -108,17 +128,14 @@ Result<void> add_instances(Context& context, const MetricsOptions& options, Coll
             for (const Finding& finding : state.findings)
                 if (finding.node.empty() ? everything : wanted.has(state.ns, finding.node))
                     metrics->add_finding(finding, labels_of(state.ns, state.name, finding.node));
-            if (!options.backups.empty() && everything)
-                metrics->add_last_backup(backups[state.full_name()],
-                                         {{"namespace", state.ns}, {"instance", state.name}});
-            if (const auto recorded = recordings[state.full_name()]; recorded && everything)
-                metrics->add_last_recording(*recorded, {{"namespace", state.ns}, {"instance", state.name}});
+            if (everything && (stores.backups || stores.recordings))
+                add_stores(stores, backup::manifest_for(context, InstanceState(found)), *metrics);
         }
     }
     return {};
 }
 
-Result<Collected> collect(Context& context, const MetricsOptions& options) {
+Result<Collected> collect(Context& context, const MetricsOptions& options, const Stores& stores) {
     Collected collected;
     TRY_ASSIGN(Observation seen, health::assess(context, health::Depth::health));
     collected.states = std::move(seen.instances);
@@ -126,7 +143,7 @@ Result<Collected> collect(Context& context, const MetricsOptions& options) {
                observe::ask_each(context, std::move(seen.found), options.nodes,
                                  observe::info_requests(redis::metric_sections()), observe::Sentinels::left_out));
     add_nodes(collected);
-    TRY(add_instances(context, options, collected));
+    TRY(add_instances(context, options, stores, collected));
     return collected;
 }
 
@@ -159,9 +176,10 @@ redis::MetricLabels labels_of_target(Context& target) {
 }
 
 // `all` has the metrics of the earlier targets, because each family may be printed only once.
-Result<ExitCode> print_target(Context& context, const MetricsOptions& options, redis::Metrics& all) {
+Result<ExitCode> print_target(Context& context, const MetricsOptions& options, const Stores& stores,
+                              redis::Metrics& all) {
     context.begin_operation("metrics");
-    TRY_ASSIGN(const Collected collected, collect(context, options));
+    TRY_ASSIGN(const Collected collected, collect(context, options, stores));
     output::Document document("Metrics", context.kube_context());
     const std::vector<fleet::Instance>& instances = collected.asked.found.inventory.instances;
     Answered answered = fill_rows(
@@ -192,20 +210,38 @@ Result<ExitCode> print_target(Context& context, const MetricsOptions& options, r
     return print_shown(context, document, answered);
 }
 
+// A single run has no log to report to, so it fails if the directory cannot be listed.
+Result<std::optional<backup::SharedCatalog>> read_store_once(Context& context, const std::string& directory) {
+    std::optional<backup::SharedCatalog> result;
+    if (directory.empty()) return result;
+    TRY_ASSIGN(backup::Catalog catalog, backup::read_catalog(context, directory));
+    if (const Result<void> complete = backup::require_all_manifests(catalog); !complete) {
+        context.messages().warn(complete.error());
+        result.emplace(fail(complete.error()));
+    } else {
+        result.emplace(std::make_shared<const backup::Catalog>(std::move(catalog)));
+    }
+    return result;
+}
+
 Result<ExitCode> print(Context& context, const MetricsOptions& options) {
+    Stores stores{{}, {}, !options.recordings.empty()};
+    TRY_ASSIGN(stores.backups, read_store_once(context, options.backups));
+    TRY_ASSIGN(stores.recordings, read_store_once(context, options.recordings));
     redis::Metrics all;
-    const auto report = [&](Context& target) { return print_target(target, options, all); };
+    const auto report = [&](Context& target) { return print_target(target, options, stores, all); };
     AllTargets* targets = AllTargets::current();
     return targets == nullptr ? report(context) : print_merged(context, *targets, report);
 }
 
 // A named system that cannot be read has redis_up 0. `timeout` is absent at the first observation.
-Result<redis::Metrics> scrape(Context& context, const MetricsOptions& options, std::optional<Millis> timeout) {
+Result<redis::Metrics> scrape(Context& context, const MetricsOptions& options, const Stores& stores,
+                              std::optional<Millis> timeout) {
     redis::Metrics all;
     const auto visit = [&](Context& target) -> Result<void> {
         target.begin_operation("metrics");
         if (timeout) target.look_until(Deadline::after(&target == &context ? *timeout : named_system_scrape_in));
-        TRY_ASSIGN(const Collected collected, collect(target, options));
+        TRY_ASSIGN(const Collected collected, collect(target, options, stores));
         all.add_all(collected.all, labels_of_target(target));
         return {};
     };
@@ -222,11 +258,35 @@ Result<redis::Metrics> scrape(Context& context, const MetricsOptions& options, s
     return all;
 }
 
-Result<redis::Metrics> scrape_from_watches(Context& context, const MetricsOptions& options, kube::ReadCache& cache) {
+Result<redis::Metrics> scrape_from_watches(Context& context, const MetricsOptions& options, const Stores& stores,
+                                           kube::ReadCache& cache) {
     cache.begin_poll();
     const kube::ReadCache::Scope cached(cache);
-    return scrape(context, options, scrape_in);
+    return scrape(context, options, stores, scrape_in);
 }
+
+// Reads the stores in the background, so that a scrape neither waits for them nor fails with them.
+class StoreWatches {
+  public:
+    StoreWatches(Context& context, const MetricsOptions& options) {
+        if (!options.backups.empty()) backups_.emplace(context, options.backups);
+        if (!options.recordings.empty()) recordings_.emplace(context, options.recordings);
+    }
+
+    Stores poll() { return {latest_of(backups_), latest_of(recordings_), recordings_.has_value()}; }
+    Deadline next_poll() const {
+        return backups_ || recordings_ ? Deadline::after(store_poll_interval) : Deadline::never();
+    }
+
+  private:
+    static std::optional<backup::SharedCatalog> latest_of(std::optional<backup::CatalogWatch>& watch) {
+        if (!watch) return std::nullopt;
+        watch->poll();
+        return watch->latest();
+    }
+
+    std::optional<backup::CatalogWatch> backups_, recordings_;
+};
 
 // Each scrape observes again, so the metrics are current and an idle exporter asks no server.
 Result<ExitCode> serve(Context& context, const MetricsOptions& options) {
@@ -235,7 +295,7 @@ Result<ExitCode> serve(Context& context, const MetricsOptions& options) {
                     "the metrics are always served in Prometheus format", "leave out -o");
     TRY_ASSIGN(const net::HostPort address, read_serve_address(options.serve));
     // An error in the first observation is permanent, such as a wrong target.
-    TRY(scrape(context, options, std::nullopt));
+    TRY(scrape(context, options, {}, std::nullopt));
     net::Loop& loop = context.wired() ? context.loop() : AllTargets::current()->wired_target()->loop();
     TRY_ASSIGN(const std::unique_ptr<net::HttpServer> server, net::HttpServer::listen(loop, address));
     TRY(context.output().write(
@@ -243,20 +303,23 @@ Result<ExitCode> serve(Context& context, const MetricsOptions& options) {
     // Under --instances, many exporters would list the same namespace at every scrape.
     std::optional<kube::ReadCache> cache;
     if (net::is_socket_path(address.host) && context.in_kubernetes()) cache.emplace(*context.client());
+    context.messages().show_times();
+    StoreWatches watches(context, options);
     while (interrupt::count() == 0 && !context.output().closed()) {
-        if (!loop.run([&] { return server->asked(); }, Deadline::never())) break;
+        const Stores stores = watches.poll();
         for (const std::string& path : server->paths()) {
             if (path != metrics_path) {
                 server->answer(path, path == "/" ? 200 : 404, "text/plain", "metrics are at /metrics\n");
                 continue;
             }
-            const Result<redis::Metrics> collected =
-                cache ? scrape_from_watches(context, options, *cache) : scrape(context, options, scrape_in);
+            const Result<redis::Metrics> collected = cache ? scrape_from_watches(context, options, stores, *cache)
+                                                           : scrape(context, options, stores, scrape_in);
             if (collected)
                 server->answer(path, 200, text_type, collected->text());
             else
                 server->answer(path, 503, "text/plain", printable(collected.error().message) + "\n");
         }
+        if (!loop.pause(watches.next_poll(), [&] { return server->asked(); })) break;
     }
     return ExitCode::ok;
 }
@@ -284,7 +347,9 @@ void bind_metrics(Spec& spec) {
         {"--instances", "FILE", "Serve each instance of this file; a line is NAMESPACE/NAME and its own flags",
          &options->instances},
         {"--dir,--backups", "DIR", "Backup directory; adds a metric for each instance's last backup time",
-         &options->backups}};
+         &options->backups},
+        {"--recordings", "DIR", "Directory of the continuous recordings, if it differs from --dir",
+         &options->recordings}};
     spec.positionals = {nodes_to_show(options->nodes)};
     spec.examples = {"redisctl metrics", "redisctl metrics --serve 9121",
                      "redisctl metrics -A --serve 0.0.0.0:9121 --dir /var/backups/redis"};

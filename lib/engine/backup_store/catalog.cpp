@@ -17,8 +17,29 @@ namespace {
 
 constexpr size_t largest_manifest = 16u << 20;
 
+// The manifest of `entry` in an earlier catalog; nullptr if it may have changed since.
+const Manifest* unchanged_manifest(const Catalog& known, const storage::Entry& entry) {
+    const auto file = known.files.find(entry.name);
+    if (file == known.files.end() || file->second.bytes != entry.bytes) return nullptr;
+    const std::string path = storage::join(known.directory, entry.name);
+    const auto backup = std::ranges::find(known.backups, path, &CatalogEntry::manifest_path);
+    if (backup == known.backups.end()) return nullptr;
+    const std::optional<Aof>& aof = backup->manifest.aof;
+    return aof && aof->is_open() ? nullptr : &backup->manifest;
+}
+
+void copy_aof_listing(const Catalog& known, const Manifest& manifest, Catalog& catalog) {
+    const std::string directory = aof_folder_name(manifest);
+    if (const auto own = known.files.find(directory); own != known.files.end()) catalog.files.insert(*own);
+    auto file = known.files.lower_bound(directory + "/");
+    for (; file != known.files.end() && file->first.starts_with(directory + "/"); ++file) catalog.files.insert(*file);
+}
+
+// Skips the directories that the catalog has already.
 Result<void> list_files(Catalog& catalog, const std::vector<storage::Entry>& entries) {
     for (const storage::Entry& entry : entries) {
+        const auto copied = catalog.files.find(entry.name);
+        if (copied != catalog.files.end() && copied->second.is_directory) continue;
         catalog.files[entry.name] = entry;
         if (!entry.is_directory || !entry.name.ends_with(".aof") || id_in(entry.name).empty()) continue;
         const auto inside = catalog.store->list(storage::join(catalog.directory, entry.name));
@@ -88,13 +109,22 @@ Result<std::shared_ptr<storage::Storage>> open_storage(Context& context, const s
     return storage::storage_for(path, context.environment(), context.wired() ? &context.loop() : nullptr);
 }
 
-Result<Catalog> read_catalog(std::shared_ptr<storage::Storage> store, const std::string& directory) {
+Result<Catalog> read_catalog(std::shared_ptr<storage::Storage> store, const std::string& directory,
+                             const Catalog* known) {
     Catalog catalog{std::move(store), directory.empty() ? "." : directory, {}, {}, {}};
     TRY_ASSIGN(const std::vector<storage::Entry> entries, catalog.store->list(catalog.directory));
+    const auto is_listed = [&](const std::string& name) {
+        return std::ranges::count(entries, name, &storage::Entry::name) > 0;
+    };
     std::map<std::string, Manifest> manifests;
     for (const storage::Entry& entry : entries) {
         if (entry.is_directory || !may_be_manifest(entry.name)) continue;
         const std::string path = storage::join(catalog.directory, entry.name);
+        if (const Manifest* unchanged = known != nullptr ? unchanged_manifest(*known, entry) : nullptr) {
+            manifests[path] = *unchanged;
+            if (unchanged->aof && is_listed(aof_folder_name(*unchanged))) copy_aof_listing(*known, *unchanged, catalog);
+            continue;
+        }
         Result<Manifest> manifest = read_manifest(*catalog.store, path);
         if (manifest)
             manifests[path] = std::move(*manifest);

@@ -46,8 +46,11 @@ Result<Manifest> read_manifest(storage::Storage& store, const std::string& path)
 // False for an error that concerns the whole storage or the command, such as a timeout or Ctrl-C.
 bool concerns_one_file(const Error& error);
 
-// An empty `directory` is the current one. Errors: those of the storage.
-Result<Catalog> read_catalog(std::shared_ptr<storage::Storage> store, const std::string& directory);
+// An empty `directory` is the current one. With `known`, an earlier catalog of it, only the manifests that are new,
+// have another size or belong to an open recording are read, and only their AOFs are listed. Errors: those of the
+// storage.
+Result<Catalog> read_catalog(std::shared_ptr<storage::Storage> store, const std::string& directory,
+                             const Catalog* known = nullptr);
 Result<Catalog> read_catalog(Context& context, const std::string& directory);
 
 // The newest backup with an RDB that may be of `instance` (see manifest_for()); nullptr if there is none.

@@ -4,6 +4,7 @@
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
 
+#include <atomic>
 #include <string>
 
 namespace redisctl::net {
@@ -40,7 +41,7 @@ bool ParsedCredentials::works_with(std::string_view backend) {
 }
 
 std::shared_ptr<ParsedCredentials> ParsedCredentials::parse(const TlsOptions& options) {
-    static uint64_t last_id = 0;
+    static std::atomic<uint64_t> last_id = 0;  // the exporter reads S3 in a thread
     auto parsed = std::make_shared<ParsedCredentials>();
     parsed->source_ = options;
     parsed->id_ = ++last_id;
