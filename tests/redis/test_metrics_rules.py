@@ -16,6 +16,13 @@ WAY = {"env": {"REDISCLI_AUTH": PASSWORD}}
 SCRAPE = 15  # seconds between two scrapes
 
 
+def labels_of(namespace: str, instance: str) -> dict:
+    return {"namespace": namespace, "instance": instance, "redis_namespace": namespace, "redis_instance": instance}
+
+
+CACHE, QUEUE = labels_of("shop", "cache"), labels_of("shop", "queue")
+
+
 class Rules(Asking):
     def setUp(self):
         if not shutil.which("promtool"):
@@ -50,7 +57,7 @@ class Rules(Asking):
         fired = set()
         for block in said.split("alertname: ")[1:]:
             labels = block.partition("got:")[2].partition("Labels:")[2].partition("}")[0]
-            pod = labels.partition('pod="')[2].partition('"')[0]
+            pod = labels.partition(' pod="')[2].partition('"')[0]
             fired.add((block.partition(",")[0], pod))
         self.assertEqual(bool(fired), done.returncode != 0, said)
         return fired
@@ -68,8 +75,36 @@ class Rules(Asking):
         self.assertEqual(self.fired([scrape] * 50), set())
         of_another_exporter = {"redis_up": scrape["redis_up"]}
         self.assertEqual(self.fired([of_another_exporter] * 50), {("RedisMetricsMissing", "")})
-        of_a_failed_process = {"redisctl_up": [({"namespace": "shop", "instance": "cache"}, 0)]}
+        of_a_failed_process = {"redisctl_up": [(CACHE, 0)]}
         self.assertEqual(self.fired([of_a_failed_process] * 50), {("RedisMetricsMissing", "")})
+
+    def test_one_of_two_exporters_ends(self):
+        both, one = {"redisctl_up": [(CACHE, 1), (QUEUE, 1)]}, {"redisctl_up": [(QUEUE, 1)]}
+        self.assertEqual(self.fired([both] * 4 + [one] * 30 + [both] * 20), set())
+        self.assertEqual(self.fired([both] * 4 + [one] * 70), {("RedisMetricsMissing", "")})
+
+    def test_an_older_exporter_and_guard_are_named_until_they_are_upgraded(self):
+        def scrapes(labels: dict, times: range) -> list:
+            return [{"redisctl_up": [(labels, 1)],
+                     "redisctl_guard_last_observation_timestamp_seconds": [(labels, at * SCRAPE)]} for at in times]
+
+        older = scrapes({"namespace": "shop", "instance": "cache"}, range(50))
+        self.assertEqual(self.fired(older), {("RedisMetricsOutdated", "")})
+        self.assertEqual(self.fired(older + scrapes(CACHE, range(50, 120))), set())
+
+    def test_an_unreadable_store(self):
+        scrape = {"redisctl_up": [(CACHE, 1)], "redisctl_backup_store_up": [(CACHE | {"store": "backups"}, 0)]}
+        self.assertEqual(self.fired([scrape] * 30), set())
+        self.assertEqual(self.fired([scrape] * 50), {("RedisBackupStoreUnreadable", "")})
+        old = {"redisctl_up": [(CACHE, 1)], "redisctl_backup_store_up": [(CACHE | {"store": "backups"}, 1)],
+               "redisctl_last_backup_timestamp_seconds": [(CACHE, -27 * 3600)]}
+        self.assertEqual(self.fired(([old] * 8 + [scrape] * 8) * 4), {("RedisBackupTooOld", "")})
+
+    def test_a_recording_that_ended_days_ago_fires_only_if_one_is_expected(self):
+        scrape = {"redisctl_up": [(CACHE, 1)], "redisctl_last_recording_timestamp_seconds": [(CACHE, -3 * 86400)]}
+        self.assertEqual(self.fired([scrape] * 18), set())
+        scrape["redisctl_backup_store_up"] = [(CACHE | {"store": "recordings"}, 1)]
+        self.assertEqual(self.fired([scrape] * 18), {("RedisRecordingStalled", "")})
 
     def test_every_alert_has_a_test_in_which_it_fires(self):
         source = Path(__file__).read_text()
@@ -77,7 +112,7 @@ class Rules(Asking):
 
     def test_a_guard_that_has_an_alarm_stops_or_cannot_fence(self):
         def scrapes(count: int, **gauges) -> list:
-            labels = {"namespace": "shop", "instance": "cache"}
+            labels = CACHE
             steady = {"redisctl_up": [(labels, 1)]} | {f"redisctl_guard_{name}": [(labels, value)] for name, value in gauges.items()}
             return [steady | {"redisctl_guard_last_observation_timestamp_seconds": [(labels, at * SCRAPE)]} for at in range(count)]
 
@@ -88,7 +123,7 @@ class Rules(Asking):
         self.assertEqual(self.fired(scrapes(4) + [without_guard] * 24), {("RedisGuardNotObserving", "")})
 
     def test_lost_writes_fire_one_alert_at_once(self):
-        labels = {"namespace": "shop", "instance": "cache"}
+        labels = CACHE
         lost = [(labels | {"code": "WRITES_LOST"}, 1)]
         for metric in ("redisctl_guard_alarm", "redisctl_finding"):
             for count in (2, 20):
@@ -164,7 +199,7 @@ class Rules(Asking):
         self.ask("backup", "rdb", "--instance", "cache", *hosts, "--dir", folder, **WAY)
         now = self.scrape(*hosts, "--backups", folder)
         (labels, made), = now["redisctl_last_backup_timestamp_seconds"]
-        self.assertEqual(labels, {"namespace": "", "instance": "cache"})
+        self.assertEqual(labels, labels_of("", "cache"))
         # promtool's clock begins in 1970: the age is what counts.
         for age, expected in ((3600, set()), (27 * 3600, {("RedisBackupTooOld", "")})):
             now["redisctl_last_backup_timestamp_seconds"] = [(labels, -age)]
@@ -173,7 +208,7 @@ class Rules(Asking):
 
     def test_a_stalled_recording_fires_within_five_minutes(self):
         scrape = self.scrape(*self.hosts(self.system(replicas=1)))
-        labels = {"namespace": "", "instance": "cache"}
+        labels = labels_of("", "cache")
         scrape["redisctl_last_recording_timestamp_seconds"] = [(labels, 0)]
         self.assertEqual(self.fired([scrape] * 8), set())
         self.assertEqual(self.fired([scrape] * 18), {("RedisRecordingStalled", "")})
@@ -200,7 +235,7 @@ class Rules(Asking):
                          ["apiVersion: monitoring.coreos.com/v1", "kind: PrometheusRule", "metadata:", "  name: redisctl", "spec:", "  groups:"])
         item = self.only(self.document("metrics rules", "MetricsRules", "--max-age", "2h")["items"])
         rules = {rule["alert"]: rule for rule in item["groups"][0]["rules"]}
-        self.assertEqual(rules["RedisBackupTooOld"]["expr"], "time() - redisctl_last_backup_timestamp_seconds > 7200")
+        self.assertIn("(redisctl_last_backup_timestamp_seconds[15m])) > 7200,", rules["RedisBackupTooOld"]["expr"])
         self.assertIn("--max-bytes: invalid size 'much'", self.ask("metrics", "rules", "--max-bytes", "much", code=2).err)
         self.assertIn("--max-age: invalid duration '3x'", self.ask("metrics", "rules", "--max-age", "3x", code=2).err)
 

@@ -114,6 +114,15 @@ MetricLabels with(MetricLabels labels, MetricLabels more) {
     return labels;
 }
 
+// Scrapers set namespace, instance and pod to those of their target, and OpenShift's and Google's ignore honor_labels.
+// The alert rules and the dashboard therefore use these copies.
+MetricLabels with_own_names(MetricLabels labels) {
+    MetricLabels copies;
+    for (const auto& [name, value] : labels)
+        if (name == "namespace" || name == "instance" || name == "pod") copies.emplace_back("redis_" + name, value);
+    return with(std::move(labels), std::move(copies));
+}
+
 std::string value_text(double value) {
     constexpr double exact = 9007199254740992;  // 2^53
     if (value == std::floor(value) && value < exact) return fmt::format("{}", static_cast<int64_t>(value));
@@ -129,7 +138,7 @@ std::vector<std::string_view> metric_sections() {
 void Metrics::add(const std::string& name, std::string_view help, Type type, MetricLabels labels, double value) {
     const std::string full = name.starts_with("redisctl_") ? name : "redis_" + name;
     Family& family = families_.try_emplace(full, Family{help, type, {}}).first->second;
-    family.samples.emplace_back(std::move(labels), value);
+    family.samples.emplace_back(with_own_names(std::move(labels)), value);
 }
 
 void Metrics::add_silent(const MetricLabels& labels) {
@@ -177,7 +186,7 @@ void Metrics::add_finding(const Finding& finding, const MetricLabels& labels) {
     // Several of one code about one node are one series.
     const auto known = families_.find("redisctl_finding");
     if (known != families_.end() &&
-        std::ranges::find(known->second.samples, std::pair(all, 1.0)) != known->second.samples.end())
+        std::ranges::find(known->second.samples, std::pair(with_own_names(all), 1.0)) != known->second.samples.end())
         return;
     add("redisctl_finding", "Finding reported by redisctl status; 1 while it is active", Type::gauge, all, 1);
 }

@@ -18,6 +18,7 @@ namespace redisctl::redis {
 
 using MetricLabels = std::vector<std::pair<std::string, std::string>>;
 
+// The labels namespace, instance and pod of each sample are repeated as redis_namespace, redis_instance and redis_pod.
 class Metrics {
   public:
     // What a node said of itself, INFO of all the sections of metric_sections() together. What it does not say, or what
