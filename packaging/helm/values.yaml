@@ -114,7 +114,7 @@ recorder:
 
 exporter:
   enabled: false
-  # The s3:// URL of the backups or the recordings, for the alerts on their age.
+  # The s3:// URL of the backups, for the alert on their age. With it, the exporter also reads recorder.dir.
   dir: ""
   existingServiceAccount: ""
   podAnnotations: {}
@@ -127,16 +127,22 @@ exporter:
     requests: {cpu: 100m, memory: 384Mi}
     limits: {memory: 1Gi}
 
-# These objects need the Prometheus operator.
 monitoring:
+  # The PodMonitor and the rules need the Prometheus operator.
   podMonitor: false
   # The rules cover all instances, so enable them in one release for each Prometheus.
   rules: false
+  # A ConfigMap with the label grafana_dashboard: "1", for Grafana's sidecar. It covers all instances too.
+  dashboard: false
+  # For these three objects, so that Prometheus and Grafana select them.
   labels: {}
 
 networkPolicy:
   # Lets these pods work in a namespace that denies all traffic by default.
   enabled: false
+  # Who may reach the metrics port, as the `from` of a NetworkPolicy. Empty admits everyone.
+  scrapeFrom: []
+  # - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}
   # The labels of Redis pods that must admit them. Set this only if a NetworkPolicy already isolates those pods:
   # otherwise it locks their other clients out.
   redisPodLabels: {}

@@ -1,5 +1,6 @@
 """What real Helm renders from packaging/helm, and that it agrees with the manifests in docs/. tests/packages/image installs it."""
 import json
+import re
 import shutil
 import subprocess
 import tempfile
@@ -179,6 +180,42 @@ class Values(unittest.TestCase):
         self.assertEqual({verb for rule in rules if not rule.get("resourceNames") for verb in rule["verbs"]}, {"get", "list", "watch", "create"})
         self.assertEqual({name for rule in rules for name in rule.get("resourceNames", [])}, {"redis-0", "writes", "redisctl-redis", "redisctl-guard-redis"})
         self.assertIn("redisPods", template(redisServices=["redis"]).stderr)
+
+
+class Monitoring(unittest.TestCase):
+    def test_the_manuals_values_give_the_exporter_the_backups_and_the_recordings(self):
+        table = (ROOT / "docs/guard.md").read_text().partition("### Add more")[2].partition("###")[0]
+        settings = re.findall(r"`((?:backup|recorder|exporter|monitoring)\.\w+=.+?)`", table)
+        objects = rendered("storageSecret=s3", *settings)
+
+        def flags(kind, name):
+            return dict(word.partition("=")[::2] for word in pod_of(objects[kind, name])["containers"][0]["args"])
+
+        exporter = flags("Deployment", "ops-exporter")
+        self.assertEqual((exporter["--dir"], exporter["--recordings"]),
+                         (flags("CronJob", "ops-backup")["--dir"], flags("Deployment", "ops-recorder")["--dir"]))
+        self.assertIn("secretRef", json.dumps(objects["Deployment", "ops-exporter"]))
+        self.assertLessEqual({"PodMonitor", "PrometheusRule"}, {kind for kind, _ in objects})
+
+    def test_without_its_dir_the_exporter_reads_no_store(self):
+        objects = rendered("exporter.enabled=true", "recorder.enabled=true", "recorder.dir=s3://a/b")
+        self.assertNotIn("s3://", json.dumps(objects["Deployment", "ops-exporter"]))
+
+    def test_the_dashboard_is_a_config_map_for_grafanas_sidecar(self):
+        self.assertNotIn(("ConfigMap", "ops-dashboard"), rendered())
+        found = rendered("monitoring.dashboard=true", "monitoring.labels.team=a")["ConfigMap", "ops-dashboard"]
+        self.assertLessEqual({"grafana_dashboard": "1", "team": "a"}.items(), found["metadata"]["labels"].items())
+        self.assertEqual(found["data"], {"redisctl.json": (ROOT / "packaging/helm/files/dashboard.json").read_text()})
+
+    def test_the_user_chooses_who_may_scrape(self):
+        def ingress(**policy):
+            return rendered(networkPolicy={"enabled": True} | policy)["NetworkPolicy", "ops-pods"]["spec"]["ingress"]
+
+        peers = [{"namespaceSelector": {"matchLabels": {"team": "monitoring"}}}, {"ipBlock": {"cidr": "10.0.0.0/8"}}]
+        self.assertEqual(ingress(), [{"ports": [{"port": 9121}]}])
+        self.assertEqual(ingress(scrapeFrom=peers), [{"ports": [{"port": 9121}], "from": peers}])
+        self.assertIn("networkPolicy.enabled=true", template(networkPolicy={"scrapeFrom": peers}).stderr)
+        self.assertIn("matchLabels", template(networkPolicy={"scrapeFrom": [{"matchLabels": {"a": "b"}}]}).stderr)
 
 
 class Names(unittest.TestCase):

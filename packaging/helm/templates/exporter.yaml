@@ -3,6 +3,9 @@
 {{- $args := list "metrics" "--serve=[::]:9121" }}
 {{- with .Values.exporter.dir }}
 {{- $args = append $args (print "--dir=" .) }}
+{{- if and $.Values.recorder.enabled $.Values.recorder.dir }}
+{{- $args = append $args (print "--recordings=" $.Values.recorder.dir) }}
+{{- end }}
 {{- end }}
 apiVersion: apps/v1
 kind: Deployment

@@ -23,3 +23,13 @@ kind: PrometheusRule
 spec:
   {{- .Files.Get "files/rules.yaml" | nindent 2 }}
 {{- end }}
+{{- if and (include "redisctl.enabled" .) .Values.monitoring.dashboard }}
+{{- $labels := merge dict (.Values.monitoring.labels | default dict) (dict "grafana_dashboard" "1") }}
+---
+apiVersion: v1
+kind: ConfigMap
+{{ include "redisctl.metadata" (dict "root" . "component" "dashboard" "labels" $labels) }}
+data:
+  redisctl.json: |
+    {{- .Files.Get "files/dashboard.json" | nindent 4 }}
+{{- end }}

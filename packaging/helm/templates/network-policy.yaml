@@ -1,3 +1,6 @@
+{{- if and (include "redisctl.enabled" .) .Values.networkPolicy.scrapeFrom (not .Values.networkPolicy.enabled) }}
+{{- fail "networkPolicy.scrapeFrom needs networkPolicy.enabled=true" }}
+{{- end }}
 {{- if and (include "redisctl.enabled" .) .Values.networkPolicy.enabled }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -10,6 +13,9 @@ spec:
   ingress:
   - ports:
     - port: 9121
+    {{- with .Values.networkPolicy.scrapeFrom }}
+    from: {{ toJson . }}
+    {{- end }}
   # A policy cannot select the API server or S3 by name.
   egress:
   - {}
