@@ -38,6 +38,9 @@ redisBudgets: []
 rbac:
   # With false, bind roles of your own: see docs/rbac.yaml.
   create: true
+  # Whether the Roles get the rules for the Spotahome operator's RedisFailovers: true, false, or auto, which means
+  # if the cluster has that API.
+  operator: auto
 
 # A Secret with the AWS_… variables. On EKS, annotate the accounts instead.
 # Only a component with an s3:// directory gets either.
@@ -61,6 +64,8 @@ guard:
   # With neither, they end with the guard's pod.
   dir: ""
   existingClaim: ""
+  # A Secret with the key `passphrase` encrypts the files that the guard copies there. Keep a copy outside the cluster.
+  passphraseSecret: ""
   # The chart binds its roles to this account, and creates none.
   existingServiceAccount: ""
   podAnnotations: {}
@@ -109,7 +114,7 @@ recorder:
 
 exporter:
   enabled: false
-  # The s3:// URL of the backups or the recordings, for the alerts on their age.
+  # The s3:// URL of the backups, for the alert on their age. With it, the exporter also reads recorder.dir.
   dir: ""
   existingServiceAccount: ""
   podAnnotations: {}
@@ -122,16 +127,22 @@ exporter:
     requests: {cpu: 100m, memory: 384Mi}
     limits: {memory: 1Gi}
 
-# These objects need the Prometheus operator.
 monitoring:
+  # The PodMonitor and the rules need the Prometheus operator.
   podMonitor: false
   # The rules cover all instances, so enable them in one release for each Prometheus.
   rules: false
+  # A ConfigMap with the label grafana_dashboard: "1", for Grafana's sidecar. It covers all instances too.
+  dashboard: false
+  # For these three objects, so that Prometheus and Grafana select them.
   labels: {}
 
 networkPolicy:
   # Lets these pods work in a namespace that denies all traffic by default.
   enabled: false
+  # Who may reach the metrics port, as the `from` of a NetworkPolicy. Empty admits everyone.
+  scrapeFrom: []
+  # - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}
   # The labels of Redis pods that must admit them. Set this only if a NetworkPolicy already isolates those pods:
   # otherwise it locks their other clients out.
   redisPodLabels: {}
