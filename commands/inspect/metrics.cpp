@@ -16,6 +16,7 @@
 #include "observe/observe.h"
 #include "report/merged_report.h"
 #include "report/node_rows.h"
+#include "rules/protection.h"
 #include "session/all_targets.h"
 #include "session/node_names.h"
 #include "supervisor/supervisor.h"
@@ -106,6 +107,19 @@ void add_stores(const Stores& stores, const backup::Manifest& instance, redis::M
         metrics.add_last_recording(backup::time_of_last_recording(*recordings, instance).value_or(0), labels);
 }
 
+// What is unknown has no series.
+void add_protection(const InstanceState& state, redis::Metrics& metrics) {
+    const rules::Protection protection = rules::protection_of(state);
+    redis::MetricLabels labels = labels_of(state.ns, state.name, "");
+    if (protection.is_permanent)
+        metrics.add_gauge("redisctl_failover_permanent", "Whether a failover survives restarts and deployments.",
+                          labels, *protection.is_permanent ? 1 : 0);
+    if (!protection.after) return;
+    labels.emplace_back("by", rules::name_of(protection.by));
+    metrics.add_gauge("redisctl_automatic_failover", "Seconds that the master must be down before it is replaced.",
+                      std::move(labels), std::chrono::duration<double>(*protection.after).count());
+}
+
 // Adds the observed state. If nodes are named, only what concerns them.
 Result<void> add_instances(Context& context, const MetricsOptions& options, const Stores& stores,
                            Collected& collected) {
@@ -125,6 +139,7 @@ Result<void> add_instances(Context& context, const MetricsOptions& options, cons
         }
         for (redis::Metrics* metrics : {&instance.own, &collected.all}) {
             metrics->add_instance(labels_of(state.ns, state.name, ""));
+            if (everything) add_protection(state, *metrics);
             for (const Finding& finding : state.findings)
                 if (finding.node.empty() ? everything : wanted.has(state.ns, finding.node))
                     metrics->add_finding(finding, labels_of(state.ns, state.name, finding.node));
@@ -137,7 +152,8 @@ Result<void> add_instances(Context& context, const MetricsOptions& options, cons
 
 Result<Collected> collect(Context& context, const MetricsOptions& options, const Stores& stores) {
     Collected collected;
-    TRY_ASSIGN(Observation seen, health::assess(context, health::Depth::health));
+    TRY_ASSIGN(Observation seen,
+               health::assess(context, health::Depth::health, {.purpose = observe::Purpose::protection}));
     collected.states = std::move(seen.instances);
     TRY_ASSIGN(collected.asked,
                observe::ask_each(context, std::move(seen.found), options.nodes,

@@ -139,10 +139,10 @@ class Dashboard(Monitored):
             self.assertEqual(self.number(prometheus, "Without metrics"), 1)
 
     def assert_no_query_is_empty(self, prometheus):
-        """Except for one of the two that say whether a failover is automatic."""
+        """Except for the one that says that no failover is automatic."""
         [protection] = [panel["id"] for panel in DASHBOARD["panels"] if panel["title"] == "Protection"]
         empty = [query for query, series in self.run_queries(prometheus).items() if not series]
-        self.assertIn(empty, ([(protection, "B")], [(protection, "C")]))
+        self.assertEqual(empty, [(protection, "C")])
 
     def assert_variables_offer_the_instance(self, prometheus):
         offered = {}
