@@ -11,19 +11,25 @@ function(read_field variable package field)
   set(${variable} ${value} PARENT_SCOPE)
 endfunction()
 
+# Scanners choose the advisories by the operating system.
 string(CONFIGURE [[{"bomFormat": "CycloneDX", "specVersion": "1.5", "version": 1,
   "metadata": {"component": {"type": "application", "name": "redisctl", "version": "@version@"}},
-  "components": []}]] document @ONLY)
+  "components": [{"type": "operating-system", "bom-ref": "distribution", "name": "@distribution@", "version": "@release@"}],
+  "dependencies": [{"ref": "distribution", "dependsOn": []}]}]] document @ONLY)
 foreach(package ${packages})
   read_field(name ${package} Package)
   read_field(package_version ${package} Version)
   read_field(architecture ${package} Architecture)
-  # Debian's advisories name the source package.
+  # Debian's advisories name the source package and its version. Trivy reads them only from its own properties.
   read_field(source ${package} source:Package)
+  read_field(source_version ${package} source:Version)
   set(purl "pkg:deb/${distribution}/${name}@${package_version}?arch=${architecture}&distro=${distribution}-${release}&upstream=${source}")
   string(REPLACE + %2B purl ${purl})
-  string(CONFIGURE [[{"type": "library", "name": "@name@", "version": "@package_version@", "purl": "@purl@"}]] component @ONLY)
+  string(CONFIGURE [[{"type": "library", "bom-ref": "@purl@", "name": "@name@", "version": "@package_version@", "purl": "@purl@",
+    "properties": [{"name": "aquasecurity:trivy:SrcName", "value": "@source@"},
+                   {"name": "aquasecurity:trivy:SrcVersion", "value": "@source_version@"}]}]] component @ONLY)
   string(JSON count LENGTH "${document}" components)
   string(JSON document SET "${document}" components ${count} "${component}")
+  string(JSON document SET "${document}" dependencies 0 dependsOn ${count} "\"${purl}\"")
 endforeach()
 file(WRITE $ENV{DESTDIR}${CMAKE_INSTALL_PREFIX}/${sbom} "${document}\n")

@@ -50,7 +50,7 @@ class Files(unittest.TestCase):
         sbom, = (json.loads(file.read_text()) for file in files.glob("*.cdx.json"))
         self.assertEqual((sbom["bomFormat"], sbom["metadata"]["component"]["version"]), ("CycloneDX", VERSION))
         shipped = set()
-        for component in sbom["components"]:
+        for component in (each for each in sbom["components"] if each["type"] == "library"):
             self.assertEqual(component["version"], tool("dpkg-query", "--show", "--showformat=${Version}", component["name"]))
             shipped |= {path.rpartition("/")[2] for path in tool("dpkg-query", "--listfiles", component["name"]).splitlines()}
         self.assertLessEqual({*files_below(tarball / "lib/redisctl"), "libcurl.so.4", "json.hpp", "CLI.hpp", "expected.hpp"}, shipped)
