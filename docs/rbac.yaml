@@ -11,6 +11,8 @@
 #   redisctl-shell      shell, and reaching a pod whose kubelet is down; it can do anything that the containers can
 #   redisctl-reach      reach; bind it in the application's namespace
 #
+# Some rules need a cluster administrator. With the role `admin` of one namespace, apply kubernetes/tenant-roles.yaml instead.
+#
 # upgrade manifests also needs `patch` on the objects in the manifests, because Kubernetes requires it for a dry run.
 #
 #   kubectl apply -n NAMESPACE -f docs/rbac.yaml

@@ -34,6 +34,10 @@ bool is_not_served(const Error& error) {
            (error.reason == reasons::not_kubernetes && error.cause.starts_with("404"));
 }
 
+bool is_owned_by_failover(const Meta& meta) {
+    return std::ranges::count(meta.owners, "RedisFailover", &OwnerReference::kind) > 0;
+}
+
 }  // namespace
 
 void Belongings::collect() {
@@ -56,9 +60,13 @@ Result<Belongings> read_belongings(Client& client, const std::string& ns, Deadli
     Request failovers(client, list_question(resource::redis_failovers, ns), deadline);
     TRY(client.loop().run([&] { return claims.done() && sets.done() && failovers.done(); }, deadline));
     Belongings found;
+    // A tenant may not list RedisFailovers, and the API server says so even if it has no such API.
+    const bool hides_failovers =
+        !ns.empty() && !failovers.result() && failovers.result().error().code == ErrorCode::forbidden;
     for (auto& [request, name] : {std::pair(&failovers, "RedisFailover"), std::pair(&sets, "StatefulSet")}) {
         const char* const kind = name;  // clang 14 captures no structured binding
         if (!request->result() && is_not_served(request->result().error())) continue;
+        if (request == &failovers && hides_failovers) continue;
         TRY(request->result());
         TRY(read_list(request->body(), "", [&](const nlohmann::json& item) {
             found.owners.push_back({kind, meta_of(item)});
@@ -67,6 +75,9 @@ Result<Belongings> read_belongings(Client& client, const std::string& ns, Deadli
     TRY(claims.result());
     TRY_ASSIGN(Page<VolumeClaim> page, parse_volume_claims(claims.body()));
     found.claims = std::move(page.items);
+    const bool needs_failovers = std::ranges::any_of(found.owners, is_owned_by_failover, &Belongings::Owner::meta) ||
+                                 std::ranges::any_of(found.claims, is_owned_by_failover, &VolumeClaim::meta);
+    if (hides_failovers && needs_failovers) return fail(failovers.result().error());
     return found;
 }
 

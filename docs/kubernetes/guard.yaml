@@ -1,6 +1,7 @@
 # Replaces a dead master automatically, for charts without Sentinel. This can lose writes: see ../guard.md#replace-a-dead-master.
 # Outside the default namespace, change the subjects below, and give the ClusterRoleBinding a name of its own.
 # The Helm chart (../guard.md#install) does both, and adds a standby guard and probes.
+# The ClusterRole needs a cluster administrator; without one, see ../guard.md#as-a-tenant.
 #
 #   kubectl apply -n default -f docs/rbac.yaml -f docs/kubernetes/guard.yaml
 #   kubectl logs -n default deployment/redisctl-guard -f

@@ -5,13 +5,29 @@
 {{- if ne (toString (.Values.rbac).create) "false" }}true{{ end }}
 {{- end }}
 
+{{/* Takes the root context. `helm template` knows no kinds without a cluster, and unknown does not mean absent. */}}
+{{- define "redisctl.hasOperatorRules" -}}
+{{- $value := toString (.Values.rbac).operator }}
+{{- $apis := .Capabilities.APIVersions }}
+{{- $mayExist := or ($apis.Has "databases.spotahome.com/v1") (not ($apis.Has "apps/v1/Deployment")) }}
+{{- if or (eq $value "true") (and (ne $value "false") $mayExist) }}true{{ end }}
+{{- end }}
+
+{{/* Stops an installer who may not read such objects, and so cannot install the rules that follow. A template cannot
+     catch that error, so the advice is the name that it looks up. Takes (list API_VERSION KIND NAMESPACE ADVICE). */}}
+{{- define "redisctl.requireAccess" }}
+{{- $_ := lookup (index . 0) (index . 1) (index . 2) (index . 3) }}
+{{- end }}
+
 {{/* Takes (dict "root" $ "component" NAME "entry" INSTANCE), as do the guard's rules. */}}
 {{- define "redisctl.readRules" }}
 - {apiGroups: [""], resources: [pods, services], verbs: [list]}
 - {apiGroups: [""], resources: [secrets], verbs: [get], resourceNames: {{ toJson .entry.redisSecrets }}}
 - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list]}
 - {apiGroups: [apps], resources: [statefulsets], verbs: [get, list]}
+{{- if include "redisctl.hasOperatorRules" .root }}
 - {apiGroups: [databases.spotahome.com], resources: [redisfailovers], verbs: [get]}
+{{- end }}
 {{- if has .component (list "guard" "exporter") }}
 - {apiGroups: [""], resources: [pods, configmaps], verbs: [get]}
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get]}
@@ -23,7 +39,9 @@
 - {apiGroups: [""], resources: [pods, services, configmaps], verbs: [watch]}
 - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [watch]}
 - {apiGroups: [apps], resources: [statefulsets], verbs: [watch]}
+{{- if include "redisctl.hasOperatorRules" .root }}
 - {apiGroups: [databases.spotahome.com], resources: [redisfailovers], verbs: [watch]}
+{{- end }}
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [watch]}
 {{- end }}
 

@@ -1,5 +1,14 @@
 {{- if and (include "redisctl.enabled" .) (include "redisctl.createsRoles" .) }}
+{{- if and .Values.guard.enabled .Values.guard.evacuate }}
+{{- $advice := "drains need a ClusterRole; without a cluster administrator, set guard.evacuate=false" }}
+{{- include "redisctl.requireAccess" (list "rbac.authorization.k8s.io/v1" "ClusterRoleBinding" "" $advice) }}
+{{- end }}
+{{- $isDetected := not (has (toString (.Values.rbac).operator) (list "true" "false")) }}
 {{- range $entry := include "redisctl.instances" . | fromJsonArray }}
+{{- if and $isDetected ($.Capabilities.APIVersions.Has "databases.spotahome.com/v1") }}
+{{- $advice := "without access to the Spotahome operator's resources, set rbac.operator=false" }}
+{{- include "redisctl.requireAccess" (list "databases.spotahome.com/v1" "RedisFailover" $entry.namespace $advice) }}
+{{- end }}
 {{- range $name := list "guard" "backup" "recorder" "exporter" }}
 {{- if (get $.Values $name).enabled }}
 {{- $role := dict "root" $ "component" $name "entry" $entry "kind" "Role" }}
