@@ -138,6 +138,13 @@ class Guard(Draining):
         self.finished(guard)
         self.assertIsNone(held_pods(self.cluster))
 
+    def test_doctor_says_that_the_own_budget_can_stop_aks(self):
+        self.guard()
+        self.assertEqual(held_pods(self.cluster), [FIRST])
+        limit = self.doctor()["DRAIN_NEEDS_CORDON"]
+        self.assertIn("AKS can refuse to start an upgrade", limit["message"])
+        self.assertIn("redisctl harden", limit["hint"].splitlines()[0])
+
     def test_a_guard_that_loses_its_lease_leaves_its_evacuation_to_the_next_guard(self):
         def take_lease():
             self.cluster.change("leases", BUDGET, lambda lease: lease["spec"].update(holderIdentity="another guard"))
@@ -269,7 +276,9 @@ class ChartBudget(Draining):
     def test_the_master_is_held_without_a_second_budget(self):
         guard = self.guard()
         self.until_reserved(FIRST)
-        self.assertIn("redisctl harden", self.doctor()["DRAIN_NEEDS_CORDON"]["hint"])
+        limit = self.doctor()["DRAIN_NEEDS_CORDON"]
+        self.assertIn("redisctl harden", limit["hint"])
+        self.assertNotIn("AKS", limit["message"])  # the chart's budget allows an eviction
         set_node(self.cluster, "machine-1", unschedulable=True)
         self.until_reserved()
         set_node(self.cluster, "machine-1", unschedulable=False)

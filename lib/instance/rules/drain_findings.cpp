@@ -7,6 +7,7 @@
 #include <fmt/core.h>
 
 #include <cstdint>
+#include <string_view>
 
 namespace redisctl::rules {
 
@@ -38,11 +39,15 @@ void find_overlapping_budgets(Findings& out, const InstanceState& state,
     }
 }
 
-void add_autoscaler_limit(Findings& out, const InstanceState& state, const std::string& budget) {
+// AKS checks every budget before it cordons a node, and rejects one whose minAvailable covers all its pods.
+constexpr std::string_view own_budget_limit = ", and AKS can refuse to start an upgrade (UnsatisfiablePDB)";
+
+void add_autoscaler_limit(Findings& out, const InstanceState& state, const std::string& budget,
+                          std::string_view further_limit = {}) {
     out.add(Severity::info, "DRAIN_NEEDS_CORDON", "",
             fmt::format("the guard holds back evictions with PodDisruptionBudget {} until a Kubernetes node is "
-                        "cordoned, so autoscalers do not retire the nodes of its pods",
-                        budget),
+                        "cordoned, so autoscalers do not retire the nodes of its pods{}",
+                        budget, further_limit),
             with_stop_hook_hint(out, state, "let drains evict the master: " + out.command("guard", "--no-evacuate")));
 }
 
@@ -77,7 +82,7 @@ std::vector<Finding> find_drain_limits(const InstanceState& state, const std::st
     if (out.has("DRAIN_BLOCKED")) return out.take();
     for (const kube::DisruptionBudget& budget : budgets) {
         if (budget.meta.name == guard_budget)
-            add_autoscaler_limit(out, state, guard_budget);
+            add_autoscaler_limit(out, state, guard_budget, own_budget_limit);
         else
             find_about_other_budget(out, state, budget, *master);
     }

@@ -26,7 +26,8 @@ std::vector<FindingCode> condition_finding_codes() {
          {"redisctl harden", "kubectl edit pdb NAME"}},
         {"DRAIN_NEEDS_CORDON",
          info,
-         "the guard holds back evictions with a PodDisruptionBudget, so autoscalers do not retire those nodes",
+         "the guard holds back evictions with a PodDisruptionBudget, so autoscalers do not retire those nodes; "
+         "the guard's own budget can also stop AKS from starting an upgrade",
          "deploy the stop hook, which needs no budget",
          {"redisctl harden", "redisctl guard --no-evacuate"}},
         {"UPGRADE_UNFINISHED",
