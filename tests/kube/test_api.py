@@ -10,7 +10,7 @@ import speed
 from api_server import Answer, Fake, bridge, listing, status
 from looking import PODS, SECRET, SERVICES, SLICES, Looking
 from objects import pod
-from program import redisctl
+from program import VERSION, redisctl
 from servers import Authority, Server
 
 
@@ -131,6 +131,12 @@ class Api(Looking):
         api = self.good(self.fake())
         self.look(api, "--as", "jane", "--as-group", "ops")
         self.assertTrue(all(h.get("Impersonate-User") == "jane" and h.get("Impersonate-Group") == "ops" for _, _, h in api.asked), api.asked)
+
+    def test_requests_and_tunnels_name_the_program(self):
+        api = self.good(self.fake())
+        self.look(api)
+        agents = {(path.endswith("/portforward"), headers.get("User-Agent")) for path, _, headers in api.asked}
+        self.assertEqual(agents, {(False, f"redisctl/{VERSION}"), (True, f"redisctl/{VERSION}")})
 
     def test_a_path_prefix_is_kept(self):
         api = self.enterContext(Fake())

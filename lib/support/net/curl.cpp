@@ -2,6 +2,7 @@
 
 #include "base/reasons.h"
 #include "net/parsed_credentials.h"
+#include "net/user_agent.h"
 
 #include <curl/curl.h>
 #include <fmt/core.h>
@@ -136,6 +137,7 @@ Transfer::Transfer(Loop& loop, const TransferOptions& options, Task* owner)
     if (trace::is_enabled()) span_.begin(traced_request(options, url, peer_));
     set(easy_, CURLOPT_PRIVATE, this);
     set(easy_, CURLOPT_NOSIGNAL, 1L);
+    set(easy_, CURLOPT_USERAGENT, user_agent().c_str());
     set(easy_, CURLOPT_ERRORBUFFER, error_text_);
     set(easy_, CURLOPT_SHARE, connect_only_ ? curl.connect_share_ : curl.request_share_);
     set(easy_, CURLOPT_TCP_KEEPALIVE, 1L);

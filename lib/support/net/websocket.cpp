@@ -1,6 +1,7 @@
 #include "net/websocket.h"
 
 #include "base/text.h"
+#include "net/user_agent.h"
 
 #include <fmt/core.h>
 #include <openssl/evp.h>
@@ -115,8 +116,8 @@ std::string WebSocket::upgrade_request(std::string_view host, std::string_view p
     chosen_.clear();
     std::string request = fmt::format(
         "GET {} HTTP/1.1\r\nHost: {}\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
-        "Sec-WebSocket-Key: {}\r\nSec-WebSocket-Protocol: {}\r\n",
-        path, host, key_, protocols);
+        "Sec-WebSocket-Key: {}\r\nSec-WebSocket-Protocol: {}\r\nUser-Agent: {}\r\n",
+        path, host, key_, protocols, user_agent());
     for (const std::string& header : headers) request += header + "\r\n";
     return request + "\r\n";
 }
