@@ -131,6 +131,21 @@ class AllNamespaces(SeveralInstances):
                 answer = self.report(f"{command} {flags}")
                 self.assertEqual(answer.out.count("WRITES_REFUSED"), count, answer)
 
+    def test_a_mistyped_accepted_code_is_reported_with_its_correction(self):
+        def accept(codes: str) -> dict:
+            annotations = {"redisctl.io/accepted-findings": codes}
+            self.cluster.change("statefulsets", NAME, lambda one: one["metadata"].update(annotations=annotations))
+            findings = self.ask(f"status {TARGET} --json").document["findings"]
+            return {finding["code"]: finding for finding in findings}.get("ACCEPTED_CODE_UNKNOWN")
+
+        finding = accept("MASTER_NOT_PERSISTANT, drift")
+        self.assertIn("'MASTER_NOT_PERSISTANT'", finding["message"])
+        corrected = finding["hint"].split("accepted-findings=")[1].split()[0].strip("'")
+        self.assertEqual(corrected, "MASTER_NOT_PERSISTENT,HOME_DRIFT")
+        self.assertIsNone(accept(corrected + ","))
+        self.assertIn("commas separate the codes", accept("HOME_DRIFT NO_MASTER")["hint"])
+        self.assertIn("ACCEPTED_CODE_UNKNOWN", self.ask(f"status {TARGET}").out)
+
     def test_an_accepted_finding_stays_visible_for_its_instance_only(self):
         self.refuse_writes()
         self.ask(f"status {TARGET}", code=1)

@@ -73,6 +73,17 @@ class Listed(Guarded):
         running.send(signal.SIGTERM)
         self.assertEqual((running.finish().code, self.cluster.lease(LEASE)["holder"]), (0, ""))
 
+    def test_an_empty_list_gets_one_warning_and_can_be_filled(self):
+        self.list("# nothing yet")
+        running = self.supervise("guard", "--yes", "--no-evacuate")
+        eventually("it warns", lambda: "lists no instance" in running.stderr(), SECONDS)
+        self.assertIn("add a line NAMESPACE/NAME", running.stderr())
+        self.list(TARGET)
+        self.await_guards({TARGET: True})
+        self.assertEqual(running.stderr().count("lists no instance"), 1)
+        self.list()
+        eventually("it warns again", lambda: running.stderr().count("lists no instance") == 2, SECONDS)
+
     def test_a_missing_frozen_or_killed_one_does_not_affect_the_others(self):
         self.list(MISSING, NEIGHBOR, TARGET)
         self.supervise("guard", "--yes", "--no-evacuate", "--standby")

@@ -97,6 +97,11 @@ class Supervisor {
         const std::optional<std::string> previous = std::exchange(list_text_, text);
         if (previous && previous != text) return {};
         TRY_ASSIGN(const std::vector<ListedInstance> listed, parse_instance_list(text));
+        if (listed.empty() && !is_list_empty_)
+            context_.messages().warn(
+                {ErrorCode::usage, fmt::format("--instances: {} lists no instance, so none is observed", options_.file),
+                 "", "add a line NAMESPACE/NAME; the file is read again while this command runs", "NO_INSTANCES"});
+        is_list_empty_ = listed.empty();
         for (InstanceProcess& process : processes_) {
             if (process.is_stopping() || std::ranges::count(listed, process.instance()) > 0) continue;
             context_.messages().note(
@@ -176,7 +181,7 @@ class Supervisor {
     std::string list_error_;
     Deadline read_at_ = Deadline::never();
     int sockets_ = 0, signals_ = 0;
-    bool has_started_all_ = false;
+    bool has_started_all_ = false, is_list_empty_ = false;
 };
 
 }  // namespace

@@ -8,7 +8,8 @@
 
 namespace redisctl::rules {
 
-// Turns the accepted findings into notes without a hint, and sets the health again.
+// Turns the accepted findings into notes without a hint, and sets the health again. A listed word that is no code gets
+// ACCEPTED_CODE_UNKNOWN.
 void accept_findings(InstanceState& state, const std::vector<kube::StatefulSet>& sets);
 
 bool is_accepted(const Finding& finding);

@@ -56,6 +56,12 @@ std::vector<FindingCode> instance_finding_codes() {
          "StatefulSets could not be listed, so missing or outdated pods would not be noticed",
          "grant the `list` permission on `statefulsets`",
          {"kubectl get statefulsets"}},
+        {"ACCEPTED_CODE_UNKNOWN",
+         info,
+         "the annotation `redisctl.io/accepted-findings` lists a word that is not a finding code, and so accepts "
+         "nothing",
+         "correct the annotation; it is a list of codes, separated by commas",
+         {"redisctl explain"}},
         {"NODE_DENIED",
          critical,
          "the password is missing or wrong, or the user lacks a permission",
