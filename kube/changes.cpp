@@ -1,5 +1,6 @@
 #include "kube/changes.h"
 
+#include "base/json_parse.h"
 #include "base/text.h"
 #include "kube/json_fields.h"
 #include "kube/request.h"
@@ -43,7 +44,7 @@ Result<std::string> patch_body(const std::vector<PatchOp>& ops) {
         if (op.op == "copy") {
             one["from"] = op.value;
         } else if (op.op != "remove") {
-            json value = json::parse(op.value, nullptr, false);
+            json value = parse_json<json>(op.value);
             if (value.is_discarded())
                 return fail(ErrorCode::internal, fmt::format("the patch of {} is not valid JSON", printable(op.path)));
             one["value"] = std::move(value);

@@ -1,5 +1,6 @@
 #include "kube/exec_status.h"
 
+#include "base/json_parse.h"
 #include "base/reasons.h"
 #include "base/text.h"
 #include "kube/json_fields.h"
@@ -14,7 +15,7 @@ using nlohmann::json;
 
 Result<int> read_exec_status(std::string_view text) {
     constexpr size_t max_bytes = 64u << 10;
-    const json status = text.size() > max_bytes ? json() : json::parse(text.begin(), text.end(), nullptr, false);
+    const json status = text.size() > max_bytes ? json() : parse_json<json>(text);
     const std::string outcome = text_at(status, "status");
     if (outcome == "Success") return 0;
     if (outcome != "Failure")

@@ -1,5 +1,6 @@
 #include "kube/helm_releases.h"
 
+#include "base/json_parse.h"
 #include "base/text.h"
 #include "kube/json_fields.h"
 #include "kube/objects.h"
@@ -19,7 +20,7 @@ Result<std::set<std::string>> read_failed_helm_releases(Client& client, const st
     Question question = list_question(resource::secrets, ns, "?labelSelector=" + url_escaped("owner=helm"));
     question.accept = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1";
     TRY_ASSIGN(const std::string body, ask(client, std::move(question), deadline));
-    const nlohmann::json list = nlohmann::json::parse(body, nullptr, false);
+    const nlohmann::json list = parse_json<nlohmann::json>(body);
 
     std::map<std::string, std::pair<int64_t, std::string>> newest;  // revision and status, by release
     for (const nlohmann::json& item : member(list, "items")) {

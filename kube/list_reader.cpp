@@ -1,5 +1,6 @@
 #include "kube/list_reader.h"
 
+#include "base/json_parse.h"
 #include "base/text.h"
 #include "kube/json_fields.h"
 
@@ -17,7 +18,6 @@ namespace {
 
 using nlohmann::json;
 
-constexpr size_t kMaxDepth = 64;
 constexpr size_t kMaxBytes = 128 << 20;  // the API has no limit; 500 large pods have 40 MB
 
 // Objects and arrays of these names are left out, wherever they stand; labels and the like have texts for values, so
@@ -66,8 +66,8 @@ class Builder {
 
   private:
     bool open(json::value_t type) {
-        if (open_.size() + skipping_ >= kMaxDepth)
-            return stop(fmt::format("it is nested more than {} levels deep", kMaxDepth));
+        if (open_.size() + skipping_ >= max_json_depth)
+            return stop(fmt::format("it is nested more than {} levels deep", max_json_depth));
         if (skipping_ > 0 || (!whole_ && in_object() && is_unread())) {
             ++skipping_;
             return true;

@@ -1,5 +1,6 @@
 #include "kube/manifests.h"
 
+#include "base/json_parse.h"
 #include "base/text.h"
 #include "kube/json_fields.h"
 #include "kube/login/kubeconfig_file.h"
@@ -66,7 +67,7 @@ std::string root_of(const std::string& api_version) {
 
 Kinds kinds_of(const std::string& body) {
     Kinds kinds;
-    const json answer = json::parse(body, nullptr, false);
+    const json answer = parse_json<json>(body);
     for (const json& one : list_at(answer, "resources"))
         if (const std::string plural = text_at(one, "name"); plural.find('/') == std::string::npos)
             kinds[text_at(one, "kind")] = {plural, flag_at(one, "namespaced")};
@@ -77,7 +78,7 @@ Kinds kinds_of(const std::string& body) {
 bool is_brought(const std::vector<Manifest>& manifests, const Manifest& wanted) {
     return std::ranges::any_of(manifests, [&](const Manifest& one) {
         if (one.kind != "CustomResourceDefinition") return false;
-        const json object = json::parse(one.json, nullptr, false);
+        const json object = parse_json<json>(one.json);
         return text_at(member(member(object, "spec"), "names"), "kind") == wanted.kind;
     });
 }
@@ -107,7 +108,7 @@ Result<std::vector<Manifest>> read_manifests(std::string_view text, const std::s
     std::vector<Manifest> manifests;
     for (const Document& document : documents_of(text)) {
         const auto read = json_of_yaml(document.text);
-        const json object = read ? json::parse(*read, nullptr, false) : json(json::value_t::discarded);
+        const json object = read ? parse_json<json>(*read) : json(json::value_t::discarded);
         if (object.is_null()) continue;
         if (!object.is_object() || text_at(object, "kind").empty() || text_at(object, "apiVersion").empty())
             return fail(ErrorCode::usage,
@@ -172,7 +173,7 @@ std::string changed_for_ever(Client& client, const Manifest& manifest, const std
     const std::string& where = manifest.ns.empty() ? ns : manifest.ns;
     const auto answer = ask(client, get_question(resource::stateful_sets, where, manifest.name), deadline);
     if (!answer) return {};
-    const json live = json::parse(*answer, nullptr, false), wanted = json::parse(manifest.json, nullptr, false);
+    const json live = parse_json<json>(*answer), wanted = parse_json<json>(manifest.json);
     std::vector<std::string> changed;
     for (const char* field : {"serviceName", "podManagementPolicy", "selector", "volumeClaimTemplates"}) {
         const json &before = member(member(live, "spec"), field), &after = member(member(wanted, "spec"), field);

@@ -1,5 +1,6 @@
 #include "kube/mirror.h"
 
+#include "base/json_parse.h"
 #include "base/text.h"
 #include "kube/json_fields.h"
 
@@ -38,7 +39,7 @@ std::optional<MirroredObjects> mirrored_objects(const Question& question, const 
     MirroredObjects objects;
     if (response.status == 404 && !is_list) return objects;
     if (response.status != 200) return std::nullopt;
-    const nlohmann::json document = nlohmann::json::parse(response.body, nullptr, false);
+    const nlohmann::json document = parse_json<nlohmann::json>(response.body);
     if (mirrored_version(document).empty()) return std::nullopt;
     if (!is_list) {
         store_mirrored(objects, document);
@@ -108,7 +109,7 @@ void Mirror::advance() {
 }
 
 bool Mirror::apply_event(std::string_view line) {
-    const nlohmann::json event = nlohmann::json::parse(line, nullptr, false);
+    const nlohmann::json event = parse_json<nlohmann::json>(line);
     const std::string type = text_at(event, "type");
     const nlohmann::json& object = member(event, "object");
     if (type == "ERROR" || mirrored_version(object).empty()) return false;

@@ -1,5 +1,6 @@
 #include "kube/objects.h"
 
+#include "base/json_parse.h"
 #include "base/text.h"
 #include "kube/json_fields.h"
 #include "kube/list_reader.h"
@@ -118,7 +119,7 @@ Result<SecretObject> parse_secret(std::string_view text) {
 
 std::optional<Status> parse_status(std::string_view text) {
     if (text.size() > kMaxStatusBytes) return std::nullopt;
-    json object = json::parse(text.begin(), text.end(), nullptr, false);
+    json object = parse_json<json>(text);
     if (text_at(object, "kind") != "Status") return std::nullopt;
     return Status{static_cast<int>(integer_at(object, "code")), text_at(object, "reason"), text_at(object, "message")};
 }

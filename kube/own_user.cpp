@@ -1,5 +1,6 @@
 #include "kube/own_user.h"
 
+#include "base/json_parse.h"
 #include "base/json_values.h"
 #include "kube/resource.h"
 
@@ -19,7 +20,7 @@ OwnUser::OwnUser(Client& client, Deadline deadline) : request_(client, self_subj
 
 std::string OwnUser::name() {
     if (!request_.done() || !request_.result()) return {};
-    const Json review = Json::parse(request_.body(), nullptr, false);
+    const Json review = parse_json(request_.body());
     const Json::json_pointer user("/status/userInfo");
     return review.contains(user) ? text_at(review.at(user), "username") : "";
 }

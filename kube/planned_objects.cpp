@@ -1,5 +1,6 @@
 #include "kube/planned_objects.h"
 
+#include "base/json_parse.h"
 #include "kube/json_fields.h"
 
 #include <fmt/format.h>
@@ -49,7 +50,7 @@ PlannedObjects planned_objects(const std::vector<Manifest>& manifests, const std
     PlannedObjects out;
     json policies = json::array();
     for (const Manifest& one : manifests) {
-        json object = json::parse(one.json, nullptr, false);
+        json object = parse_json<json>(one.json);
         const std::string where = one.ns.empty() ? ns : one.ns;
         object["metadata"]["namespace"] = where;
         if (one.kind == "StatefulSet") add_pods(object, where, out.pods);

@@ -1,5 +1,7 @@
 #include "kube/rollout_note.h"
 
+#include "base/json_parse.h"
+
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
@@ -8,9 +10,8 @@
 namespace redisctl::kube {
 
 nlohmann::ordered_json to_json(const PreviousSet& previous) {
-    using Json = nlohmann::ordered_json;
     return {{"operation", previous.operation}, {"container", previous.container},
-            {"image", previous.image},         {"strategy", Json::parse(previous.strategy, nullptr, false)},
+            {"image", previous.image},         {"strategy", parse_json(previous.strategy)},
             {"server", previous.server},       {"version", previous.version}};
 }
 
@@ -27,7 +28,9 @@ std::string note_of(const PreviousSet& previous) {
 
 Result<PreviousSet> read_note(const std::string& set, const std::string& note) {
     try {
-        return previous_set(set, nlohmann::ordered_json::parse(note));
+        const nlohmann::ordered_json json = parse_json(note);
+        if (json.is_discarded()) throw std::invalid_argument(invalid_json_cause);
+        return previous_set(set, json);
     } catch (const std::exception& error) {
         return fail(ErrorCode::protocol,
                     fmt::format("cannot read the annotation redisctl.io/upgrade of StatefulSet {}", set), error.what(),

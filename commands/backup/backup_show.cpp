@@ -2,6 +2,7 @@
 #include "backup/reapply.h"
 #include "backup/redact_objects.h"
 #include "backup_store/find.h"
+#include "base/json_parse.h"
 #include "base/reasons.h"
 #include "base/text.h"
 #include "commands/command.h"
@@ -78,7 +79,7 @@ Result<void> stream_part(Context& context, const FoundPart& found) {
 }
 
 Result<std::string> moved(const std::string& text, const FoundPart& found, const std::string& into) {
-    nlohmann::json list = nlohmann::json::parse(text, nullptr, false);
+    nlohmann::json list = parse_json<nlohmann::json>(text);
     if (!list.is_object() || !list.contains("items"))
         return fail(ErrorCode::usage,
                     fmt::format("--into works only for Kubernetes objects, not for {}", found.part.name));

@@ -1,5 +1,6 @@
 #include "kube/login/exec_plugin.h"
 
+#include "base/json_parse.h"
 #include "base/reasons.h"
 #include "base/text.h"
 #include "kube/json_fields.h"
@@ -48,7 +49,7 @@ std::string exec_info(const ClusterConfig& config, bool interactive) {
         if (!config.ca_pem.empty()) cluster["certificate-authority-data"] = base64_encode(config.ca_pem);
         if (!config.proxy_url.empty()) cluster["proxy-url"] = config.proxy_url;
         if (config.disable_compression) cluster["disable-compression"] = true;
-        auto extension = json::parse(config.user.exec->cluster_extension_json, nullptr, false);
+        auto extension = parse_json<json>(config.user.exec->cluster_extension_json);
         if (!extension.is_discarded()) cluster["config"] = std::move(extension);
         spec["cluster"] = std::move(cluster);
     }
@@ -62,8 +63,8 @@ Result<ExecCredential> parse_exec_credential(std::string_view text, std::string_
                     fmt::format("credential plugin {} did not return a usable ExecCredential", printable(command)),
                     std::move(cause));
     };
-    json answer = json::parse(text, nullptr, false);
-    if (!answer.is_object()) answer = json::parse(json_of_yaml(text).value_or(""), nullptr, false);
+    json answer = parse_json<json>(text);
+    if (!answer.is_object()) answer = parse_json<json>(json_of_yaml(text).value_or(""));
     if (!answer.is_object()) return wrong("its output is not a JSON or YAML object");
     if (std::string kind = text_at(answer, "kind"); kind != "ExecCredential")
         return wrong(fmt::format("the kind is '{}'", printable(kind)));

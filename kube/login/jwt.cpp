@@ -1,5 +1,6 @@
 #include "kube/login/jwt.h"
 
+#include "base/json_parse.h"
 #include "base/text.h"
 
 #include <nlohmann/json.hpp>
@@ -16,7 +17,7 @@ std::optional<int64_t> jwt_expiry(std::string_view token) {
     claims.append((4 - claims.size() % 4) % 4, '=');
     auto decoded = base64_decode(claims);
     if (!decoded) return std::nullopt;
-    auto json = nlohmann::json::parse(*decoded, nullptr, false);
+    auto json = parse_json<nlohmann::json>(*decoded);
     auto exp = json.is_object() ? json.find("exp") : json.end();
     if (exp == json.end() || !exp->is_number()) return std::nullopt;
     double seconds = exp->get<double>();

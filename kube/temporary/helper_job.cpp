@@ -1,5 +1,6 @@
 #include "kube/temporary/helper_job.h"
 
+#include "base/json_parse.h"
 #include "kube/json_fields.h"
 #include "kube/own_objects.h"
 #include "kube/request.h"
@@ -51,7 +52,7 @@ ModelPod read_model_pod(Client& client, const Pod& pod, std::string container) {
 }
 
 json helper_pod(const ModelPod& model, const std::string& purpose, const std::string& operation, json container) {
-    const json model_pod = json::parse(model.object, nullptr, false);
+    const json model_pod = parse_json<json>(model.object);
     const json& model_spec = member(model_pod, "spec");
     for (const json& one : list_at(model_spec, "containers"))
         if (text_at(one, "name") == model.container)

@@ -1,6 +1,7 @@
 #include "kube/temporary/helper_run.h"
 
 #include "base/hint.h"
+#include "base/json_parse.h"
 #include "base/text.h"
 #include "kube/json_fields.h"
 #include "kube/own_objects.h"
@@ -31,7 +32,7 @@ constexpr const char *pod_rejected = "POD_REJECTED", *pod_not_started = "NOT_STA
 Result<json> list_for_helper(Client& client, const Resource& kind, const std::string& ns, const std::string& query) {
     TRY_ASSIGN(const std::string body,
                ask(client, list_question(kind, ns, query), Deadline::after(helper_request_timeout)));
-    return json::parse(body, nullptr, false);
+    return parse_json<json>(body);
 }
 
 Error helper_rejection(const HelperRun& run, std::string_view cause, std::string hint) {

@@ -1,5 +1,6 @@
 #include "backup_store/manifest.h"
 
+#include "base/json_parse.h"
 #include "base/json_values.h"
 #include "base/text.h"
 #include "generated/version.h"
@@ -110,7 +111,9 @@ std::string safe(std::string name) {
 
 bool in_same_folder(const Manifest& manifest, std::string_view file) {
     const std::string own = aof_folder_name(manifest) + "/";
-    if (manifest.aof && file.starts_with(own)) file.remove_prefix(own.size());
+    // The ID is part of that name, and could lead out of the directory.
+    if (manifest.aof && file.starts_with(own) && manifest.id.find('/') == std::string::npos)
+        file.remove_prefix(own.size());
     return !file.empty() && file.find('/') == std::string::npos && !file.starts_with('.');
 }
 
@@ -218,7 +221,8 @@ std::string manifest_text(const Manifest& manifest) {
 
 Result<Manifest> parse_manifest(std::string_view text) {
     try {
-        const Json json = Json::parse(text);
+        const Json json = parse_json(text);
+        if (json.is_discarded()) return fail(ErrorCode::io, "it is not a backup manifest", invalid_json_cause);
         if (!json.is_object() || json.value("kind", "") != kind)
             return fail(ErrorCode::io, "it is not a backup manifest");
         if (integer_at(json.value("aof", Json()), "version") > recording_version)

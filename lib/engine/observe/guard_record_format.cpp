@@ -1,5 +1,6 @@
 #include "observe/guard_record_format.h"
 
+#include "base/json_parse.h"
 #include "base/json_values.h"
 
 #include <algorithm>
@@ -184,7 +185,7 @@ std::string guard_record_text(const model::GuardRecord& record) {
 }
 
 std::optional<model::GuardRecord> parse_guard_record(std::string_view text) {
-    const Json object = Json::parse(text, nullptr, false);
+    const Json object = parse_json(text);
     if (stored_number_at(object, "version") != guard_record_version) return std::nullopt;
 
     model::GuardRecord record;

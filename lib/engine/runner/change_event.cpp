@@ -1,6 +1,7 @@
 #include "runner/change_event.h"
 
 #include "base/interrupt.h"
+#include "base/json_parse.h"
 #include "base/json_values.h"
 #include "base/text.h"
 #include "changes/lock/lock.h"
@@ -125,7 +126,7 @@ Result<std::vector<PublishedChange>> read_published_changes(kube::Client& client
     for (const kube::RecordedEvent& event : events) {
         const auto annotation = event.meta.annotations.find(change_event_key);
         if (annotation == event.meta.annotations.end()) continue;
-        const Json fields = Json::parse(annotation->second, nullptr, false);
+        const Json fields = parse_json(annotation->second);
         const std::string operation = fields.is_object() ? text_at(fields, "operation") : "";
         if (!operation.empty()) by_operation.insert_or_assign(operation, published_change(event, fields));
     }

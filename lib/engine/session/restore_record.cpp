@@ -1,5 +1,6 @@
 #include "session/restore_record.h"
 
+#include "base/json_parse.h"
 #include "base/json_values.h"
 #include "base/text.h"
 #include "changes/executor/live_instance_client.h"
@@ -41,7 +42,7 @@ std::optional<RestoreRecord> read_restore_record(Context& context, const fleet::
             context, node, {{"SELECT", std::to_string(number)}, {"GET", std::string(redis::restore_record_key)}});
         // Anybody can write the key, so its size is limited.
         if (!reply || reply->text.size() > 2048) continue;
-        const auto json = nlohmann::ordered_json::parse(reply->text, nullptr, false);
+        const auto json = parse_json(reply->text);
         if (json.is_object() && integer_at(json, "version") == restore_record_version)
             return RestoreRecord{static_cast<uint64_t>(number), printable(text_at(json, "operation")),
                                  printable(text_at(json, "command")), printable(text_at(json, "backup"))};

@@ -2,6 +2,7 @@
 
 #include "backup/reapply.h"
 #include "backup/redact_objects.h"
+#include "base/json_parse.h"
 #include "base/shell_script.h"
 #include "base/text.h"
 #include "fleet/grouping.h"
@@ -131,7 +132,7 @@ class Adding {
     void want_idle_deployments() {
         const Resource& deployments = kube::resource::deployments;
         const auto listed = kube::ask(client_, kube::list_question(deployments, state_.ns), deadline_);
-        const json document = json::parse(listed.value_or(""), nullptr, false);
+        const json document = parse_json<json>(listed.value_or(""));
         for (const json& deployment : kube::list_at(document, "items")) {
             const json& spec = kube::member(deployment, "spec");
             const kube::Labels labels = kube::meta_of(kube::member(spec, "template")).labels;
@@ -158,7 +159,7 @@ class Adding {
         const Resource& policies = kube::resource::network_policies;
         const Result<std::string> listed = kube::ask(client_, kube::list_question(policies, state_.ns), deadline_);
         if (!listed) return miss(policies, "", listed.error());
-        const json document = json::parse(*listed, nullptr, false);
+        const json document = parse_json<json>(*listed);
         for (json policy : kube::list_at(document, "items")) {
             const kube::LabelSelector selector =
                 kube::label_selector(kube::member(kube::member(policy, "spec"), "podSelector"));
@@ -215,7 +216,7 @@ class Adding {
                        fmt::format("/apis/{}/{}", url_escaped(resource.group), url_escaped(resource.version))},
                       deadline_);
         if (!found) return miss(resource, owner.name, found.error());
-        const json document = json::parse(*found, nullptr, false);
+        const json document = parse_json<json>(*found);
         for (const json& entry : kube::list_at(document, "resources")) {
             if (text_at(entry, "kind") != owner.kind || text_at(entry, "name").find('/') != std::string::npos) continue;
             resource.plural = names_.emplace_back(text_at(entry, "name"));

@@ -1,5 +1,6 @@
 #include "backup/redact_objects.h"
 
+#include "base/json_parse.h"
 #include "base/json_values.h"
 #include "base/sha256.h"
 #include "base/text.h"
@@ -228,7 +229,7 @@ std::set<std::string> hide_passwords(const std::vector<json*>& objects, Password
 }
 
 std::vector<std::string> redacted_objects(std::string_view list) {
-    const json parsed = json::parse(list, nullptr, false);
+    const json parsed = parse_json<json>(list);
     std::vector<std::string> names;
     for (const json& object : kube::list_at(parsed, "items"))
         if (kube::member(kube::member(object, "metadata"), "annotations").contains(hidden_annotation))

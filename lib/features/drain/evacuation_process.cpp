@@ -1,5 +1,6 @@
 #include "drain/evacuation_process.h"
 
+#include "base/json_parse.h"
 #include "base/reasons.h"
 #include "base/text.h"
 
@@ -29,7 +30,7 @@ Result<std::unique_ptr<changes::OwnProcess>> start_evacuation(const Context& con
 EvacuationReport read_evacuation_report(const changes::OwnProcess::Exit& exit) {
     EvacuationReport report;
     for (const std::string_view line : split(exit.output, '\n')) {
-        Json document = Json::parse(line, nullptr, false);
+        Json document = parse_json(line);
         if (document.is_object()) report.documents.push_back(std::move(document));
     }
     const Json last = report.documents.empty() ? Json::object() : report.documents.back();

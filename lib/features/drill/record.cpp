@@ -1,5 +1,6 @@
 #include "drill/record.h"
 
+#include "base/json_parse.h"
 #include "base/json_values.h"
 #include "changes/plan/journal.h"
 #include "kube/json_fields.h"
@@ -10,6 +11,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <iterator>
 
 namespace redisctl::drill {
 
@@ -160,7 +162,7 @@ std::vector<Report> read_all(const Environment& environment) {
     for (const auto& entry : std::filesystem::directory_iterator(folder_of(environment), failed)) {
         if (!entry.is_regular_file(failed)) continue;
         std::ifstream file(entry.path());
-        const auto json = nlohmann::json::parse(file, nullptr, false);
+        const auto json = parse_json<nlohmann::json>(std::string(std::istreambuf_iterator<char>(file), {}));
         if (!text_at(json, "id").empty() && integer_at(json, "version") <= report_version)
             all.push_back(report_of(json));
     }

@@ -1,5 +1,6 @@
 #include "guard/eviction_hold.h"
 
+#include "base/json_parse.h"
 #include "base/text.h"
 #include "kube/changes.h"
 #include "kube/json_fields.h"
@@ -51,7 +52,7 @@ nlohmann::json budget_object(const std::string& ns, const std::string& name, con
 Result<nlohmann::json> read_budget(kube::Client& client, const std::string& ns, const std::string& name) {
     const kube::Question question = kube::get_question(kube::resource::disruption_budgets, ns, name);
     TRY_ASSIGN(const std::string text, kube::ask(client, question, Deadline::after(budget_timeout)));
-    return nlohmann::json::parse(text, nullptr, false);
+    return parse_json<nlohmann::json>(text);
 }
 
 // `entries`: by pod, the time of its reservation, or null to remove it.

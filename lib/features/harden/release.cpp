@@ -1,6 +1,7 @@
 #include "harden/release.h"
 
 #include "base/hint.h"
+#include "base/json_parse.h"
 #include "base/text.h"
 #include "fleet/grouping.h"
 #include "fleet/process.h"
@@ -149,7 +150,7 @@ Result<StatefulSetJson> read_stateful_set_json(kube::Client& client, const std::
     TRY_ASSIGN(const std::string body, kube::ask(client, question, Deadline::after(release_read_timeout)));
     TRY_ASSIGN(kube::StatefulSet parsed, kube::parse_stateful_set(body));
     const Json::json_pointer pod_spec("/spec/template/spec");
-    return StatefulSetJson{std::move(parsed), Json::parse(body).value(pod_spec, Json::object())};
+    return StatefulSetJson{std::move(parsed), parse_json(body).value(pod_spec, Json::object())};
 }
 
 // One pod of each StatefulSet, that of the initial master first.

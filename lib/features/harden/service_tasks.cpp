@@ -1,6 +1,7 @@
 #include "harden/service_tasks.h"
 
 #include "base/hint.h"
+#include "base/json_parse.h"
 #include "base/reasons.h"
 #include "base/text.h"
 #include "kube/changes.h"
@@ -44,7 +45,7 @@ struct ServiceChange {
 
 // A client-side apply deletes the fields of its previous manifest that the next one lacks.
 void forget_applied_selector(ServiceChange& change) {
-    Json applied = Json::parse(text_at(change.annotations, last_applied_annotation), nullptr, false);
+    Json applied = parse_json(text_at(change.annotations, last_applied_annotation));
     if (!applied.is_object() || !applied.contains(Json::json_pointer("/spec/selector"))) return;
     applied["spec"].erase("selector");
     change.annotate(last_applied_annotation, applied.dump(), "remove the selector from the last applied configuration");
@@ -126,7 +127,7 @@ Result<ServiceChange> plan_service(kube::Client& client, const InstanceState& st
     const kube::Question question = kube::get_question(kube::resource::services, state.ns, name);
     TRY_ASSIGN(const std::string body, kube::ask(client, question, Deadline::after(service_request_timeout)));
     TRY_ASSIGN(const kube::Service service, kube::parse_service(body));
-    const Json metadata = Json::parse(body).value("metadata", Json::object());
+    const Json metadata = parse_json(body).value("metadata", Json::object());
     ServiceChange change{.ns = state.ns,
                          .name = name,
                          .resource_version = service.meta.resource_version,

@@ -1,5 +1,6 @@
 #include "restore/stall_limits.h"
 
+#include "base/json_parse.h"
 #include "base/json_values.h"
 #include "kube/json_fields.h"
 #include "kube/request.h"
@@ -25,7 +26,7 @@ std::optional<Millis> sentinel_stall_limit(const InstanceState& state) {
 }
 
 std::optional<Millis> liveness_stall_limit(std::string_view pod_json, std::string_view container) {
-    const auto pod = nlohmann::json::parse(pod_json, nullptr, false);
+    const auto pod = parse_json<nlohmann::json>(pod_json);
     for (const nlohmann::json& one : kube::list_at(kube::member(pod, "spec"), "containers")) {
         const nlohmann::json& probe = kube::member(one, "livenessProbe");
         // The kernel accepts connections for a blocked server.

@@ -1,5 +1,6 @@
 #include "upgrade/baseline.h"
 
+#include "base/json_parse.h"
 #include "base/json_values.h"
 #include "base/text.h"
 #include "redis/info_fields.h"
@@ -65,7 +66,7 @@ Result<std::map<std::string, UpgradeState>> read_upgrade_states(const std::strin
     std::ostringstream text;
     if (!file || !(text << file.rdbuf()))
         return fail(ErrorCode::usage, fmt::format("{} cannot be read", printable(path)), {}, save_state_hint());
-    const Json json = Json::parse(text.str(), nullptr, false);
+    const Json json = parse_json(text.str());
     if (text_at(json, "kind") != "UpgradeCheck" || !json.contains("items"))
         return fail(ErrorCode::usage,
                     fmt::format("{} is not the output of `redisctl upgrade check --json`", printable(path)), {},

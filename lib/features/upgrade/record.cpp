@@ -1,5 +1,6 @@
 #include "upgrade/record.h"
 
+#include "base/json_parse.h"
 #include "base/json_values.h"
 #include "changes/plan/journal.h"
 #include "storage/storage.h"
@@ -8,6 +9,7 @@
 
 #include <filesystem>
 #include <fstream>
+#include <iterator>
 #include <utility>
 
 namespace redisctl {
@@ -20,7 +22,8 @@ std::optional<UpgradeRecord> read_record(const std::string& path) {
     UpgradeRecord record;
     record.path = path;
     try {
-        const Json json = Json::parse(std::ifstream(path));
+        std::ifstream file(path);
+        const Json json = parse_json(std::string(std::istreambuf_iterator<char>(file), {}));
         record.context = json.at("context");
         const Json& item = json.at("items").at(0);
         record.instance = item.at("instance");

@@ -1,5 +1,6 @@
 #include "upgrade/result.h"
 
+#include "base/json_parse.h"
 #include "base/json_values.h"
 #include "base/text.h"
 #include "kube/revision.h"
@@ -54,7 +55,7 @@ void describe_roll(const RollJob& job, const WaysOn& ways, changes::OperationRes
                                          {"container", set.container},
                                          {"image", set.image},
                                          {"imageBefore", set.previous.image},
-                                         {"strategy", Json::parse(set.previous.strategy, nullptr, false)},
+                                         {"strategy", parse_json(set.previous.strategy)},
                                          {"givenBack", !job.held}});
         if (job.held && !job.holds_operator)
             lines.push_back(

@@ -1,5 +1,6 @@
 #include "upgrade/scale.h"
 
+#include "base/json_parse.h"
 #include "base/json_values.h"
 #include "base/reasons.h"
 #include "base/text.h"
@@ -219,7 +220,7 @@ class Scale {
     bool has_another_count() {
         const kube::Question question = kube::get_question(target_.resource, change_.result().ns, target_.object);
         const Result<std::string> body = kube::ask(*context_.client(), question, Deadline::after(scale_request));
-        const Json object = Json::parse(body.value_or(""), nullptr, false);
+        const Json object = parse_json(body.value_or(""));
         const Json::json_pointer count(target_.path);
         return object.contains(count) && object.at(count) != options_.count;
     }

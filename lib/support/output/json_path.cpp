@@ -1,5 +1,6 @@
 #include "output/json_path.h"
 
+#include "base/json_parse.h"
 #include "base/json_values.h"
 #include "base/text.h"
 #include "base/unicode.h"
@@ -218,7 +219,7 @@ class Parser {
                 TRY_ASSIGN(step.literal, quoted());
             } else {
                 const size_t end = std::min(text_.find_first_of(" )", at_), text_.size());
-                step.literal = Json::parse(text_.substr(at_, end - at_), nullptr, false);
+                step.literal = parse_json(text_.substr(at_, end - at_));
                 if (!step.literal.is_number() && !step.literal.is_boolean())
                     return wrong("strings must be quoted, for example 'master'");
                 at_ = end;

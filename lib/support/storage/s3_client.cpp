@@ -1,6 +1,7 @@
 #include "storage/s3_client.h"
 
 #include "base/input_text.h"
+#include "base/json_parse.h"
 #include "base/json_values.h"
 #include "base/reasons.h"
 #include "base/sha256.h"
@@ -157,7 +158,7 @@ Result<void> S3Client::read_container_credentials() {
     const std::string what = "reading the container credentials";
     if (Result<void> read = retry(request, get, what, Deadline::never()); !read)
         return fail(std::move(read).error().with_hint("check AWS_CONTAINER_CREDENTIALS_FULL_URI and its token"));
-    const Json keys = Json::parse(request.transfer->body(), nullptr, false);
+    const Json keys = parse_json(request.transfer->body());
     if (text_at(keys, "AccessKeyId").empty() || text_at(keys, "SecretAccessKey").empty())
         return fail(ErrorCode::io, what + " failed", "the response has no credentials");
     use_temporary_keys(text_at(keys, "AccessKeyId"), Secret(text_at(keys, "SecretAccessKey")),

@@ -1,5 +1,6 @@
 #include "changes/executor/switch_record.h"
 
+#include "base/json_parse.h"
 #include "base/json_values.h"
 #include "base/text.h"
 #include "redis/client_list.h"
@@ -46,10 +47,8 @@ Json temporary_settings_json(const Plan& plan) {
 
 // Anybody can write the key, so its size and depth are limited.
 Json record_json(const std::string& text) {
-    constexpr int deepest = 8;
     if (text.size() > largest_record) return nullptr;
-    const Json json = Json::parse(
-        text, [](int depth, Json::parse_event_t, Json&) { return depth <= deepest; }, false);
+    const Json json = parse_json(text);
     return json.is_object() && integer_at(json, "version") == record_version ? json : Json();
 }
 

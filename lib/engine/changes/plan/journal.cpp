@@ -1,5 +1,6 @@
 #include "changes/plan/journal.h"
 
+#include "base/json_parse.h"
 #include "base/json_values.h"
 #include "base/platform.h"
 #include "base/reasons.h"
@@ -161,7 +162,7 @@ Result<std::vector<Json>> read_records(const std::string& path) {
     std::vector<Json> records;
     for (std::string line; std::getline(file, line);) {
         if (line.empty()) continue;
-        if (Json record = Json::parse(line, nullptr, false); record.is_object()) records.push_back(std::move(record));
+        if (Json record = parse_json(line); record.is_object()) records.push_back(std::move(record));
     }
     return records;
 }

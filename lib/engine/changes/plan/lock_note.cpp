@@ -1,5 +1,7 @@
 #include "changes/plan/lock_note.h"
 
+#include "base/json_parse.h"
+
 #include <nlohmann/json.hpp>
 
 #include <utility>
@@ -13,7 +15,7 @@ std::string lock_note_for(const Plan& plan, const std::string& operation) {
 }
 
 Result<std::optional<LockNote>> read_lock_note(const std::string& text) {
-    const auto note = nlohmann::ordered_json::parse(text, nullptr, false);
+    const auto note = parse_json(text);
     if (!note.is_object() || !note.contains("plan") || !note.contains("operation") || !note["operation"].is_string())
         return std::nullopt;
     TRY_ASSIGN(Plan plan, plan_from_json(note["plan"]));
