@@ -1,6 +1,10 @@
 #include "redis/config_file.h"
+#include "redis/directives.h"
 
 #include <doctest/doctest.h>
+
+#include <random>
+#include <string>
 
 using namespace redisctl::redis;
 
@@ -50,4 +54,21 @@ TEST_CASE("what a server says cannot become a directive of its own") {
     CHECK(config_file({{"a\nloadmodule", "/evil.so"}, {"dir", "/x\nloadmodule /evil.so"}},
                       {"loadmodule /evil.so", "user a on\nloadmodule /evil.so"}, Passwords::kept) ==
           "dir \"/x\\x0aloadmodule /evil.so\"\nuser a \"on\\x0aloadmodule\" /evil.so\n");
+}
+
+TEST_CASE("Any bytes in a value survive a redis.conf, and add no directive") {
+    std::mt19937 random(1);  // NOLINT(bugprone-random-generator-seed): the test must be repeatable
+    for (int round = 0; round < 500; round++) {
+        constexpr std::string_view special = "\"'\\ \n\r\t#x4";
+        std::string value(random() % 12, ' ');
+        for (char& letter : value)
+            letter = random() % 2 == 0 ? special[random() % special.size()] : static_cast<char>(random());
+        const std::string file = config_file({{"masterauth", value}, {"port", "6379"}}, {}, Passwords::kept);
+        CAPTURE(file);
+        CHECK(directives_of_file(file) == Directives{{"masterauth", value}, {"port", "6379"}});
+    }
+}
+
+TEST_CASE("Only double quotes have escapes for control characters and bytes") {
+    CHECK(unquoted_words(R"("a\n\x41\xZ" '\x41\'' \x41)") == std::vector<std::string>{"a\nAxZ", R"(\x41')", R"(\x41)"});
 }

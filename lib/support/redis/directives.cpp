@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <set>
 #include <span>
 #include <utility>
@@ -27,6 +28,21 @@ void add(Directives& directives, const std::string& name, std::span<const std::s
     known = adds_up && !known.empty() ? known + " " + value : value;
 }
 
+// The character that an escape in double quotes stands for. `at` moves from its backslash to its last character.
+char unescape(std::string_view line, size_t& at) {
+    const char letter = line[++at];
+    if (const std::string_view digits = line.substr(at + 1, 2); letter == 'x' && digits.size() == 2) {
+        unsigned char byte = 0;
+        if (std::from_chars(digits.data(), digits.data() + 2, byte, 16).ptr == digits.data() + 2) {
+            at += 2;
+            return static_cast<char>(byte);
+        }
+    }
+    constexpr std::string_view letters = "nrtba", controls = "\n\r\t\b\a";
+    const size_t index = letters.find(letter);
+    return index == std::string_view::npos ? letter : controls[index];
+}
+
 // The next word, taken from the front; a quoted one without its quotes. nullopt: there is none.
 std::optional<std::string> take_word(std::string_view& line) {
     line.remove_prefix(std::min(line.find_first_not_of(kBlanks), line.size()));
@@ -36,8 +52,9 @@ std::optional<std::string> take_word(std::string_view& line) {
     size_t at = quote ? 1 : 0;
     for (; at < line.size(); at++) {
         if (quote ? line[at] == quote : kBlanks.find(line[at]) != kBlanks.npos) break;
-        if (quote && line[at] == '\\' && at + 1 < line.size()) at++;
-        word += line[at];
+        const bool is_escape = line[at] == '\\' && at + 1 < line.size();
+        if (is_escape && quote == '\'' && line[at + 1] == '\'') at++;
+        word += is_escape && quote == '"' ? unescape(line, at) : line[at];
     }
     line.remove_prefix(std::min(at + (quote ? 1 : 0), line.size()));
     return word;
