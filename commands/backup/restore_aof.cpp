@@ -74,8 +74,8 @@ class RestoreAof {
                         "--replay sends the commands in the file unchanged");
         Console console(context_);
         const bool overrides_memory = std::ranges::count(restore_.overrides, "memory") > 0;
-        const ReplayOptions replay{options_.what.front(), restore_.dir, restore_.no_safety_backup,
-                                   options_.skip_deletes, overrides_memory};
+        const ReplayOptions replay{options_.what.front(), restore_.dir,     restore_.no_safety_backup,
+                                   options_.skip_deletes, overrides_memory, restore_.passphrase_file};
         return console.ended(replay_saved_writes(context_, replay, console));
     }
 

@@ -1,4 +1,5 @@
 #include "base/text.h"
+#include "commands/change/encryption_flags.h"
 #include "commands/command.h"
 #include "commands/flags.h"
 #include "drain/evacuate.h"
@@ -21,6 +22,7 @@ struct GuardFlags {
     guard::GuardOptions options;
     std::string failover_after;  // the confirmation repeats it as typed
     std::string serve, instances;
+    EncryptionFlags encryption;
 };
 
 // Prints one sentence per event, without step durations.
@@ -83,6 +85,11 @@ Result<ExitCode> run(Context& context, const GuardFlags& flags) {
         TRY_ASSIGN(options.serve, read_serve_address(flags.serve));
     }
     TRY(drain::validate_overrides(options.overrides));
+    TRY_ASSIGN(options.passphrase_file, checked_passphrase_file(flags.encryption));
+    // With --instances, each line can have its own directory.
+    if (flags.encryption.encrypt && options.save_directory.empty() && flags.instances.empty())
+        return fail(ErrorCode::usage, "--encrypt needs --save-dir",
+                    "the guard encrypts only the copies in that directory", Hint::again("--save-dir", "DIR"));
     if (context.globals().change.step)
         return fail(ErrorCode::usage, "--step cannot be used with guard", "guard runs unattended",
                     Hint("guard", "--dry-run"));
@@ -116,6 +123,8 @@ void bind_guard(Spec& spec) {
         {"--owner-role", "NAME", "Let Kubernetes delete the guard's PodDisruptionBudget with this Role",
          &flags->options.owner_role},
         override_option(flags->options.overrides)};
+    add_encryption_options(spec.options, flags->encryption,
+                           "Encrypt the copies in --save-dir; needs --passphrase-file");
     spec.description =
         "Runs until it is stopped, repairs what is safe to repair, and raises an alarm for the rest.\n"
         "With --failover-after it also replaces a dead master. Run it in the cluster, from redisctl's Helm chart.";

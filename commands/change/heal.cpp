@@ -1,6 +1,7 @@
 #include "heal/heal.h"
 
 #include "base/text.h"
+#include "commands/change/encryption_flags.h"
 #include "commands/change/heal_choice.h"
 #include "commands/command.h"
 #include "report/console.h"
@@ -20,6 +21,7 @@ namespace {
 struct HealFlags {
     heal::HealRequest request;
     bool apply = false, no_probe = false;
+    EncryptionFlags encryption;
 };
 
 // Shows a choice between masters as a table, instead of a failed check.
@@ -57,6 +59,7 @@ Result<ExitCode> run(Context& context, const HealFlags& flags) {
         return fail(ErrorCode::usage, "--apply and --dry-run cannot be used together");
     heal::HealRequest request = flags.request;
     request.options.probe = !flags.no_probe;
+    TRY_ASSIGN(request.options.passphrase_file, checked_passphrase_file(flags.encryption));
     HealConsole console(context);
     request.on_diagnosis = std::bind_front(&HealConsole::diagnosed, &console);
     TRY_ASSIGN(const heal::Healed healed, heal::heal(context, request, console));
@@ -84,6 +87,7 @@ void bind_heal(Spec& spec) {
         {"--wait", "DURATION", "Timeout for the replicas to sync (default: 60s without progress)",
          &flags->request.options.timeout},
         {"--no-probe", "", "Do not write a probe key at the end", &flags->no_probe}};
+    add_encryption_options(spec.options, flags->encryption, "Encrypt the saved writes; needs --passphrase-file");
     spec.description =
         "Brings the instance back to one master that all replicas follow. It only shows the plan unless you add "
         "--apply.\n"

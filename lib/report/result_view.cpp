@@ -1,10 +1,12 @@
 #include "report/result_view.h"
 
 #include "base/json_values.h"
+#include "base/sealed_name.h"
 #include "base/text.h"
 #include "output/json_text.h"
 #include "report/sentences.h"
 #include "report/warnings.h"
+#include "rules/saved_writes.h"
 
 #include <fmt/core.h>
 
@@ -92,12 +94,13 @@ std::string discarded_text(const Json& result, const std::string& reason) {
         all_saved = all_saved && (!file.empty() || (writes != one.end() && *writes == 0));
         if (file.empty()) continue;
         const std::string ns = text_at(result, "namespace");
-        const bool is_dataset = file.ends_with(".rdb");
+        const bool is_dataset = without_sealed_suffix(file).ends_with(".rdb");
+        const Hint::Words source = rules::saved_file_arguments(file);
         // The file is a whole dataset, so --merge would set every key back that has changed since.
         const char* purpose = is_dataset ? "To add the missing keys, and list those that differ"
                                          : "To replay them, without deletions and pops";
-        const Hint restore = is_dataset ? Hint("restore rdb", file, "--only-missing")
-                                        : Hint("restore aof", file, "--replay", "--skip-deletes");
+        const Hint restore = is_dataset ? Hint("restore rdb", source, "--only-missing")
+                                        : Hint("restore aof", source, "--replay", "--skip-deletes");
         ways_back += fmt::format("{}: {}\n", purpose,
                                  ns.empty() ? restore.with("--host", text_at(result, "to"))
                                             : restore.with("-n", ns, "--instance", text_at(result, "instance")));

@@ -57,6 +57,20 @@ class Chart(unittest.TestCase):
                 self.assertNotEqual(done.returncode, 0)
                 self.assertIn(name, done.stderr)
 
+    def test_the_guards_copies_are_encrypted_with_its_passphrase(self):
+        objects = rendered("guard.dir=s3://bucket/saved", "guard.passphraseSecret=words")
+        pod = pod_of(objects["Deployment", "ops-guard"])
+        [container] = pod["containers"]
+        self.assertLessEqual({"--encrypt", "--passphrase-file=/secret/passphrase"}, set(container["args"]))
+        self.assertIn({"name": "passphrase", "secret": {"secretName": "words"}}, pod["volumes"])
+        self.assertIn({"name": "passphrase", "mountPath": "/secret", "readOnly": True}, container["volumeMounts"])
+        self.assertIn("also set guard.dir", template("guard.passphraseSecret=words").stderr)
+
+    def test_without_a_cluster_the_operators_rules_stay_unless_they_are_turned_off(self):
+        for value, is_granted in ("auto", True), ("true", True), ("false", False):
+            granted = permissions(rendered(*EVERYTHING, f"rbac.operator={value}").values())
+            self.assertEqual(any(resource == "redisfailovers" for resource, _ in granted), is_granted, value)
+
     def test_two_namespaces_share_no_cluster_object(self):
         first, second = ({key for key in rendered(namespace=name) if key[0].startswith("Cluster")} for name in ("a", "b"))
         self.assertEqual((len(first), first & second), (2, set()))

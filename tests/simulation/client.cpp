@@ -172,7 +172,8 @@ Result<fleet::HistoryPart> SimulatedClient::history(const std::string& node, con
 }
 
 // redisctl reads the data as a replica does, so it waits as long as one.
-Result<std::string> SimulatedClient::save_all(const std::string& node, const std::string& directory) {
+Result<std::string> SimulatedClient::save_all(const std::string& node, const std::string& directory,
+                                              const std::string& /*passphrase_file*/) {
     TRY(ask_one({node, {{"PING"}}}, Millis(1'000)));
     Node& source = model.nodes.at(node_at(node).value());
     if (source.is_loading()) return fail(ErrorCode::server, "LOADING");

@@ -45,7 +45,8 @@ class SimulatedClient final : public changes::StubInstanceClient {
     Result<void> pause(Millis duration) override;
     Result<fleet::HistoryPart> history(const std::string& node, const fleet::HistoryRange& range,
                                        Deadline deadline) override;
-    Result<std::string> save_all(const std::string& node, const std::string& directory) override;
+    Result<std::string> save_all(const std::string& node, const std::string& directory,
+                                 const std::string& passphrase_file) override;
     Result<kube::Service> service(const std::string& name) override;
     Result<kube::Pod> pod(const std::string& name) override;
     Result<void> patch(changes::ObjectKind kind, const std::string& name,

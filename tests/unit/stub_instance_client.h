@@ -14,7 +14,7 @@ class StubInstanceClient : public InstanceClient {
     Result<fleet::HistoryPart> history(const std::string&, const fleet::HistoryRange&, Deadline) override {
         return down();
     }
-    Result<std::string> save_all(const std::string&, const std::string&) override { return down(); }
+    Result<std::string> save_all(const std::string&, const std::string&, const std::string&) override { return down(); }
     Result<std::optional<redis::Login>> login(const std::string&) override { return down(); }
     Result<Secret> password(const PasswordAt&) override { return down(); }
     Result<void> keep_password(const KeepPassword&) override { return down(); }

@@ -112,12 +112,14 @@ Result<Saved> save_rdb(Context& context, const InstanceState& state, const Backu
 }
 
 Result<std::string> save_all_of(Context& context, const InstanceState& state, const fleet::Node& node,
-                                const std::string& dir) {
+                                const std::string& dir, const std::string& passphrase_file) {
+    TRY_ASSIGN(const storage::Encoding encoding, storage::encoding_with(passphrase_file));
     NodeState source;
     source.name = node.name;
     TRY_ASSIGN(source.view, ask_node_view(context, node));
-    TRY_ASSIGN(Saved saved, save_rdb(context, state, {&node, &source, "its data is about to be discarded"},
-                                     {.dir = dir, .safety = true}, WithoutPsync::fail));
+    TRY_ASSIGN(Saved saved,
+               save_rdb(context, state, {&node, &source, "its data is about to be discarded"},
+                        {.dir = dir, .encodings = {encoding, encoding}, .safety = true}, WithoutPsync::fail));
     return std::move(saved.path);
 }
 

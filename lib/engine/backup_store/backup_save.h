@@ -67,8 +67,9 @@ Result<Saved> finish_backup(backup::BackupWriter& backup, const backup::Retentio
 Result<Saved> save_rdb(Context& context, const InstanceState& state, const BackupSource& source,
                        const SaveSettings& settings, WithoutPsync without_psync = WithoutPsync::scan);
 
-// A safety backup of this node, whatever its role is, before its data is discarded. Returns the path.
+// A safety backup of this node, whatever its role is, before its data is discarded. Returns the path. It is
+// encrypted unless `passphrase_file` is empty.
 Result<std::string> save_all_of(Context& context, const InstanceState& state, const fleet::Node& node,
-                                const std::string& dir);
+                                const std::string& dir, const std::string& passphrase_file);
 
 }  // namespace redisctl

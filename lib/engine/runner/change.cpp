@@ -225,9 +225,10 @@ Result<Ended> Change::run(Plan plan, const Proposal& proposal, const std::vector
     LiveInstanceClient client(context_.loop(), context_.fleet(), state_, context_.client());
     bool is_over = true;
     if (tasks.empty()) {
-        client.save_by([this](const fleet::Node& node, const std::string& directory) {
-            return save_all_of(context_, state_, node, directory);
-        });
+        client.save_by(
+            [this](const fleet::Node& node, const std::string& directory, const std::string& passphrase_file) {
+                return save_all_of(context_, state_, node, directory, passphrase_file);
+            });
         client.hold(held.lock);
         const std::string connection = "redisctl:" + outer_operation();
         const StepsEnded ended = gitops.run_steps({client, observer_, state_, connection, *held.journal, resumed_, how_,

@@ -62,8 +62,9 @@ Result<void> check_data_replacement(Context& context, const InstanceState& state
 Result<DivergentWrites> save_second_master(Context& context, const InstanceState& state, const std::string& node,
                                            const std::string& master, const std::string& directory, bool is_whole) {
     LiveInstanceClient client(context.loop(), context.fleet(), state, context.client());
-    client.save_by(
-        [&](const fleet::Node& source, const std::string& into) { return save_all_of(context, state, source, into); });
+    client.save_by([&](const fleet::Node& source, const std::string& into, const std::string& passphrase_file) {
+        return save_all_of(context, state, source, into, passphrase_file);
+    });
     Result<DivergentWrites> saved = save_divergent_writes(
         client, {.node = node, .versus = master, .file = directory + "/lost.resp", .all = is_whole});
     if (saved || saved.error().code == ErrorCode::interrupted) return saved;

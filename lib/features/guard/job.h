@@ -21,6 +21,7 @@ struct Save {
 // Copies a local file to a directory or an S3 URL.
 struct Copy {
     std::string file, directory, name;
+    std::string passphrase_file = {};  // empty: the copy is not encrypted
 };
 
 // Tests whether files can be created there.

@@ -1,5 +1,6 @@
 #include "guard/job_process.h"
 
+#include "base/json_parse.h"
 #include "base/json_values.h"
 #include "base/platform.h"
 #include "base/text.h"
@@ -8,6 +9,7 @@
 #include "redis/info_fields.h"
 #include "runner/data_replacement.h"
 #include "runner/own_process.h"
+#include "storage/file.h"
 #include "storage/storage.h"
 
 #include <fmt/core.h>
@@ -27,7 +29,10 @@ Json job_request_json(const JobRequest& request) {
     if (const auto* save = std::get_if<job::Save>(&request))
         return {{"node", save->node}, {"master", save->master}, {"directory", save->directory}};
     if (const auto* copy = std::get_if<job::Copy>(&request))
-        return {{"file", copy->file}, {"name", copy->name}, {"directory", copy->directory}};
+        return {{"file", copy->file},
+                {"name", copy->name},
+                {"directory", copy->directory},
+                {"passphraseFile", copy->passphrase_file}};
     return {{"directory", std::get<job::CheckStore>(request).directory}};
 }
 
@@ -42,7 +47,7 @@ Json job_result_json(const JobResult& result) {
 }
 
 JobResult read_job_result(const changes::OwnProcess::Exit& exit) {
-    const Json result = Json::parse(exit.output, nullptr, false);
+    const Json result = parse_json(exit.output);
     constexpr const char* no_result = "a child process of the guard ended without a result";
     if (exit.signal != 0)
         return fail(ErrorCode::io, no_result, fmt::format("it was killed by signal {}", exit.signal),
@@ -91,21 +96,23 @@ JobResult run_save_job(Context& context, const job::Save& save) {
 Result<void> run_copy_job(Context& context, const job::Copy& copy) {
     TRY_ASSIGN(const auto store, storage::storage_for(copy.directory, context.environment(), &context.loop()));
     if (copy.file.empty()) return store->check_writable(copy.directory);
-    TRY_ASSIGN(const auto upload, store->create(copy.directory, copy.name));
+    TRY_ASSIGN(const storage::Encoding encoding, storage::encoding_with(copy.passphrase_file));
+    TRY_ASSIGN(auto upload, store->create(copy.directory, copy.name));
     upload->conserve_memory();
+    storage::FileWriter writer(std::move(upload), encoding);
     std::error_code unreadable;
-    if (const uintmax_t size = std::filesystem::file_size(copy.file, unreadable); !unreadable)
-        upload->expect_size(size);
-    TRY(storage::local_storage()->read(copy.file, [&](std::string_view bytes) { return upload->write(bytes); }));
-    TRY(upload->finish());
-    return upload->commit();
+    if (const uintmax_t size = std::filesystem::file_size(copy.file, unreadable); !unreadable) writer.expect_size(size);
+    TRY(storage::local_storage()->read(copy.file, [&](std::string_view bytes) { return writer.write(bytes); }));
+    TRY(writer.finish());
+    return writer.commit();
 }
 
 JobResult run_requested_job(Context& context, const Json& request) {
     const std::string directory = text_at(request, "directory");
     if (request.contains("node"))
         return run_save_job(context, {text_at(request, "node"), text_at(request, "master"), directory});
-    TRY(run_copy_job(context, {text_at(request, "file"), directory, text_at(request, "name")}));
+    TRY(run_copy_job(
+        context, {text_at(request, "file"), directory, text_at(request, "name"), text_at(request, "passphraseFile")}));
     return {};
 }
 
@@ -127,7 +134,7 @@ Result<void> run_job(Context& context) {
     platform::die_with_parent();
     // The stop hook waits for the name "guard", and a switch for that of an operation.
     context.begin_operation("guard-job");
-    const Json request = Json::parse(context.environment()(job_variable).value_or(""), nullptr, false);
+    const Json request = parse_json(context.environment()(job_variable).value_or(""));
     if (!request.is_object())
         return fail(ErrorCode::usage, fmt::format("{} is set", job_variable),
                     "only a guard sets it, for its child processes", fmt::format("unset {}", job_variable));

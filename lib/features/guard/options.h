@@ -21,6 +21,7 @@ struct GuardOptions {
     bool stands_by = false;                   // while another guard holds the Lease
     std::string save_directory = {};          // for copies of saved writes: a directory, or an S3 URL
     std::optional<net::HostPort> serve = {};  // for probes and metrics
+    std::string passphrase_file = {};         // encrypts the copies in save_directory
 };
 
 }  // namespace redisctl::guard

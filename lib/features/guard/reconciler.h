@@ -63,7 +63,7 @@ class Reconciler {
     Saves saves_{io_, log_, record_};
     Repairs repairs_{io_, options_, log_, record_, saves_};
     Gate gate_{io_, repairs_};
-    SavedWritesKeeper saved_writes_{io_, options_.save_directory, record_};
+    SavedWritesKeeper saved_writes_{io_, options_, record_};
     LossReporter loss_reporter_{io_, log_, record_};
     StrandedClients stranded_clients_;
     const InstanceState* latest_ = nullptr;

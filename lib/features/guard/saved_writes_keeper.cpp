@@ -1,5 +1,6 @@
 #include "guard/saved_writes_keeper.h"
 
+#include "base/sealed_name.h"
 #include "base/text.h"
 #include "changes/plan/journal.h"
 #include "guard/saved_data.h"
@@ -112,14 +113,14 @@ void SavedWritesKeeper::fail_with(const Error& why) {
 std::string SavedWritesKeeper::name_of_copy(const std::filesystem::path& file) {
     std::string name = file.lexically_relative(changes::journal_directory(io_.environment()));
     std::ranges::replace(name, '/', '-');
-    return name;
+    return passphrase_file_.empty() ? name : name + sealed_suffix;
 }
 
 // Returns whether the file is where it belongs.
 Result<bool> SavedWritesKeeper::advance_copy(const std::filesystem::path& file) {
     if (directory_.empty() || is_copied_) return true;
     if (!copy_) {
-        TRY_ASSIGN(copy_, io_.start(job::Copy{file, directory_, name_of_copy(file)}));
+        TRY_ASSIGN(copy_, io_.start(job::Copy{file, directory_, name_of_copy(file), passphrase_file_}));
         copy_began_ = SteadyClock::now();
     }
     const std::optional<JobResult> result = copy_->poll();

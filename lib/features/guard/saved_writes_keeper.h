@@ -5,21 +5,20 @@
 #include "guard/decision.h"
 #include "guard/guard_io.h"
 #include "guard/hook_files.h"
+#include "guard/options.h"
 
 #include <deque>
 #include <filesystem>
 #include <memory>
 #include <optional>
 #include <string>
-#include <utility>
 
 namespace redisctl::guard {
 
 class SavedWritesKeeper {
   public:
-    // `directory`: of --save-dir; empty if the files stay where they are.
-    SavedWritesKeeper(GuardIo& io, std::string directory, model::GuardRecord& record)
-        : io_(io), directory_(std::move(directory)), record_(record) {}
+    SavedWritesKeeper(GuardIo& io, const GuardOptions& options, model::GuardRecord& record)
+        : io_(io), directory_(options.save_directory), passphrase_file_(options.passphrase_file), record_(record) {}
 
     // Call it at each poll. The alarm lasts until the files are copied. The actions refer to `state`.
     void on_poll(const InstanceState& state, Reconciliation& out);
@@ -41,7 +40,8 @@ class SavedWritesKeeper {
     void fail_with(const Error& why);
 
     GuardIo& io_;
-    const std::string directory_;
+    const std::string directory_;  // empty if the files stay where they are
+    const std::string passphrase_file_;
     model::GuardRecord& record_;
     HookFiles hook_files_;
     std::deque<std::filesystem::path> files_;  // the first one is being handled

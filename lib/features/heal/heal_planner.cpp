@@ -1,5 +1,6 @@
 #include "heal/heal_planner.h"
 
+#include "base/sealed_name.h"
 #include "changes/executor/sync/sync_watch.h"
 #include "changes/plan/steps.h"
 #include "fleet/grouping.h"
@@ -278,7 +279,7 @@ class HealPlanner {
 
     SaveDivergentWrites save_action(const std::string& node) const {
         const auto known = std::ranges::find(plan_.unshared, node, &DivergentWrites::node);
-        return {
+        SaveDivergentWrites save{
             node,
             plan_.to,
             fmt::format("{}/{}-lost-{}.resp", options_.directory, options_.operation, node),
@@ -286,6 +287,9 @@ class HealPlanner {
             options_.limits.time.count(),
             std::ranges::count(options_.give_up, node) == 0,
             known != plan_.unshared.end() && (!known->bytes || !known->whole || (is_loser(node) && !known->writes))};
+        save.encryption.passphrase_file = options_.passphrase_file;
+        if (save.encryption.given()) save.file += sealed_suffix;
+        return save;
     }
 
     void demote() {

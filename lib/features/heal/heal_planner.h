@@ -27,6 +27,7 @@ struct HealOptions {
     // For a guard; see promotion/postponed_saves.h.
     bool postpones_saves = false;
     std::set<std::string> saved = {};
+    std::string passphrase_file = {};  // encrypts the saved writes; an absolute path
 };
 
 // masters.current must be the survivor. Without a survivor the plan has no steps.

@@ -133,9 +133,11 @@ Result<RestoreFile> read_restore_file(Context& context, const backup::Named& nam
     if (named.manifest && !named.manifest->has_rdb())
         return fail(ErrorCode::not_found, fmt::format("backup {} contains no RDB", named.manifest->id),
                     fmt::format("it contains {}", named.manifest->contents()), Hint("backup list"));
-    if (named.manifest && named.manifest->encrypted && named.passphrase->file().empty())
+    const auto needs_passphrase = [&] {
         return fail(ErrorCode::usage, fmt::format("{} is encrypted", printable(named.path)), {},
                     Hint::again("--passphrase-file", "FILE"));
+    };
+    if (named.manifest && named.manifest->encrypted && named.passphrase->file().empty()) return needs_passphrase();
     std::shared_ptr<backup::ScratchFile> copy;
     if (!named.is_private) {
         TRY_ASSIGN(auto scratch, backup::ScratchFile::create(backup::work_directory(context.environment())));
@@ -153,6 +155,7 @@ Result<RestoreFile> read_restore_file(Context& context, const backup::Named& nam
     for (const backup::Check& check : checked.checks)
         if (check.has_failed() && check.name != backup::restorable_check)
             return fail(not_whole(named.path, fmt::format("{}: {}", check.name, check.value), check.hint));
+    if (!checked.facts && !named.manifest) return needs_passphrase();
     if (!checked.facts) return fail(not_whole(named.path, "it is encrypted, but its manifest marks it as unencrypted"));
     redis::RdbFacts& facts = *checked.facts;
     if (!facts.not_counted.empty()) {

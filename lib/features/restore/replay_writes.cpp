@@ -1,6 +1,7 @@
 #include "restore/replay_writes.h"
 
 #include "base/json_values.h"
+#include "base/sealed_name.h"
 #include "base/text.h"
 #include "model/system.h"
 #include "observe/observe.h"
@@ -10,6 +11,7 @@
 #include "restore/safety_backup.h"
 #include "restore/write_batches.h"
 #include "runner/memory_watch.h"
+#include "storage/file.h"
 #include "storage/storage.h"
 
 #include <fmt/core.h>
@@ -17,7 +19,7 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
+#include <memory>
 #include <utility>
 
 namespace redisctl {
@@ -27,7 +29,7 @@ namespace {
 constexpr uintmax_t largest_file_of_writes = 1U << 30U;
 constexpr size_t piece_of_writes = 1U << 20U;
 
-Result<redis::Commands> read_saved_writes(const std::string& path) {
+Result<redis::Commands> read_saved_writes(const std::string& path, storage::Passphrase& passphrase) {
     const auto unusable = [&](const std::string& why) {
         return fail(ErrorCode::usage, fmt::format("{} cannot be replayed", printable(path)), why,
                     "--replay takes a file named OPERATION-lost-NODE.resp; to restore an AOF, omit --replay");
@@ -35,9 +37,16 @@ Result<redis::Commands> read_saved_writes(const std::string& path) {
     std::error_code failed;
     const uintmax_t size = std::filesystem::file_size(path, failed);
     if (failed) return fail(ErrorCode::not_found, fmt::format("{} cannot be read", printable(path)), failed.message());
-    if (size > largest_file_of_writes) return unusable("it is larger than 1GiB");
-    std::ifstream file(path, std::ios::binary);
-    Result<redis::Commands> commands = redis::read_commands(std::string(std::istreambuf_iterator<char>(file), {}));
+    std::string text;
+    const auto append = [&](std::string_view bytes) -> Result<void> {
+        text += bytes;
+        // A compressed file holds more than its size.
+        if (std::max<uintmax_t>(size, text.size()) > largest_file_of_writes) return unusable("it is larger than 1GiB");
+        return {};
+    };
+    TRY_ASSIGN(const storage::FileRead file, storage::read_file(*storage::local_storage(), path, passphrase, append));
+    if (file.undecoded) return fail(*file.undecoded);
+    Result<redis::Commands> commands = redis::read_commands(text);
     if (!commands) return unusable(commands.error().message);
     if (commands->cut) return unusable("it ends in the middle of a command or a transaction");
     if (commands->writes == 0) return unusable("it contains no writes");
@@ -46,8 +55,8 @@ Result<redis::Commands> read_saved_writes(const std::string& path) {
 
 class WriteReplay {
   public:
-    WriteReplay(Context& context, const ReplayOptions& options, redis::Commands saved)
-        : context_(context), options_(options), saved_(std::move(saved)) {}
+    WriteReplay(Context& context, const ReplayOptions& options, redis::Commands saved, storage::Encoding encoding)
+        : context_(context), options_(options), saved_(std::move(saved)), encoding_(std::move(encoding)) {}
 
     Result<changes::Ended> run(changes::ChangeObserver& observer) {
         TRY(select_writes());
@@ -79,6 +88,11 @@ class WriteReplay {
 
     std::string safety_directory() const {
         return options_.dir.empty() ? storage::directory_of(options_.path) : options_.dir;
+    }
+
+    Hint with_passphrase(const Hint& restore) const {
+        if (!encoding_.passphrase) return restore;
+        return restore.with("--passphrase-file", storage::absolute(options_.passphrase_file));
     }
 
     Result<void> select_writes() {
@@ -162,10 +176,11 @@ class WriteReplay {
     }
 
     Result<void> save_current_data(const InstanceState& state, changes::TaskRun& run) {
-        TRY_ASSIGN(safety_backup_, save_safety_backup(context_, state, {.dir = safety_directory()}, run));
+        const SaveSettings settings{.dir = safety_directory(), .encodings = {encoding_, encoding_}};
+        TRY_ASSIGN(safety_backup_, save_safety_backup(context_, state, settings, run));
         if (run.journal() == nullptr) return {};
         const Hint undo("restore rdb", storage::absolute(safety_backup_), "--replace-all");
-        return note_safety_backup(*run.journal(), safety_backup_, undo);
+        return note_safety_backup(*run.journal(), safety_backup_, with_passphrase(undo));
     }
 
     changes::Task write_task() {
@@ -200,13 +215,15 @@ class WriteReplay {
     // Replaying the whole file again would repeat increments and pushes, so the unsent commands get a file of their
     // own.
     Error save_rest(Error stop, const WriteBatch& first, std::string_view text, size_t rejected) const {
-        std::filesystem::path path(storage::absolute(options_.path));
-        path.replace_extension(".rest.resp");
+        std::filesystem::path path(without_sealed_suffix(storage::absolute(options_.path)));
+        path.replace_extension(".rest.resp" + encoding_.ending());
         const auto save = [&]() -> Result<void> {
-            TRY_ASSIGN(const auto file, storage::local_storage()->create(path.parent_path(), path.filename()));
-            TRY(file->write(redis::encode({"SELECT", first.database})));
-            TRY(file->write(text.substr(first.begin)));
-            return file->commit();
+            TRY_ASSIGN(auto upload, storage::local_storage()->create(path.parent_path(), path.filename()));
+            storage::FileWriter file(std::move(upload), encoding_);
+            TRY(file.write(redis::encode({"SELECT", first.database})));
+            TRY(file.write(text.substr(first.begin)));
+            TRY(file.finish());
+            return file.commit();
         };
         const Result<void> saved = save();
         stop.cause += fmt::format("{}{} of {} of commands were sent", stop.cause.empty() ? "" : "; ",
@@ -214,7 +231,8 @@ class WriteReplay {
         if (rejected > 0) stop.cause += fmt::format(", and {} of those commands were rejected", rejected);
         if (!stop.hint.empty()) stop.hint += '\n';
         if (saved)
-            stop.hint += "afterwards, send only the rest: " + Hint("restore aof", path.string(), "--replay");
+            stop.hint +=
+                "afterwards, send only the rest: " + with_passphrase(Hint("restore aof", path.string(), "--replay"));
         else
             stop.hint += "do not replay the file again; its rest could not be saved: " + saved.error().message;
         return stop;
@@ -260,6 +278,7 @@ class WriteReplay {
     Context& context_;
     const ReplayOptions& options_;
     const redis::Commands saved_;
+    const storage::Encoding encoding_;  // of the safety backup, and of the unsent rest
     redis::Commands remaining_;  // with --skip-deletes
     std::map<std::string, int64_t> deletions_;
     int64_t obsolete_ = 0;
@@ -273,8 +292,11 @@ class WriteReplay {
 
 Result<changes::Ended> replay_saved_writes(Context& context, const ReplayOptions& options,
                                            changes::ChangeObserver& observer) {
-    TRY_ASSIGN(redis::Commands saved, read_saved_writes(options.path));
-    return WriteReplay(context, options, std::move(saved)).run(observer);
+    const auto passphrase = std::make_shared<storage::Passphrase>(options.passphrase_file);
+    TRY_ASSIGN(redis::Commands saved, read_saved_writes(options.path, *passphrase));
+    // No unencrypted data may be stored next to an encrypted file.
+    storage::Encoding encoding{.passphrase = passphrase->has_key() ? passphrase : nullptr};
+    return WriteReplay(context, options, std::move(saved), std::move(encoding)).run(observer);
 }
 
 }  // namespace redisctl

@@ -13,6 +13,7 @@ struct ReplayOptions {
     std::string dir;  // for the safety backup; empty: the file's directory
     bool no_safety_backup = false, skip_deletes = false;
     bool overrides_memory = false;
+    std::string passphrase_file = {};
 };
 
 // The whole file is validated before the first command is sent. Errors: not_found or usage for the file; those of the

@@ -1,5 +1,6 @@
 #include "rules/saved_writes.h"
 
+#include "base/sealed_name.h"
 #include "base/text.h"
 #include "rules/hook_files.h"
 
@@ -56,20 +57,25 @@ std::string saved_file_hint(const Findings& out, std::string_view place, bool is
                               : fmt::format("copy it out of the pod: {}\n", out.kubectl("cp", file, local));
         file = "./" + local;
     }
-    if (file.ends_with(".resp")) {
+    if (without_sealed_suffix(file).ends_with(".resp")) {
         if (file.find("://") != std::string::npos) {
             copy = fmt::format("download {}\n", file);
             file = "." + file.substr(file.rfind('/'));
         }
         return fmt::format("{}to replay the writes, without deletions and pops: {}\n", copy,
-                           out.command("restore aof", file, "--replay", "--skip-deletes"));
+                           out.command("restore aof", saved_file_arguments(file), "--replay", "--skip-deletes"));
     }
-    const char* command = file.ends_with(".rdb") ? "restore rdb" : "restore aof";
+    const char* command = without_sealed_suffix(file).ends_with(".rdb") ? "restore rdb" : "restore aof";
     return fmt::format("{}to add the missing keys, and list those that differ: {}\n", copy,
-                       out.command(command, file, "--only-missing"));
+                       out.command(command, saved_file_arguments(file), "--only-missing"));
 }
 
 }  // namespace
+
+Hint::Words saved_file_arguments(const std::string& file) {
+    if (file.ends_with(sealed_suffix)) return {file, "--passphrase-file", "FILE"};
+    return {file};
+}
 
 std::string with_saved_file(std::string_view annotation, std::string_view time, std::string_view place) {
     constexpr size_t most_files = 10;

@@ -14,6 +14,9 @@ namespace redisctl::rules {
 // A line "at TIME in PLACE" for each file, the newest first. PLACE is a path, a URL, or POD:PATH.
 inline constexpr const char* saved_writes_annotation = "redisctl.io/saved-writes";
 
+// What `restore` needs to open a saved file: its name, and the flag for the passphrase if it is encrypted.
+Hint::Words saved_file_arguments(const std::string& file);
+
 // The annotation with one more file. Of too many, it keeps the oldest: in a crash loop those have the lost writes.
 std::string with_saved_file(std::string_view annotation, std::string_view time, std::string_view place);
 

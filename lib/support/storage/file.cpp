@@ -1,5 +1,7 @@
 #include "storage/file.h"
 
+#include "base/sealed_name.h"
+
 #include <functional>
 #include <utility>
 
@@ -44,7 +46,14 @@ std::unique_ptr<Stage> decompressor_for(std::string_view head, const Consumer& o
 }  // namespace
 
 std::string Encoding::ending() const {
-    return std::string(compressed ? ".zst" : "") + (passphrase ? ".sealed" : "");
+    return std::string(compressed ? ".zst" : "") + (passphrase ? sealed_suffix : "");
+}
+
+Result<Encoding> encoding_with(const std::string& passphrase_file) {
+    if (passphrase_file.empty()) return Encoding();
+    const auto passphrase = std::make_shared<Passphrase>(passphrase_file);
+    TRY(passphrase->new_key(SealVersion::data));
+    return Encoding{.passphrase = passphrase};
 }
 
 void Digester::add(std::string_view bytes) {

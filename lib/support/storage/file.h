@@ -24,6 +24,9 @@ struct Encoding {
     std::string ending() const;  // of file names: "", ".zst", ".sealed" or ".zst.sealed"
 };
 
+// Encrypts with a new key, or not at all if `passphrase_file` is empty. Errors: those of Passphrase::new_key().
+Result<Encoding> encoding_with(const std::string& passphrase_file);
+
 // Of a file as it is stored, so that sha256sum confirms it without the passphrase.
 struct Digest {
     uint64_t bytes = 0;

@@ -40,6 +40,12 @@ podAffinityTerm:
 {{- with include "redisctl.dir" $guard }}
 {{- $args = append $args (print "--save-dir=" .) }}
 {{- end }}
+{{- if .Values.guard.passphraseSecret }}
+{{- if not (include "redisctl.dir" $guard) }}
+{{- fail "guard.passphraseSecret encrypts the copies of saved writes: also set guard.dir or guard.existingClaim" }}
+{{- end }}
+{{- $args = concat $args (list "--encrypt" "--passphrase-file=/secret/passphrase") }}
+{{- end }}
 {{- if not .Values.guard.evacuate }}
 {{- $args = append $args "--no-evacuate" }}
 {{- end }}

@@ -1,6 +1,7 @@
 #include "changes/executor/divergent_writes.h"
 
 #include "base/fd.h"
+#include "base/sealed_name.h"
 #include "base/text.h"
 #include "changes/executor/conditions.h"
 #include "changes/plan/journal.h"
@@ -10,6 +11,7 @@
 #include "redis/keyspace.h"
 #include "redis/node_view.h"
 #include "redis/replication_log.h"
+#include "storage/file.h"
 
 #include <fmt/core.h>
 #include <sys/file.h>
@@ -131,6 +133,18 @@ Result<BacklogWrites> read_backlog_writes(InstanceClient& client, const std::str
     return result;
 }
 
+Result<std::string> encrypt_writes(std::string_view text, const FileEncryption& encryption) {
+    TRY_ASSIGN(const storage::Encoding encoding, storage::encoding_with(encryption.passphrase_file));
+    std::string encrypted;
+    const auto encryptor = encoding.passphrase->encryptor([&](std::string_view bytes) {
+        encrypted += bytes;
+        return Result<void>();
+    });
+    TRY(encryptor->write(text));
+    TRY(encryptor->finish());
+    return encrypted;
+}
+
 Result<void> write_file(const std::string& path, std::string_view text) {
     const std::filesystem::path directory = std::filesystem::path(path).parent_path();
     std::error_code failed;
@@ -178,13 +192,16 @@ Result<DivergentWrites> save_divergent_writes(InstanceClient& client, const Save
     DivergentWrites& divergent = result.divergent;
     if (save.all || !divergent.writes || !divergent.whole) {
         const std::string directory = std::filesystem::path(save.file).parent_path();
-        TRY_ASSIGN(divergent.file, client.save_all(save.node, directory));
+        TRY_ASSIGN(divergent.file, client.save_all(save.node, directory, save.encryption.passphrase_file));
         // A writable replica's own writes are in no backlog, so an empty one proves nothing.
         if (save.all && divergent.writes == 0) {
             divergent.writes.reset();
             divergent.bytes.reset();
         }
     } else if (*divergent.writes > 0) {
+        if (save.encryption.given()) {
+            TRY_ASSIGN(result.text, encrypt_writes(result.text, save.encryption));
+        }
         TRY(write_file(save.file, result.text));
         divergent.file = save.file;
     }
@@ -192,7 +209,7 @@ Result<DivergentWrites> save_divergent_writes(InstanceClient& client, const Save
 }
 
 bool saved_all(const DivergentWrites& divergent) {
-    return divergent.file.ends_with(".rdb");
+    return without_sealed_suffix(divergent.file).ends_with(".rdb");
 }
 
 std::string amount_of(const DivergentWrites& divergent) {

@@ -77,9 +77,10 @@ class InstanceClient {
     virtual Result<fleet::HistoryPart> history(const std::string& node, const fleet::HistoryRange& range,
                                                Deadline deadline) = 0;
 
-    // Saves the node's dataset in this directory, like `backup rdb`, and returns the path. Errors: those of
-    // fleet/snapshot.h, io.
-    virtual Result<std::string> save_all(const std::string& node, const std::string& directory) = 0;
+    // Saves the node's dataset in this directory, like `backup rdb`, and returns the path. It is encrypted
+    // unless `passphrase_file` is empty. Errors: those of fleet/snapshot.h and of the passphrase, io.
+    virtual Result<std::string> save_all(const std::string& node, const std::string& directory,
+                                         const std::string& passphrase_file) = 0;
 
     // redisctl's login for the node; nullopt: no password. Errors: those of an unreadable Secret.
     virtual Result<std::optional<redis::Login>> login(const std::string& node) = 0;

@@ -128,10 +128,11 @@ Result<fleet::HistoryPart> LiveInstanceClient::history(const std::string& name, 
     return fleet_.read_history(*node, range, deadline);
 }
 
-Result<std::string> LiveInstanceClient::save_all(const std::string& name, const std::string& directory) {
+Result<std::string> LiveInstanceClient::save_all(const std::string& name, const std::string& directory,
+                                                 const std::string& passphrase_file) {
     TRY_ASSIGN(const fleet::Node* node, find(name));
     if (!save_) return fail(ErrorCode::internal, "this command cannot save the data");
-    return save_(*node, directory);
+    return save_(*node, directory, passphrase_file);
 }
 
 Result<std::optional<redis::Login>> LiveInstanceClient::login(const std::string& name) {

@@ -26,7 +26,8 @@ class LiveInstanceClient final : public InstanceClient {
 
     void hold(Lock* lock) { lock_ = lock; }
     // The implementation of save_all is injected, because backup/ is a higher layer.
-    using SaveAll = std::function<Result<std::string>(const fleet::Node& node, const std::string& directory)>;
+    using SaveAll = std::function<Result<std::string>(const fleet::Node& node, const std::string& directory,
+                                                      const std::string& passphrase_file)>;
     void save_by(SaveAll save) { save_ = std::move(save); }
 
     std::vector<Answer> ask(std::span<const Ask> asks, Deadline deadline) override;
@@ -36,7 +37,8 @@ class LiveInstanceClient final : public InstanceClient {
     Answer ask_through(const net::HostPort& address, const Ask& ask, Deadline deadline) override;
     Result<fleet::HistoryPart> history(const std::string& node, const fleet::HistoryRange& range,
                                        Deadline deadline) override;
-    Result<std::string> save_all(const std::string& node, const std::string& directory) override;
+    Result<std::string> save_all(const std::string& node, const std::string& directory,
+                                 const std::string& passphrase_file) override;
     Result<std::optional<redis::Login>> login(const std::string& node) override;
     Result<Secret> password(const PasswordAt& at) override;
     Result<void> keep_password(const KeepPassword& keep) override;

@@ -53,8 +53,9 @@ class SharedReadingClient final : public InstanceClient {
                                        Deadline deadline) override {
         return direct().history(node, range, deadline);
     }
-    Result<std::string> save_all(const std::string& node, const std::string& directory) override {
-        return direct().save_all(node, directory);
+    Result<std::string> save_all(const std::string& node, const std::string& directory,
+                                 const std::string& passphrase_file) override {
+        return direct().save_all(node, directory, passphrase_file);
     }
     Result<std::optional<redis::Login>> login(const std::string& node) override { return direct().login(node); }
     Result<Secret> password(const PasswordAt& at) override { return direct().password(at); }

@@ -322,6 +322,12 @@ struct SetBootstrapNode {
 struct DeletePod {
     std::string pod, uid;
 };
+// How a saved file is encrypted. The plan has only the path, so `resume` reads the passphrase again.
+struct FileEncryption {
+    std::string passphrase_file;  // empty: the file is not encrypted
+
+    bool given() const { return !passphrase_file.empty(); }
+};
 // Saves the writes that `node` has and `versus` lacks, from the backlog (PSYNC) to a file for redis-cli --pipe. If the
 // backlog is incomplete, or with `all`, saves the whole dataset as an RDB in that file's directory. `must`: a failure
 // stops the plan.
@@ -331,6 +337,7 @@ struct SaveDivergentWrites {
     bool must = false, all = false;
     // The last common offset. A replica that was promoted in order to be read no longer reports it.
     std::optional<int64_t> shared = {};
+    FileEncryption encryption = {};
 };
 // Makes a Sentinel monitor this master, in one round trip. Its login is login_for_sentinels(auth_of), which is read at
 // run time and never stored in a plan.

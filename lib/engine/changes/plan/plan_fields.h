@@ -94,7 +94,7 @@ REDISCTL_ALTERNATIVE(ServiceProbe, "serviceProbe", f("service", x.service), f("a
 REDISCTL_ALTERNATIVE(DeletePod, "deletePod", f("pod", x.pod), f("uid", x.uid))
 REDISCTL_ALTERNATIVE(SaveDivergentWrites, "saveUnshared", f("node", x.node), f("versus", x.versus), f("file", x.file),
                      f("maxBytes", x.max_bytes), f("timeoutMs", x.timeout_ms), f("must", x.must), f("all", x.all),
-                     f("shared", x.shared))
+                     f("shared", x.shared), f("encryption", x.encryption))
 REDISCTL_ALTERNATIVE(Monitor, "monitor", f("node", x.node), f("forget", x.forget), f("master", x.master),
                      f("host", x.host), f("port", x.port), f("settings", x.settings), f("authOf", x.auth_of))
 REDISCTL_ALTERNATIVE(LogInAs, "logInAs", f("node", x.node), f("of", x.of))
@@ -120,6 +120,7 @@ REDISCTL_FIELDS(NotifySentinels::Hello, f("sentinel", x.sentinel), f("byHost", x
                 f("byId", x.by_id), f("fromHost", x.from_host), f("fromPort", x.from_port), f("host", x.host),
                 f("port", x.port))
 REDISCTL_FIELDS(TargetPortChange, f("index", x.index), f("port", x.port), f("from", x.from), f("to", x.to))
+REDISCTL_FIELDS(FileEncryption, f("passphraseFile", x.passphrase_file))
 REDISCTL_FIELDS(Send::To, f("node", x.node), f("commands", x.commands))
 REDISCTL_FIELDS(PasswordAt, f("node", x.node), f("setting", x.setting), f("secret", x.secret), f("key", x.key),
                 f("file", x.file))

@@ -55,7 +55,7 @@ struct Writer {
 
     template <class T>
     void operator()(const char* name, const T& value) {
-        // Only a migration has a second instance, or changes a target port.
+        // Only a migration has a second instance, or changes a target port. Few saves are encrypted.
         if constexpr (requires { value.given(); })
             if (!value.given()) return;
         json[name] = of(value);

@@ -252,7 +252,8 @@ std::vector<std::string> lines_of(const Action& action) {
             },
             [](const SaveDivergentWrites& save) {
                 if (save.all)
-                    return Lines{fmt::format("{}> PSYNC: save all its data as an RDB in {}", save.node,
+                    return Lines{fmt::format("{}> PSYNC: save all its data as an {}RDB in {}", save.node,
+                                             save.encryption.given() ? "encrypted " : "",
                                              save.file.substr(0, save.file.rfind('/')))};
                 return Lines{fmt::format("{}> PSYNC: save the writes that {} does not have (file: {})", save.node,
                                          save.versus, save.file)};
