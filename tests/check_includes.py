@@ -53,6 +53,10 @@ LIBRARIES = {
     "zstd": ("storage/compression.cpp",),
 }
 
+# Deeply nested JSON overflows the stack. These two files limit the depth; the second streams Kubernetes objects.
+JSON_PARSERS = {"base/json_parse.cpp", "kube/list_reader.cpp"}
+JSON_PARSER_CALL = re.compile(r"(?i:json)>?::(parse|accept|from_\w+)\b|\bsax_parse\b|\"_json\b")
+
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]')
 
 
@@ -141,6 +145,16 @@ def findings_made_by_readers(root: Path, directories: dict[str, Directory]) -> I
                     yield f"{path.relative_to(root)}:{number}: {directory.name}/ only reads facts; make the finding in rules/"
 
 
+def unlimited_json_parsers(root: Path, directories: dict[str, Directory]) -> Iterator[str]:
+    for directory in directories.values():
+        for path in sorted(path for path in directory.path.rglob("*") if path.suffix in (".h", ".cpp")):
+            if path.relative_to(directory.path.parent).as_posix() in JSON_PARSERS:
+                continue
+            for number, line in enumerate(path.read_text(encoding="utf-8").splitlines(), 1):
+                if JSON_PARSER_CALL.search(line):
+                    yield f"{path.relative_to(root)}:{number}: use parse_json(), which limits the depth"
+
+
 def violations(root: Path) -> list[str]:
     directories = directories_of(root)
     includes = list(includes_of(root, directories))
@@ -152,6 +166,7 @@ def violations(root: Path) -> list[str]:
     used = {(directory_name(include.file), include.header) for include in includes}
     found += [f"{feature}/ no longer includes {header}; remove it from the list" for feature, headers in FEATURES_THAT_RUN_OTHERS.items()
               for header in headers if (feature, header) not in used]
+    found += unlimited_json_parsers(root, directories)
     return [*found, *findings_made_by_readers(root, directories), *cycles_in(includes)]
 
 

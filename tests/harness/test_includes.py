@@ -36,3 +36,9 @@ class Includes(unittest.TestCase):
             (root / "lib/engine/observe/added.cpp").write_text("rules::Findings out(state);\n")
             done = subprocess.run([sys.executable, ROOT / "tests/check_includes.py", root], capture_output=True, text=True)
             self.assertIn("only reads facts", done.stderr)
+        for call in ("Json::parse(text)", "nlohmann::ordered_json::parse(text)", "json::sax_parse(text, &reader)"):
+            with self.subTest(call):
+                (root / "lib/engine/observe/added.cpp").write_text(f"auto value = {call};\n")
+                done = subprocess.run([sys.executable, ROOT / "tests/check_includes.py", root], capture_output=True,
+                                      text=True)
+                self.assertIn("added.cpp:1: use parse_json()", done.stderr)
