@@ -67,7 +67,7 @@ def contents_of(namespace):
             "has fields of redisctl": any(entry["manager"] == "redisctl" for entry in meta.get("managedFields", []))})
     for pod in pods(namespace):
         files = kubectl("exec", "-n", namespace, pod, "--", "sh", "-c", "cd /data && echo *").split()
-        contents[f"files of {pod}"] = sorted(set(files) - {"dump.rdb"})  # a full resync leaves one
+        contents[f"files of {pod}"] = sorted(set(files) - {"*", "dump.rdb"})  # any resync or shutdown leaves an RDB
     return contents
 
 
