@@ -14,9 +14,9 @@ from servers import Server, eventually
 
 DOCS = Path(__file__).parents[2] / "docs"
 GUIDE = (DOCS / "incident.md").read_text().split("## Keys were deleted by mistake")[1].split("\n## ")[0]
-BACKUP_GUIDE = (DOCS / "backup.md").read_text()
-MERGES = dict(re.findall(r"^A \*\*(.*?)\*\*.*\n\n    (.*)", BACKUP_GUIDE, re.MULTILINE))
-BULLMQ_GUIDE = BACKUP_GUIDE.split("### Renumber new BullMQ jobs")[1].split("\n### ")[0]
+MERGE_GUIDE = (DOCS / "reference/merging.md").read_text()
+MERGES = dict(re.findall(r"^A \*\*(.*?)\*\*.*\n\n    (.*)", MERGE_GUIDE, re.MULTILINE))
+BULLMQ_GUIDE = MERGE_GUIDE.split("## Renumber new BullMQ jobs")[1].split("\n## ")[0]
 RENUMBER, RESUME = re.findall(r"^    (redisctl .*)", BULLMQ_GUIDE.replace("\\\n", ""), re.MULTILINE)
 BULLMQ_MERGES = {
     f"bull:mail:{name}": kind

@@ -21,8 +21,9 @@ IMAGE = "docker.io/local/redisctl:tenant"
 
 
 def documented_scripts() -> list[str]:
-    section = (DOCS / "guard.md").read_text(encoding="utf-8").split("\n### As a tenant\n")[1].split("\n### ")[0]
-    return re.findall(r"(?m)(?:^    .*\n)+", section)
+    sections = [(DOCS / page).read_text(encoding="utf-8").split(f"\n### {title}\n")[1].split("\n### ")[0]
+                for page, title in (("guard.md", "As a tenant"), ("reference/guard.md", "What a tenant lacks"))]
+    return re.findall(r"(?m)(?:^    .*\n)+", "\n".join(sections))
 
 
 @unittest.skipUnless(OWN, "the guard's pods mount the program from this machine")

@@ -10,6 +10,7 @@ from pathlib import Path
 
 from changing import PASSWORD
 from five_systems import WITH_SENTINELS, SystemCluster
+from hardenable import Hardenable
 from instance import Instance
 from keyboard import Keyboard
 from program import REDISCTL, environment, redisctl
@@ -122,6 +123,16 @@ class Golden(ScreenTest):
     def test_step(self) -> None:
         self.install("sb")
         self.check("failover-step", "failover --promote redis-1 --step --yes")
+
+    def test_the_values_of_a_guard(self) -> None:
+        self.install("sb")
+        self.check("guard-values", "guard --print-values --failover-after 10s")
+
+    def test_the_steps_of_harden(self) -> None:
+        self.install("sb")
+        self.cluster = self.enterContext(Hardenable(self.instance.servers))
+        self.env["KUBECONFIG"] = self.cluster.kubeconfig()
+        self.check("harden", "harden --self-fence")
 
     def test_watch_says_that_it_cuts_the_screen(self) -> None:
         self.install("sb")

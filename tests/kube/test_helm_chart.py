@@ -285,12 +285,9 @@ class Pause(unittest.TestCase):
 
 class Manual(unittest.TestCase):
     def test_it_has_the_pause_and_the_rules_for_lists(self):
-        manual = (ROOT / "docs/guard.md").read_text()
+        manual = (ROOT / "docs/guard.md").read_text() + (ROOT / "docs/reference/guard.md").read_text()
         for phrase in "--set guard.failoverPaused=true", "namespace must exist", "every Service that selects the master's pod", "TLS Secret":
             self.assertIn(phrase, manual)
-
-    def test_the_spotahome_recipe_names_the_service_that_a_failover_pins(self):
-        self.assertIn("redisServices={rfrm-redis}", (ROOT / "docs/recipes.md").read_text())
 
 
 class ManyInstances(unittest.TestCase):

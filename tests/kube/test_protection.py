@@ -179,7 +179,7 @@ class FiveSystems(Changing):
         self.check("ismaster", (True, "sentinel"), {"redisPods": pods, "redisServices": ["redis-master"]})
 
     def test_spotahome(self):
-        self.check("spotahome", (True, "sentinel"), {"redisConfigMaps": []})
+        self.check("spotahome", (True, "sentinel"), {"redisServices": ["rfrm-redis"], "redisConfigMaps": []})
 
 
 class PlainHosts(Changing):

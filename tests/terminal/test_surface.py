@@ -91,7 +91,7 @@ class SameWords(unittest.TestCase):
         self.assertEqual((answer.code, server.command("CONFIG", "GET", "maxmemory")[1]), (0, b"104857600"), answer)
 
     def test_every_alarm_of_the_guard_is_explained(self):
-        alarms = re.findall(r"(?m)^\| `([A-Z_]+)` \|", (TABLE.parents[1] / "docs/guard.md").read_text())
+        alarms = re.findall(r"(?m)^\| `([A-Z_]+)` \|", (TABLE.parents[1] / "docs/reference/guard.md").read_text())
         self.assertIn("NOT_GONE", alarms)
         self.assertEqual([redisctl("explain", code, "-o", "name").out.strip() for code in alarms], alarms)
 
