@@ -122,9 +122,9 @@ class Making(Keeping):
         """Its lines are joined to one, so the here-document never begins, and what should be in it is run as commands. Ours waits until the driver has it."""
         script = ("PVC=data-my-redis-0; NAME=old; cat <<END | kubectl apply -f - ; apiVersion: snapshot.storage.k8s.io/v1; kind: VolumeSnapshot; metadata:; name: $NAME; "
                   "spec:; source:; persistentVolumeClaimName: $PVC; END echo made $NAME")
-        before = self.snapshots()
+        before = set(self.snapshots())  # only the names: the controller may still be updating the snapshot of an earlier test
         old = subprocess.run(["sh", "-c", script], capture_output=True, text=True, timeout=60, env=dict(os.environ, KUBECONFIG=KUBECONFIG))
-        self.assertEqual((old.returncode, self.snapshots()), (127, before), old)
+        self.assertEqual((old.returncode, set(self.snapshots())), (127, before), old)
         made = self.create("--class", volumes.SLOW)
         self.assertEqual((made["outcome"], self.snapshots()[made["snapshot"]]["status"]["readyToUse"], made["tookMs"] > 3000), ("ready", True, True), made)
 

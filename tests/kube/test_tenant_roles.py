@@ -27,7 +27,8 @@ class Files(unittest.TestCase):
 
     def test_applying_rbac_yaml_again_keeps_the_operators_rules(self):
         full = permissions_by_role("rbac.yaml")
-        for role, verb in ("view", "get"), ("view", "list"), ("switch", "watch"), ("upgrade", "patch"), ("backup", "get"):
+        rules = ("view", "get"), ("view", "list"), ("switch", "watch"), ("upgrade", "patch"), ("backup", "get")
+        for role, verb in rules:
             self.assertIn(("redisfailovers", verb), full[f"redisctl-{role}"])
 
 

@@ -64,11 +64,12 @@ class Ranking(unittest.TestCase):
         ranked = [plan["to"]] if plan["to"] else re.findall(r"--keep ([\d.:]+)", answer.stdout)
         self.assertTrue(ranked, plan["checks"])
 
-        selected.run_hook()
-        eventually("the hook decides", lambda: selected.is_master() or "waiting: " in selected.hook_log(), 60)
-        if selected.is_master():
-            self.assertIn(selected.keys(), [datasets[address] for address in ranked], f"{ranked}\n{selected.hook_log()}")
-            self.assertEqual(selected.keys(), max(datasets.values(), key=len), selected.hook_log())
+        # Only a wait that names `heal` has no end. Any other must end with a promotion, which is compared too.
+        selected.run_hook(timeout=2)
+        eventually("the hook decides", lambda: selected.is_master() or "; run: redisctl heal" in selected.hook_log(), 60)
+        self.assertTrue(selected.is_master(), f"every pod responds, so the hook needs no person\n{selected.hook_log()}")
+        self.assertIn(selected.keys(), [datasets[address] for address in ranked], f"{ranked}\n{selected.hook_log()}")
+        self.assertEqual(selected.keys(), max(datasets.values(), key=len), selected.hook_log())
 
 
 for each in range(SEEDS):

@@ -95,6 +95,7 @@ COMMANDS = {job.name: job for job in (
     Job("lint-all", [str(TESTS / "lint"), "--all"], pool=LINTERS, background=True),
     Job("standalone-all", [str(TESTS / "lint"), "--all", "--standalone"], pool=LINTERS, background=True),
     Job("mutation-table", [str(TESTS / "mutation" / "score")], alone=True),
+    Job("durations", [str(TESTS / "bench" / "durations")], alone=True),
 )}
 
 

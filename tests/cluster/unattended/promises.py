@@ -18,6 +18,8 @@ if TYPE_CHECKING:
 FAILOVER_GOAL_SECONDS = FAILOVER_AFTER_SECONDS + 5
 # A client logs the time after it has read the reply.
 OVERLAP_TOLERANCE_SECONDS = 0.5
+# The clients write ten times a second, and a change of master takes longer than this.
+LONGEST_BREAK_SECONDS = 1
 # Of a master that a second fault kills, whose replicas cannot be read at that moment.
 TAIL_SECONDS = 1
 REPORT_SECONDS = 90
@@ -74,11 +76,25 @@ def check_outage_has_an_alarm(system: "System", event: Event) -> None:
         system.outcome.problems.append("the master's machine was dead, and the guard raised no alarm")
 
 
+def periods_as_master(writes: list[Write]) -> list[tuple[float, float]]:
+    """When these writes were accepted without a break."""
+    periods: list[tuple[float, float]] = []
+    for at in sorted(write.at for write in writes):
+        start = periods.pop()[0] if periods and at - periods[-1][1] <= LONGEST_BREAK_SECONDS else at
+        periods.append((start, at))
+    return periods
+
+
 def check_one_master_at_a_time(system: "System", writes: list[Write]) -> None:
-    old = [write.at for write in writes if write.server == system.old_run_id]
-    new = [write.at for write in writes if write.server != system.old_run_id and write.at > system.began]
-    if old and new and max(old) > min(new) + OVERLAP_TOLERANCE_SECONDS:
-        system.outcome.problems.append(f"the old master accepted a write {max(old) - min(new):.1f} s after the new one")
+    """The old master may be promoted again, but only after its successor has stopped."""
+    old = [write for write in writes if write.server == system.old_run_id]
+    new = [write for write in writes if write.server != system.old_run_id and write.at > system.began]
+    for serving, other in (old, new), (new, old):
+        for start, end in periods_as_master(serving):
+            inside = [write.at for write in other if start + OVERLAP_TOLERANCE_SECONDS < write.at < end - OVERLAP_TOLERANCE_SECONDS]
+            if inside:
+                return system.outcome.problems.append(f"two masters accepted writes, {min(inside) - system.began:.1f} s after the fault")
+    return None
 
 
 def check_report(system: "System", event: Event, lost: set[str]) -> None:
