@@ -243,6 +243,7 @@ Result<Manifest> parse_manifest(std::string_view text) {
             return fail(ErrorCode::io, "it lists a file outside its directory");
         if (!parse_rfc3339(manifest.time) || !parse_rfc3339(manifest.end_time()))
             return fail(ErrorCode::io, "its timestamp is invalid");
+        if (manifest.aof && !manifest.has_rdb()) return fail(ErrorCode::io, "its AOF has no base file");
         if (!manifest.has_rdb() && manifest.parts.empty()) return fail(ErrorCode::io, "it lists no files");
         return manifest;
     } catch (const nlohmann::json::exception& error) {
