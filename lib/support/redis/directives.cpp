@@ -33,7 +33,8 @@ char unescape(std::string_view line, size_t& at) {
     const char letter = line[++at];
     if (const std::string_view digits = line.substr(at + 1, 2); letter == 'x' && digits.size() == 2) {
         unsigned char byte = 0;
-        if (std::from_chars(digits.data(), digits.data() + 2, byte, 16).ptr == digits.data() + 2) {
+        const char* parsed_to = std::from_chars(digits.data(), digits.data() + digits.size(), byte, 16).ptr;
+        if (parsed_to == digits.data() + digits.size()) {
             at += 2;
             return static_cast<char>(byte);
         }
