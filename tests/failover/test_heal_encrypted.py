@@ -57,12 +57,13 @@ class Encrypted(Healing):
         self.assert_all_encrypted(".resp.sealed", ".rdb.sealed")
 
     def test_a_whole_dataset(self):
-        self.heal_and_follow_the_hint("--max-saved", "10")
+        self.loser.command("SET", "large", "x" * 2000)
+        self.heal_and_follow_the_hint("--max-saved", "1000")
         self.assertEqual(list(self.state.rglob("*.rdb")), [])
         self.assertNotEqual(list(self.state.rglob("*.rdb.sealed")), [])
 
     def test_a_resumed_heal_still_encrypts(self):
-        killed = dying.at_intent(f"save-{self.loser.address}", "die")
+        killed = dying.at_intent("fence", "die")
         self.change("heal", *self.flags, nodes=self.nodes, code=None, env=killed)
         self.assert_all_encrypted()
         change = self.change("resume", "--confirm", self.loser.address, nodes=self.nodes)

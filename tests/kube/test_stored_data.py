@@ -39,6 +39,7 @@ class EncryptedCopies(Guarded):
         store, directory = self.enterContext(ObjectStore()), f"s3://{BUCKET}/saved"
         self.move_master()
         self.restart(FIRST, keeps_data=True)
+        self.servers[FIRST].command("CONFIG", "SET", "replica-read-only", "no")  # such a node is saved whole
         self.servers[FIRST].command("SET", "only-here", "1")
         hint = self.save_second_master(directory, **store.env)
         [name] = store.names(directory)
