@@ -41,6 +41,8 @@ rbac:
   # Whether the Roles get the rules for the Spotahome operator's RedisFailovers: true, false, or auto, which means
   # if the cluster has that API.
   operator: auto
+  # With false, the admin of one namespace can install the chart. The guard then cannot see that a node is cordoned.
+  cluster: true
 
 # A Secret with the AWS_… variables. On EKS, annotate the accounts instead.
 # Only a component with an s3:// directory gets either.

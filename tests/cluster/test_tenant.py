@@ -14,16 +14,16 @@ from testbed.places import ROOT
 from testbed.worker import Worker
 from world import guards, placed, systems
 from world.kubectl import OWN, eventually, get, kubectl, pods, ready
+from world.program import REDISCTL
 from world.releases import Release
 
 TENANT = "team"
 IMAGE = "docker.io/local/redisctl:tenant"
 
 
-def documented_scripts() -> list[str]:
-    sections = [(DOCS / page).read_text(encoding="utf-8").split(f"\n### {title}\n")[1].split("\n### ")[0]
-                for page, title in (("guard.md", "As a tenant"), ("reference/guard.md", "What a tenant lacks"))]
-    return re.findall(r"(?m)(?:^    .*\n)+", "\n".join(sections))
+def documented_installation() -> str:
+    section = (DOCS / "guard.md").read_text(encoding="utf-8").split("\n### As a tenant\n")[1].split("\n### ")[0]
+    return re.search(r"(?m)(?:^    .*\n)+", section)[0].rstrip()
 
 
 @unittest.skipUnless(OWN, "the guard's pods mount the program from this machine")
@@ -51,7 +51,7 @@ class Tenant(unittest.TestCase):
         self.kubeconfig.write_text(yaml.safe_dump(config))
 
     def type(self, script: str, succeeds: bool = True) -> str:
-        words = {"shop": self.redis.namespace, "instance=redis": f"instance={self.redis.instance}",
+        words = {"shop": self.redis.namespace, "guard.yaml": str(self.redis.folder / "guard.yaml"),
                  "/usr/share/redisctl/chart": "packaging/helm"}
         script = re.sub("|".join(words), lambda word: words[word[0]], script)
         script = re.sub(r"registry\.example\.com\S+", IMAGE, script)
@@ -95,10 +95,11 @@ class Tenant(unittest.TestCase):
 
     def test_the_guard_replaces_a_master_that_hangs(self):
         self.install_redis()
-        script = documented_scripts()[0].rstrip()
-        default = self.type(script.replace("--set guard.evacuate=false", "--wait=false"), succeeds=False)
-        self.assertIn("set guard.evacuate=false", default)
-        self.type(script + " --set guard.failoverAfter=10s")
+        self.type(f"{REDISCTL} guard -n shop --print-values --failover-after 10s > guard.yaml")
+        script = documented_installation()
+        default = self.type(script.replace("--set rbac.cluster=false", "--wait=false"), succeeds=False)
+        self.assertIn("set rbac.cluster=false", default)
+        self.type(script)
         self.start_guard()
 
         [container] = self.redis.pod(self.redis.names[0])["status"]["containerStatuses"]
@@ -106,17 +107,18 @@ class Tenant(unittest.TestCase):
             if Path(process, "comm").read_text().startswith("redis-server"):
                 os.kill(int(process.name), signal.SIGSTOP)
         self.await_new_master()
-        self.assertNotIn("not permitted", self.guard_logs())
+        self.assertNotRegex(self.guard_logs(), "not permitted to (?!get|list|watch)|FAILOVER_NOT_PERMITTED")
 
         self.type("helm uninstall redisctl -n shop")
         left = get("deployments,roles", "-n", self.redis.namespace, "-l", "app.kubernetes.io/name=redisctl")
         self.assertEqual(left["items"], [])
 
-    def test_with_own_bindings_a_hardened_master_hands_over(self):
+    def test_a_hardened_master_hands_over(self):
         self.install_redis()
         self.redis.harden()
         self.redis.wait_until_master(self.redis.names[0])
-        self.type(documented_scripts()[1])
+        self.type(f"{REDISCTL} guard -n shop --print-values > guard.yaml")
+        self.type(documented_installation())
         self.start_guard()
         eventually("the guard runs without the nodes", lambda: "cordons are not watched" in self.guard_logs())
 

@@ -68,7 +68,8 @@ class Tenant(unittest.TestCase):
 
     def test_the_chart_applies_or_names_the_value(self):
         for major in helm.VERSIONS:
-            self.assert_refused(major, remedy="guard.evacuate=false")
+            self.assert_refused(major, remedy="rbac.cluster=false")
+            self.assertNotIn("redisfailovers", self.installed_resources(major, "rbac.cluster=false"))
             self.assertNotIn("redisfailovers", self.installed_resources(major, "guard.evacuate=false"))
 
         self.api.apply(CRD)

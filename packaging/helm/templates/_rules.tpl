@@ -5,6 +5,11 @@
 {{- if ne (toString (.Values.rbac).create) "false" }}true{{ end }}
 {{- end }}
 
+{{/* Takes the root context. These are the rules that Kubernetes' role `admin` cannot grant. */}}
+{{- define "redisctl.hasClusterRules" -}}
+{{- if and .Values.guard.enabled .Values.guard.evacuate (ne (toString (.Values.rbac).cluster) "false") }}true{{ end }}
+{{- end }}
+
 {{/* Takes the root context. `helm template` knows no kinds without a cluster, and unknown does not mean absent. */}}
 {{- define "redisctl.hasOperatorRules" -}}
 {{- $value := toString (.Values.rbac).operator }}
@@ -80,7 +85,9 @@
 {{- if $evacuates }}
 - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [get, create]}
 - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [patch, delete], resourceNames: [{{ $own }}]}
+{{- if include "redisctl.hasClusterRules" .root }}
 {{- include "redisctl.namedRule" (list $entry "policy" "poddisruptionbudgets/status" "patch" $entry.redisBudgets) }}
+{{- end }}
 {{- if .root.Values.instances }}
 {{- /* This Role owns the guard's budget, so that a removed instance leaves none behind. */}}
 - {apiGroups: [rbac.authorization.k8s.io], resources: [roles], verbs: [get], resourceNames: [{{ include "redisctl.name" . | quote }}]}

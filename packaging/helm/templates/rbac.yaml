@@ -1,6 +1,6 @@
 {{- if and (include "redisctl.enabled" .) (include "redisctl.createsRoles" .) }}
-{{- if and .Values.guard.enabled .Values.guard.evacuate }}
-{{- $advice := "drains need a ClusterRole; without a cluster administrator, set guard.evacuate=false" }}
+{{- if include "redisctl.hasClusterRules" . }}
+{{- $advice := "drains need a ClusterRole; without a cluster administrator, set rbac.cluster=false" }}
 {{- include "redisctl.requireAccess" (list "rbac.authorization.k8s.io/v1" "ClusterRoleBinding" "" $advice) }}
 {{- end }}
 {{- $isDetected := not (has (toString (.Values.rbac).operator) (list "true" "false")) }}
@@ -29,7 +29,7 @@
 - {apiGroups: [""], resources: [pods], verbs: [get]}
 {{- end }}
 
-{{- if and .Values.guard.enabled .Values.guard.evacuate }}
+{{- if include "redisctl.hasClusterRules" . }}
 {{- include "redisctl.boundRole" (dict "root" . "component" "guard" "kind" "ClusterRole") }}
 - {apiGroups: [""], resources: [nodes], verbs: [get, list, watch]}
 {{- end }}
