@@ -89,6 +89,10 @@ Result<ExitCode> print_guard_values(Context& context, const GuardFlags& flags, c
         return fail(ErrorCode::usage,
                     "--print-values cannot be used with --instances, --serve, --standby or --owner-role",
                     "the chart sets these flags", Hint("guard", "--print-values"));
+    if (flags.encryption.encrypt)
+        return fail(ErrorCode::usage, "--print-values cannot be used with --encrypt",
+                    "the guard's pod has no such file",
+                    "put the passphrase into a Secret, and set guard.passphraseSecret in the values");
     TRY_ASSIGN(const guard::ChartValues chart, guard::chart_values(context, options));
     output::Output& output = context.output();
     output::Document document("GuardValues", context.kube_context());

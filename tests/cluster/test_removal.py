@@ -159,6 +159,7 @@ class Removal(unittest.TestCase):
     def check_scale_warning(self):
         def is_warned(count):
             plan = redisctl("scale", "replicas", str(count), "-n", self.namespace, "--dry-run")
+            self.assertIn("without a guard", " ".join(plan.out.split()))
             return "guard --print-values" in " ".join(plan.err.split())
 
         eventually("scale warns beyond the lists", lambda: is_warned(7), 30, 1)

@@ -18,7 +18,7 @@ struct GuardStatus {
     bool is_ready = false;   // it stands by, or its latest poll was complete
     std::string master;
     std::optional<model::WallTime> observed_at;
-    std::optional<bool> can_fence;  // only with --failover-after
+    std::optional<bool> can_fence;            // only with --failover-after
     std::vector<std::string> permitted_pods;  // see model::GuardRecord
     int64_t changes = 0, failed_polls = 0;
     TimePoint progressed_at = SteadyClock::now();

@@ -134,8 +134,8 @@ std::string values_header(const Release& release, const Json& values) {
 #
 # Fewer replicas can remove the master's pod. Without a guard, first move the
 # master to a pod that stays.
-# To remove this file, run `redisctl return-home`, and deploy without it. With
-# Helm, pass --take-ownership, and do not use `helm rollback`.
+# To remove this file, follow remove.md of redisctl's manual. It begins with
+# `redisctl return-home`. Do not use `helm rollback`.
 )",
                        services, fmt::join(overridden_values(values), "\n#   "));
 }

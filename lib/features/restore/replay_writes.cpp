@@ -279,7 +279,7 @@ class WriteReplay {
     const ReplayOptions& options_;
     const redis::Commands saved_;
     const storage::Encoding encoding_;  // of the safety backup, and of the unsent rest
-    redis::Commands remaining_;  // with --skip-deletes
+    redis::Commands remaining_;         // with --skip-deletes
     std::map<std::string, int64_t> deletions_;
     int64_t obsolete_ = 0;
     std::set<std::string> keys_to_check_;

@@ -19,6 +19,7 @@
 #include "runner/data_replacement.h"
 #include "runner/wait.h"
 #include "sentinels/change.h"
+#include "upgrade/helm_path.h"
 #include "upgrade/retried_switch.h"
 #include "upgrade/scale_target.h"
 
@@ -66,6 +67,8 @@ class Scale {
         changes::Plan plan = change_.empty_plan();
         plan.checks = scale_checks(state, target_, options_);
         plan.notes = target_.notes;
+        if (std::optional<std::string> note = helm_suffices_note(context_, state))
+            plan.notes.insert(plan.notes.begin(), std::move(*note));
         warn_of_unguarded_pods(state);
         changes::Proposal proposal{.about = fmt::format("{} -> {} pods", target_.count, options_.count)};
         // The switch away from a pod that is removed already reports this.

@@ -19,6 +19,7 @@
 #include "session/node_names.h"
 #include "upgrade/baseline.h"
 #include "upgrade/checks.h"
+#include "upgrade/helm_path.h"
 #include "upgrade/outdated.h"
 #include "upgrade/result.h"
 #include "upgrade/rolling_update.h"
@@ -357,6 +358,9 @@ class ImageChange {
             else if (owner && !owner->is_gitops)
                 notes.push_back(owner->note("revert the image and update strategy"));
         }
+        const std::optional<std::string> helm_suffices =
+            begun_ || job_.named ? std::nullopt : helm_suffices_note(context_, state);
+        if (helm_suffices) notes.push_back(*helm_suffices);
         if (restarts()) return;
         if (begun_)
             notes.emplace_back(
@@ -374,7 +378,7 @@ class ImageChange {
                 fmt::format("Helm does not track this change: also set the image of StatefulSet {} in the chart's "
                             "values, or the next helm upgrade will revert it",
                             name));
-        if (!of_helm.empty())
+        if (!of_helm.empty() && !helm_suffices)
             notes.push_back(
                 "if the chart also uses that image elsewhere in the pod, as in an init container, the next helm "
                 "upgrade replaces the master without a failover; to prevent that, set the update strategy OnDelete "

@@ -1,0 +1,15 @@
+// With hardening and a guard, Helm alone rolls out a change safely, so the commands that do so by hand are a detour.
+#pragma once
+
+#include "model/instance_state.h"
+#include "session/context.h"
+
+#include <optional>
+#include <string>
+
+namespace redisctl {
+
+// A note that says so, for such an instance; nullopt for any other, or if its guard cannot be read.
+std::optional<std::string> helm_suffices_note(Context& context, const InstanceState& state);
+
+}  // namespace redisctl
