@@ -273,6 +273,12 @@ class ReleaseTrial {
     Writes restarted_with_;  // of a master that has crashed with a complete AOF
 };
 
+// A second fault can hit the new master, where it hits a replica of the twin. A machine can return just as it is
+// replaced, and after a power loss the start hook waits for the data that the twin gives up.
+bool may_outlast_twin(const Event& event) {
+    return !event.second_fault.empty() || event.kind == "partition" || event.kind.starts_with("power-");
+}
+
 struct Comparison {
     size_t events = 0, longer = 0;
     Millis guarded{0}, stock{0};
@@ -301,7 +307,10 @@ bool twin_trials_pass(unsigned long first_seed, unsigned long count, const Envir
                 guarded.violations().insert("it lost writes that the stock twin kept");
             Comparison& sum = comparisons[fmt::format("{} {}", event.kind, event.second_fault)];
             sum.events++;
-            sum.longer += outcome.downtime > of_twin[i].downtime + downtime_tolerance ? 1 : 0;
+            const bool is_longer = outcome.downtime > of_twin[i].downtime + downtime_tolerance;
+            if (is_longer && !may_outlast_twin(event))
+                guarded.violations().insert("a single fault on working machines cost more downtime than the twin's");
+            sum.longer += is_longer ? 1 : 0;
             sum.guarded += outcome.downtime;
             sum.stock += of_twin[i].downtime;
         }
