@@ -14,8 +14,8 @@ from program import REDISCTL, VERSION, environment
 
 ROOT = Path(__file__).resolve().parents[2]
 UPDATE = os.environ.get("UPDATE_GOLDEN") == "1"
-HAND_WRITTEN = {ROOT / "docs/reference/compatibility.md", ROOT / "docs/reference/acl-rules.md",
-                ROOT / "packaging/helm/files/dashboard.json"}
+WRITTEN_REFERENCE = "acl-rules", "backups", "changes", "compatibility", "guard", "hardening", "merging"
+HAND_WRITTEN = {*(ROOT / f"docs/reference/{name}.md" for name in WRITTEN_REFERENCE), ROOT / "packaging/helm/files/dashboard.json"}
 PATH = f"{REDISCTL.parent}:{os.environ['PATH']}"
 COMPLETIONS = {"bash": "redisctl.bash", "zsh": "_redisctl", "fish": "redisctl.fish"}
 
