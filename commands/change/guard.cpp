@@ -108,6 +108,7 @@ Result<ExitCode> print_guard_values(Context& context, const GuardFlags& flags, c
     output.note("Save the values as guard.yaml, and deploy them: " +
                 Hint::helm("upgrade", "--install", "redisctl", "/usr/share/redisctl/chart", place, "--reuse-values",
                            "-f", "guard.yaml", "--set", "image=IMAGE"));
+    if (!options.ignores_drains) output.note("Without a cluster administrator, add: --set rbac.cluster=false");
     return ExitCode::ok;
 }
 

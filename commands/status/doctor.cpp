@@ -115,10 +115,10 @@ void add_item(output::Document& document, const Overview& all, size_t index, std
 }
 
 // A note that something could not be read qualifies the verdict, so it is always shown. So are an accepted finding,
-// recent trouble, work that the user has yet to finish, and that a failover would not last.
+// recent trouble, work that the user has yet to finish, and protection that is missing.
 bool is_minor_note(const Finding& finding) {
     if (finding.severity != Severity::info || rules::is_accepted(finding)) return false;
-    if (finding.code == "FAILOVER_NOT_PERMANENT") return false;
+    if (finding.code == "FAILOVER_NOT_PERMANENT" || finding.code == "GUARD_STOPPED") return false;
     return !finding.code.ends_with("_UNKNOWN") && !finding.code.ends_with("_UNFINISHED") && finding.evidence.empty();
 }
 

@@ -49,6 +49,26 @@ class WithGuard(Guarded):
         self.assertEqual(protection_in(redisctl("doctor", *self.target, "--json")), self.protection())
         replacing.process.kill()
         eventually("a dead guard protects nothing", lambda: self.protection() == (False, "none", None), SECONDS, 1)
+        stopped = eventually("that is a finding", lambda: self.findings("status").get("GUARD_STOPPED"), SECONDS, 1)
+        self.assertEqual(stopped["severity"], "warning")
+        self.assertIn(f"delete lease {LEASE}", stopped["hint"])
+        self.assertIn('failoverAfter: "7s"', redisctl("guard", "--print-values", *self.target).out)
+        self.cluster.remove("leases", LEASE)
+        self.assertEqual(self.findings("status"), {})
+
+    def test_a_long_wait_for_a_silent_server_does_not_expire_the_lease(self):
+        self.guard("--failover-after", "5m")
+        self.servers[FIRST].freeze()
+        self.addCleanup(self.servers[FIRST].process.send_signal, signal.SIGCONT)
+        answer = redisctl("status", *self.target, "--json", "--timeout", "12s")
+        self.assertGreater(answer.seconds, 10)
+        self.assertEqual(protection_in(answer), (False, "guard", 300_000))
+
+    def test_doctor_says_that_a_guard_sees_no_cordon(self):
+        self.cluster.on("GET", "/nodes", refused(403, "Forbidden"), for_ever=True)
+        self.guard(evacuates=True)
+        self.await_polls()
+        self.assertIn("rbac.cluster=true", self.findings("doctor")["DRAIN_EVICTS_MASTER"]["hint"])
 
     def test_an_unreadable_lease_is_unknown(self):
         self.cluster.on("GET", LEASE, refused(403, "Forbidden"), for_ever=True)

@@ -46,7 +46,8 @@ TEST_CASE("Every code that a finding can have is explained, and no other") {
                                        "pod_causes.cpp",         "outdated_pods.cpp",      "check_table.cpp",
                                        "drain_findings.cpp",     "hardening_findings.cpp", "saved_writes.cpp",
                                        "address_findings.cpp",   "unsaved_writes.cpp",     "hand_over.cpp",
-                                       "lost_writes.cpp",        "rotation_findings.cpp"};
+                                       "lost_writes.cpp",        "rotation_findings.cpp",  "accepted_findings.cpp",
+                                       "protection.cpp",         "guard_alarms.cpp"};
     std::set<std::string> codes;
     for (const char* folder : {"lib", "commands"})
         for (const auto& entry : std::filesystem::recursive_directory_iterator(root / folder)) {
@@ -66,6 +67,7 @@ TEST_CASE("Every code that a finding can have is explained, and no other") {
     for (const char* reason : {"MISCONF", "NO_KUBECONFIG", "OOM", "PAUSED", "CONNECT_TIMEOUT", "BUSY", "SCRIPT", "KILL",
                                "TLS", "FILE", "N", "CLUSTER", "NODES", "NODE"})
         codes.erase(reason);
+    for (const char* alarm : {"TWO_MASTERS", "NOT_LINKED", "SAVE_NOT_COPIED"}) codes.erase(alarm);
     std::set<std::string> explained;
     for (const FindingCode& one : finding_codes()) CHECK(explained.emplace(one.code).second);
     CHECK(explained == codes);

@@ -1,7 +1,7 @@
 #include "health/guard_alarms.h"
 
 #include "model/guard_timing.h"
-#include "observe/guard_presence.h"
+#include "observe/leases.h"
 #include "rules/guard_alarms.h"
 
 #include <utility>
@@ -9,18 +9,21 @@
 namespace redisctl::health {
 
 void add_guard_alarms(Context& context, std::vector<InstanceState>& instances) {
-    // An alarm leaves the Lease with the first renewal after the guard's next poll.
+    // An alarm leaves the Lease with the first renewal after the guard's next poll. A renewal also shows that a Lease
+    // only looked expired, because a clock is wrong.
     const Deadline end = Deadline::after(2 * guard::timing::lease_renewal);
-    constexpr Millis read_interval{250};
-    for (InstanceState& state : instances) {
-        while (rules::may_have_outdated_alarm(state) && !end.passed() &&
-               context.loop().pause(Deadline::after(read_interval))) {
-            Result<model::GuardLease> lease = observe::read_guard_lease(*context.client(), state);
-            if (!lease) break;
-            state.guard = std::move(*lease);
-        }
-        rules::report_guard_alarms(state);
+    constexpr Millis read_interval{500};
+    while (!end.passed()) {
+        std::vector<const fleet::InstanceResources*> doubtful;
+        for (const InstanceState& state : instances)
+            if (rules::needs_next_renewal(state)) doubtful.push_back(&state);
+        if (doubtful.empty() || !context.loop().pause(Deadline::after(read_interval))) break;
+        auto leases = observe::PendingLeases(context, doubtful, true).await().guards;
+        for (InstanceState& state : instances)
+            if (const auto lease = leases.find(state.full_name()); lease != leases.end() && lease->second)
+                state.guard = std::move(lease->second);
     }
+    for (InstanceState& state : instances) rules::report_guard_alarms(state);
 }
 
 }  // namespace redisctl::health

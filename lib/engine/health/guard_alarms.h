@@ -8,7 +8,7 @@
 
 namespace redisctl::health {
 
-// Requires InstanceState::guard. Takes up to 4 s if a guard may not have seen a recovery yet.
+// Requires InstanceState::guard. Takes up to 4 s if a guard seems dead, or may not have seen a recovery yet.
 void add_guard_alarms(Context& context, std::vector<InstanceState>& instances);
 
 }  // namespace redisctl::health

@@ -8,13 +8,16 @@
 
 namespace redisctl::observe {
 
-model::GuardLease guard_lease_of(const std::optional<kube::Lease>& found) {
+model::GuardLease guard_lease_of(const std::optional<kube::Lease>& found, model::WallTime asked_at) {
     if (!found) return {};
     const changes::LockHolder lock = changes::LeaseLock::holder_of(*found, guard_lease_terms);
     const model::WallTime renewed_at(std::chrono::seconds(parse_rfc3339(found->renewed).value_or(0)));
-    if (lock.holder.empty()) return {false, std::nullopt, renewed_at};
+    const bool was_valid = std::chrono::abs(asked_at - renewed_at) < guard_lease_terms.lifetime;
+    if (found->holder.empty() || (lock.holder.empty() && !was_valid))
+        return {false,           std::nullopt, renewed_at, parse_guard_record(lock.note), !found->holder.empty(),
+                found->meta.name};
     model::GuardLease lease{true, parse_guard_record(lock.note), renewed_at};
-    if (lease.record && lease.record->holder != lock.holder) lease.record.reset();
+    if (lease.record && lease.record->holder != found->holder) lease.record.reset();
     return lease;
 }
 
@@ -23,7 +26,7 @@ Result<model::GuardLease> read_guard_lease(kube::Client& client, const fleet::In
     TRY_ASSIGN(const std::optional<kube::Lease> found,
                changes::LeaseLock::read_confirmed(client, instance.ns, guard_lock_name(instance.name),
                                                   Deadline::after(timeout), guard_lease_terms));
-    return guard_lease_of(found);
+    return guard_lease_of(found, model::wall_clock_now());
 }
 
 std::string guard_lock_name(const std::string& instance) {

@@ -19,8 +19,9 @@ std::string guard_budget_name(const std::string& instance);
 inline constexpr changes::LeaseTerms guard_lease_terms{guard::timing::lease_lifetime, guard::timing::lease_renewal,
                                                        "redisctl.io/guard"};
 
-// nullopt: there is no such Lease. A Lease that looks expired by this machine's clock is not held.
-model::GuardLease guard_lease_of(const std::optional<kube::Lease>& found);
+// nullopt: there is no such Lease. It is not held if it had expired, by this machine's clock, when it was asked for:
+// an observation can wait for a silent server for longer than the Lease lasts.
+model::GuardLease guard_lease_of(const std::optional<kube::Lease>& found, model::WallTime asked_at);
 
 // Takes 3 s if a guard has died with the Lease, because that looks like a wrong clock. Errors: those of the API.
 Result<model::GuardLease> read_guard_lease(kube::Client& client, const fleet::InstanceResources& instance);

@@ -160,6 +160,7 @@ void store_reports(Json& object, const model::GuardRecord& record) {
     for (const model::RecordedAlarm& alarm : record.alarms)
         object["alarms"].push_back(
             {{"subject", alarm.subject}, {"code", alarm.code}, {"message", alarm.message}, {"advice", alarm.advice}});
+    if (record.misses_cordons) object["missesCordons"] = true;
     if (!record.permitted_pods.empty()) object["permittedPods"] = record.permitted_pods;
 }
 
@@ -168,6 +169,7 @@ void parse_reports(const Json& object, model::GuardRecord& record) {
         for (const Json& alarm : *alarms)
             record.alarms.push_back({text_at(alarm, "subject"), text_at(alarm, "code"), text_at(alarm, "message"),
                                      text_at(alarm, "advice")});
+    record.misses_cordons = stored_flag_at(object, "missesCordons");
     if (const auto pods = object.find("permittedPods"); pods != object.end() && pods->is_array())
         for (const Json& pod : *pods)
             if (pod.is_string()) record.permitted_pods.push_back(pod.get<std::string>());

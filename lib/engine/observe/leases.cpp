@@ -34,36 +34,44 @@ PendingLeases::PendingLeases(Context& context, const std::vector<const fleet::In
 }
 
 PendingLeases::Leases PendingLeases::await() {
-    if (listing_) return await_listing();
     Leases leases;
+    if (listing_) {
+        await_listing(leases);
+        return leases;
+    }
     for (Wanted& wanted : wanted_) {
-        auto& found = wanted.is_of_guard ? leases.guards : leases.locks;
         Result<kube::Lease> lease = kube::await(*context_.client(), *wanted.reading, deadline_);
         if (lease)
-            found.emplace(wanted.instance, std::optional(std::move(*lease)));
+            add(leases, wanted, std::optional(std::move(*lease)));
         else if (lease.error().code == ErrorCode::not_found)
-            found.emplace(wanted.instance, std::optional<kube::Lease>());
+            add(leases, wanted, std::optional<kube::Lease>());
         else
-            found.emplace(wanted.instance, fail(lease.error()));
+            add(leases, wanted, fail(lease.error()));
     }
     return leases;
 }
 
-PendingLeases::Leases PendingLeases::await_listing() {
+void PendingLeases::await_listing(Leases& leases) {
     const Result<std::vector<kube::Lease>> listed = kube::await(*context_.client(), *listing_, deadline_);
     std::map<std::string, const kube::Lease*> by_name;
     if (listed)
         for (const kube::Lease& lease : *listed) by_name.emplace(lease.meta.ns + "/" + lease.meta.name, &lease);
-    Leases leases;
     for (const Wanted& wanted : wanted_) {
-        auto& found = wanted.is_of_guard ? leases.guards : leases.locks;
         const auto lease = by_name.find(wanted.ns + "/" + wanted.name);
         if (listed)
-            found.emplace(wanted.instance, lease == by_name.end() ? std::nullopt : std::optional(*lease->second));
+            add(leases, wanted, lease == by_name.end() ? std::nullopt : std::optional(*lease->second));
         else
-            found.emplace(wanted.instance, fail(listed.error()));
+            add(leases, wanted, fail(listed.error()));
     }
-    return leases;
+}
+
+void PendingLeases::add(Leases& leases, const Wanted& wanted, InstanceLease lease) const {
+    if (!wanted.is_of_guard)
+        leases.locks.emplace(wanted.instance, std::move(lease));
+    else if (lease)
+        leases.guards.emplace(wanted.instance, guard_lease_of(*lease, asked_at_));
+    else
+        leases.guards.emplace(wanted.instance, fail(lease.error()));
 }
 
 }  // namespace redisctl::observe

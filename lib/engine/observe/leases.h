@@ -4,6 +4,7 @@
 #include "base/result.h"
 #include "fleet/node.h"
 #include "kube/lease.h"
+#include "model/guard_record.h"
 #include "session/context.h"
 
 #include <map>
@@ -25,7 +26,8 @@ class PendingLeases {
 
     // By the full name of the instance.
     struct Leases {
-        std::map<std::string, InstanceLease> locks, guards;
+        std::map<std::string, InstanceLease> locks;
+        std::map<std::string, Result<model::GuardLease>> guards;
     };
     Leases await();
 
@@ -36,10 +38,12 @@ class PendingLeases {
         std::string ns, name;
         std::optional<kube::Reading<kube::Lease>> reading = {};
     };
-    Leases await_listing();
+    void await_listing(Leases& leases);
+    void add(Leases& leases, const Wanted& wanted, InstanceLease lease) const;
 
     Context& context_;
     const Deadline deadline_ = Deadline::after(Millis(5'000));
+    const model::WallTime asked_at_ = model::wall_clock_now();
     std::vector<Wanted> wanted_;
     std::unique_ptr<kube::Listing<kube::Lease>> listing_;  // instead of many readings
 };

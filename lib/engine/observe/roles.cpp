@@ -5,7 +5,6 @@
 #include "kube/revision.h"
 #include "model/join.h"
 #include "observe/container_logs.h"
-#include "observe/guard_presence.h"
 #include "observe/members/reported_nodes.h"
 #include "observe/mounted_files.h"
 #include "observe/operators.h"
@@ -185,7 +184,7 @@ Result<Observation> roles(Context& context, Extras extras, Purpose purpose) {
     result.leases = std::move(locks);
     for (InstanceState& state : result.instances)
         if (const auto lease = guards.find(state.full_name()); lease != guards.end())
-            state.guard = lease->second.map(guard_lease_of);
+            state.guard = std::move(lease->second);
     if (pending_operator) TRY(pending_operator->add_to(result));
     for (InstanceState& state : result.instances) report_patched_scripts(context, state);
     return result;

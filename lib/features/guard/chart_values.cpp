@@ -44,8 +44,9 @@ class ValuesBuilder {
         // One flag serves a list in which some instances have Sentinels.
         if (is_list_ && mode_for(state) != GuardMode::repairs_roles) own.failover_after.reset();
         if (std::optional<Error> why = why_no_guard(context_, own, state)) return fail(*why);
-        if (!own.failover_after && state.guard && state.guard->record)
-            own.failover_after = state.guard->record->failover_after;
+        if (!own.failover_after && state.guard && state.guard->newest_record() &&
+            mode_for(state) == GuardMode::repairs_roles)
+            own.failover_after = state.guard->newest_record()->failover_after;
         TRY_ASSIGN(const GuardedObjects objects, guarded_objects(context_, state));
 
         Json entry = Json::object();

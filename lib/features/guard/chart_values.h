@@ -18,7 +18,7 @@ struct ChartValues {
     std::vector<std::string> notes;
 };
 
-// Changes nothing. Without --failover-after, a guard that runs keeps its own. Errors: those of the observation; refused
+// Changes nothing. Without --failover-after, the last guard's delay is kept. Errors: those of the observation; refused
 // if no instance can have such a guard; why objects that a list needs could not be read.
 Result<ChartValues> chart_values(Context& context, const GuardOptions& options);
 

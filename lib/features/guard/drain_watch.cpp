@@ -69,6 +69,7 @@ Result<std::string> DrainWatch::read_sign(const std::string& k8s_node, const std
         kube::read_now(client, deadline, kube::read_k8s_node, k8s_node).and_then([&](const kube::K8sNode& node) {
             return kube::read_drain_sign(client, node, ns, pod, counted, deadline);
         });
+    log_.status.misses_cordons = !sign && sign.error().code == ErrorCode::forbidden;
     if (sign) return sign;
     if (sign.error().code == ErrorCode::not_found) return {};
     if (sign.error().code != ErrorCode::forbidden) return sign;

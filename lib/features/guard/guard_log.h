@@ -20,6 +20,7 @@ struct GuardStatus {
     std::optional<model::WallTime> observed_at;
     std::optional<bool> can_fence;            // only with --failover-after
     std::vector<std::string> permitted_pods;  // see model::GuardRecord
+    bool misses_cordons = false;
     int64_t changes = 0, failed_polls = 0;
     TimePoint progressed_at = SteadyClock::now();
     std::optional<model::WallTime> api_down_at;  // also without the Lease; it is added to the next record

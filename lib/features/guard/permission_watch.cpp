@@ -6,6 +6,7 @@
 #include "kube/rules_review.h"
 #include "promotion/access_needed.h"
 #include "promotion/switch_options.h"
+#include "rules/guard_alarms.h"
 
 #include <fmt/core.h>
 
@@ -52,8 +53,10 @@ std::optional<Alarm> PermissionWatch::on_poll(Context& context, const InstanceSt
     if (check.is_ok()) alarm_.reset();
     if (check.has_failed())
         alarm_ = {"permissions",
-                  {ErrorCode::forbidden, fmt::format("the guard could not replace the master of {}", state.name),
-                   check.value, check.hint, "FAILOVER_NOT_PERMITTED"}};
+                  {ErrorCode::forbidden,
+                   fmt::format("the guard would not be permitted to replace the master of {}", state.name), check.value,
+                   fmt::format("{}\nwithout the chart, {}", rules::renew_guard_values_hint(state), check.hint),
+                   rules::failover_not_permitted}};
     return alarm_;
 }
 

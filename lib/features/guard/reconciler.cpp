@@ -284,6 +284,7 @@ void Reconciler::store_record() {
     record_.holder = lease.holder();
     record_.interval = options_.interval;
     record_.alarms = log_.alarms().recorded();
+    record_.misses_cordons = log_.status.misses_cordons;
     record_.permitted_pods = log_.status.permitted_pods;
     record_.failover_after = mode_.mode() == GuardMode::repairs_roles ? options_.failover_after : std::nullopt;
     if (lease.take_outage()) log_.status.api_down_at = model::wall_clock_now();

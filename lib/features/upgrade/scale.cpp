@@ -88,11 +88,13 @@ class Scale {
         if (options_.what != Scaled::replicas || target_.workload.kind != "StatefulSet") return;
         if (options_.count <= target_.count) return;
         const Result<model::GuardLease> lease = observe::read_guard_lease(*context_.client(), state);
-        if (!lease || !lease->record || lease->record->permitted_pods.empty()) return;
+        if (!lease || !lease->newest_record()) return;
+        const std::vector<std::string>& permitted = lease->newest_record()->permitted_pods;
+        if (permitted.empty()) return;
         std::vector<std::string> unlisted;
         for (int64_t index = target_.count; index < options_.count; index++) {
             std::string pod = fmt::format("{}-{}", target_.workload.name, target_.first_ordinal + index);
-            if (std::ranges::count(lease->record->permitted_pods, pod) == 0) unlisted.push_back(std::move(pod));
+            if (std::ranges::count(permitted, pod) == 0) unlisted.push_back(std::move(pod));
         }
         if (unlisted.empty()) return;
         context_.messages().warn(

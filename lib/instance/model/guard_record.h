@@ -128,6 +128,7 @@ struct GuardRecord {
     std::optional<WallTime> beside_master_since;  // every active guard since then has run on the master's worker
     std::string guard_namespace, guard_pod;       // only while it does
     std::vector<RecordedAlarm> alarms;
+    bool misses_cordons = false;              // it should handle drains, but may not read the Kubernetes nodes
     std::vector<std::string> permitted_pods;  // that its Role names; empty if it may change all, or that is unknown
 
     bool operator==(const GuardRecord&) const = default;
@@ -137,6 +138,12 @@ struct GuardLease {
     bool is_held = false;
     std::optional<GuardRecord> record;  // only if the holder has written it
     WallTime renewed_at = {};           // by the guard's clock, like the times in its record; zero without a Lease
+    // If it is not held: what the last guard wrote, and whether that guard ended without releasing the Lease.
+    std::optional<GuardRecord> last_record = {};
+    bool has_expired = false;
+    std::string name = {};
+
+    const std::optional<GuardRecord>& newest_record() const { return is_held ? record : last_record; }
 };
 
 }  // namespace redisctl::model

@@ -6,6 +6,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <string_view>
 
@@ -44,11 +45,16 @@ constexpr std::string_view own_budget_limit = ", and AKS can refuse to start an 
 
 void add_autoscaler_limit(Findings& out, const InstanceState& state, const std::string& budget,
                           std::string_view further_limit = {}) {
-    out.add(Severity::info, "DRAIN_NEEDS_CORDON", "",
+    // The names of AKS's nodes begin so.
+    const auto runs_on_aks = [](const NodeState& node) { return node.k8s_node.starts_with("aks-"); };
+    const bool blocks_upgrades = !further_limit.empty() && std::ranges::any_of(state.nodes, runs_on_aks);
+    out.add(blocks_upgrades ? Severity::warning : Severity::info, "DRAIN_NEEDS_CORDON", "",
             fmt::format("the guard holds back evictions with PodDisruptionBudget {} until a Kubernetes node is "
                         "cordoned, so autoscalers do not retire the nodes of its pods{}",
                         budget, further_limit),
-            with_stop_hook_hint(out, state, "let drains evict the master: " + out.command("guard", "--no-evacuate")));
+            with_stop_hook_hint(out, state,
+                                "let drains evict the master, with the values of: " +
+                                    out.command("guard", "--print-values", "--no-evacuate")));
 }
 
 void find_about_other_budget(Findings& out, const InstanceState& state, const kube::DisruptionBudget& budget,
@@ -80,6 +86,15 @@ std::vector<Finding> find_drain_limits(const InstanceState& state, const std::st
     Findings out(state);
     find_overlapping_budgets(out, state, budgets, guard_budget);
     if (out.has("DRAIN_BLOCKED")) return out.take();
+    const bool misses_cordons = state.guard && state.guard->record && state.guard->record->misses_cordons;
+    if (misses_cordons && !model::has_stop_hook(state, *master)) {
+        out.add(
+            Severity::warning, "DRAIN_EVICTS_MASTER", master->name,
+            "the guard may not read the Kubernetes nodes, so a drain evicts the master before the guard has moved it",
+            with_stop_hook_hint(out, state,
+                                "let a cluster administrator install the guard's chart, with rbac.cluster=true"));
+        return out.take();
+    }
     for (const kube::DisruptionBudget& budget : budgets) {
         if (budget.meta.name == guard_budget)
             add_autoscaler_limit(out, state, guard_budget, own_budget_limit);

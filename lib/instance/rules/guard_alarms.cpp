@@ -1,6 +1,7 @@
 #include "rules/guard_alarms.h"
 
 #include "base/text.h"
+#include "model/guard_timing.h"
 #include "rules/codes/error_words.h"
 #include "rules/findings.h"
 #include "rules/guard_findings.h"
@@ -9,6 +10,8 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <chrono>
+#include <optional>
 #include <string_view>
 
 namespace redisctl::rules {
@@ -17,6 +20,25 @@ namespace {
 
 const model::GuardRecord* record_of_guard(const InstanceState& state) {
     return state.guard && state.guard->record ? &*state.guard->record : nullptr;
+}
+
+// nullopt while a standby may still take over, and after a day, as for the alert: a removal may have left the Lease.
+std::optional<Millis> time_without_guard(const model::GuardLease& lease) {
+    const Millis age = model::wall_clock_now() - lease.renewed_at;
+    const bool is_recent = age > guard::timing::longest_blindness && age < std::chrono::hours(24);
+    return !lease.is_held && is_recent ? std::optional(age) : std::nullopt;
+}
+
+void find_stopped_guard(Findings& out, const InstanceState& state) {
+    const std::optional<Millis> age = time_without_guard(*state.guard);
+    // This finding says the same, and has the remedy for the budget that the guard has left.
+    if (!age || std::ranges::count(state.findings, "GUARD_GONE", &Finding::code) > 0) return;
+    out.add(state.guard->has_expired ? Severity::warning : Severity::info, "GUARD_STOPPED", "",
+            fmt::format("the guard {} {} ago, and no other has taken over",
+                        state.guard->has_expired ? "died" : "was stopped", rough_time(age->count())),
+            fmt::format("find out why no guard runs: {}\nif you have removed it: {}",
+                        Hint::kubectl("get pods", "-A", "-l", "app.kubernetes.io/component=guard"),
+                        out.kubectl("delete lease", state.guard->name)));
 }
 
 bool is_reported_otherwise(const InstanceState& state, const model::RecordedAlarm& alarm) {
@@ -55,9 +77,11 @@ void find_guard_alarms(Findings& out, const InstanceState& state, const model::G
 
 }  // namespace
 
-bool may_have_outdated_alarm(const InstanceState& state) {
+bool needs_next_renewal(const InstanceState& state) {
+    if (!state.guard || state.health != model::Health::healthy) return false;
+    if (!state.guard->is_held) return state.guard->has_expired && time_without_guard(*state.guard);
     const model::GuardRecord* record = record_of_guard(state);
-    if (record == nullptr || state.health != model::Health::healthy) return false;
+    if (record == nullptr) return false;
     return std::ranges::any_of(record->alarms, [&](const model::RecordedAlarm& alarm) {
         const bool is_about_guard = alarm.code == failover_not_permitted || alarm.code == "SAVE_NOT_COPIED";
         return !is_about_guard && !is_reported_otherwise(state, alarm);
@@ -69,9 +93,10 @@ std::string renew_guard_values_hint(const InstanceState& state) {
 }
 
 void report_guard_alarms(InstanceState& state) {
-    if (record_of_guard(state) == nullptr) return;
+    if (!state.guard) return;
     Findings out(state);
-    find_guard_alarms(out, state, *record_of_guard(state));
+    find_stopped_guard(out, state);
+    if (const model::GuardRecord* record = record_of_guard(state)) find_guard_alarms(out, state, *record);
     add_findings(state, out);
 }
 

@@ -9,10 +9,11 @@ namespace redisctl::rules {
 
 inline constexpr const char* failover_not_permitted = "FAILOVER_NOT_PERMITTED";
 
-// Whether the instance is healthy, and the guard has an alarm that a recovery would end.
-bool may_have_outdated_alarm(const InstanceState& state);
+// Whether the Lease's next renewal could change the findings of a healthy instance: the guard has an alarm that a
+// recovery would end, or its Lease looks expired.
+bool needs_next_renewal(const InstanceState& state);
 
-// Adds GUARD_BLIND, or a GUARD_ALARM for each open alarm that no finding of the state reports already.
+// Adds GUARD_STOPPED, GUARD_BLIND, or a GUARD_ALARM for each open alarm that no finding of the state reports already.
 void report_guard_alarms(InstanceState& state);
 
 // How to give the guard's Role the present objects of the instance.

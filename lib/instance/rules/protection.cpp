@@ -80,7 +80,7 @@ void assess_sentinels(const InstanceState& state, Protection& out) {
 // Empty if the guard would replace the master.
 std::string why_guard_replaces_nothing(const model::GuardLease& lease) {
     if (!has_working_guard(lease)) return "the guard does not see the instance";
-    if (!lease.record->failover_after) return "the guard only repairs";
+    if (!lease.record->failover_after) return "the guard's failovers are off or paused";
     const bool is_denied = std::ranges::count(lease.record->alarms, std::string_view(failover_not_permitted),
                                               &model::RecordedAlarm::code) > 0;
     return is_denied ? "the guard lacks a permission" : "";

@@ -21,7 +21,8 @@ std::vector<FindingCode> condition_finding_codes() {
          {"redisctl pods", "kubectl delete pdb NAME"}},
         {"DRAIN_EVICTS_MASTER",
          warning,
-         "the guard cannot hold back the master's eviction in the chart's PodDisruptionBudget",
+         "the guard cannot hold back the master's eviction in the chart's PodDisruptionBudget, or cannot see that a "
+         "Kubernetes node is cordoned",
          "deploy the stop hook, give the guard the current Role `redisctl-drain`, or allow only one disruption",
          {"redisctl harden", "kubectl edit pdb NAME"}},
         {"DRAIN_NEEDS_CORDON",
@@ -29,7 +30,8 @@ std::vector<FindingCode> condition_finding_codes() {
          "the guard holds back evictions with a PodDisruptionBudget, so autoscalers do not retire those nodes; "
          "the guard's own budget can also stop AKS from starting an upgrade",
          "deploy the stop hook, which needs no budget",
-         {"redisctl harden", "redisctl guard --no-evacuate"}},
+         {"redisctl harden", "redisctl guard --print-values --no-evacuate"},
+         "warning for the guard's own budget on AKS"},
         {"UPGRADE_UNFINISHED",
          warning,
          "`upgrade run` or `upgrade rollback` is running or was interrupted; until the upgrade is finished or rolled "
@@ -91,6 +93,13 @@ std::vector<FindingCode> condition_finding_codes() {
          "a guard was killed, or stopped during a drain; its PodDisruptionBudget still blocks the eviction of a pod",
          "start the guard again, or move the master away and delete the budget",
          {"redisctl guard", "kubectl delete pdb NAME"}},
+        {"GUARD_STOPPED",
+         warning,
+         "a guard has held the instance's Lease within the last day, but none does now, so nothing repairs the "
+         "instance",
+         "look at the guard's pods. If you have removed the guard, delete its Lease",
+         {"kubectl delete lease NAME"},
+         "info if the guard was stopped in order"},
         {"MASTER_NOT_PERSISTENT",
          critical,
          "the master has no persistence: after a restart it is empty, and its replicas resync and lose their data too",
