@@ -11,6 +11,8 @@ from schema import problems
 
 FIRST, SECOND, THIRD = (f"{NAME}-{i}" for i in range(3))
 
+STOCK = "--ignore", "FAILOVER_NOT_PERMANENT"
+
 
 def setUpModule():
     global SERVERS
@@ -31,8 +33,8 @@ class Doctor(Looking):
             self.cluster.change("pods", name, with_volume)
 
     def examined(self, *arguments, code: int = 0) -> dict:
-        """Findings by code, as JSON says it."""
-        answer = self.look(self.cluster, "--json", *arguments, command="doctor", code=code)
+        """Findings by code, as JSON says it, without the one that every release of a stock chart has."""
+        answer = self.look(self.cluster, "--json", *STOCK, *arguments, command="doctor", code=code)
         self.assertEqual(problems(answer.document, schema_of("Doctor")), [], answer)
         item, = answer.document["items"]
         self.areas = {area["area"]: area["verdict"] for area in item["areas"]}
@@ -180,7 +182,7 @@ class Doctor(Looking):
         self.assertEqual(list(found), ["CONDITION_UNKNOWN"])
         self.assertIn("NetworkPolicies could not be read", found["CONDITION_UNKNOWN"]["message"])
         self.cluster.on("GET", f"/pods/{SECOND}$", refused(403, "Forbidden"), for_ever=True)
-        answer = self.look(self.cluster, "--json", command="doctor")
+        answer = self.look(self.cluster, "--json", *STOCK, command="doctor")
         self.assertEqual([finding["node"] for finding in answer.document["findings"]], [SECOND, None], answer)
 
 

@@ -209,6 +209,8 @@ class Guard(Draining):
     def test_a_terminating_master_hands_over_on_its_own_cordoned_node(self):
         for pod in SECOND, THIRD:
             self.cluster.change("pods", pod, lambda one: one["spec"].update(nodeName="machine-0"))
+        # Without a watch, every poll reads the node, so the drain below always finds its moment.
+        self.cluster.on("GET", "/nodes.*watch=", refused(403, "Forbidden"), for_ever=True)
         guard = self.guard()
         self.write()
 

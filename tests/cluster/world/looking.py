@@ -49,7 +49,9 @@ def risks(test: AskingCluster, healthy: Healthy) -> list:
     wanted = test.ask("exec", "--master", *healthy.look, "--", "CONFIG", "GET", "min-replicas-to-write").out.split()[-1]
     others_promote = healthy.sentinels > 0 and len(healthy.replicas) > 1 and wanted == "0"
     open_nodes = [] if healthy.password else [healthy.master, *healthy.replicas]
-    return [*([("FAILOVER_CAN_LOSE_WRITES", healthy.master)] if others_promote else []),
+    has_fixed_roles = healthy.replicas and healthy.system in ("sb-replica", "bitnami-replication", "valkey-replica", "fixed-master")
+    return [*([("FAILOVER_NOT_PERMANENT", "")] if has_fixed_roles else []),
+            *([("FAILOVER_CAN_LOSE_WRITES", healthy.master)] if others_promote else []),
             *([("NO_PASSWORD", open_nodes[0] if len(open_nodes) == 1 else "")] if open_nodes else [])]
 
 
