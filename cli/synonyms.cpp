@@ -206,8 +206,11 @@ std::optional<Error> guessed_subcommand(std::string_view command, std::string_vi
         hint = "to install a guard, start with its values: " + Hint("guard", "--print-values");
     else
         return std::nullopt;
-    return Error{ErrorCode::not_found, fmt::format("{} has no subcommand '{}'", command, word),
-                 "and no instance has that name", hint};
+    return Error{ErrorCode::not_found,
+                 fmt::format("{} has no subcommand '{}'", command, word),
+                 "and no instance has that name",
+                 hint,
+                 {}};
 }
 
 bool has_other_verb(std::string_view word, std::string_view command) {

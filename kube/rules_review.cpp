@@ -39,7 +39,7 @@ Result<std::vector<std::string>> permitted_names(Client& client, const Access& a
     for (const nlohmann::json& rule : list_at(member(review, "status"), "resourceRules")) {
         if (!rule_grants(rule, access)) continue;
         const std::vector<std::string> listed = texts_at(rule, "resourceNames");
-        if (listed.empty()) return listed;
+        if (listed.empty()) return std::vector<std::string>();
         names.insert(listed.begin(), listed.end());
     }
     return std::vector(names.begin(), names.end());

@@ -350,15 +350,15 @@ class Health(Guarded):
             return error.code, ""
 
     def test_doctor_says_whether_a_guard_would_replace_the_master(self):
-        def last_line():
+        def protection():
             done = subprocess.run([REDISCTL, "doctor", *self.target], env=environment(), capture_output=True, text=True, timeout=SECONDS)
-            return done.stdout.splitlines()[-1]
+            return re.search(r"^Protection: .*", done.stdout, re.MULTILINE)[0]
 
-        self.assertIn("no guard", last_line())
+        self.assertIn("nothing replaces", protection())
         self.guard("--failover-after", "5m")
-        self.assertNotIn("guard", last_line())
+        self.assertIn("a guard replaces", protection())
         self.cluster.on("GET", "/leases", refused(403, "Forbidden"), for_ever=True)
-        self.assertIn("unknown", last_line())
+        self.assertIn("unknown", protection())
 
     def test_probes_and_metrics(self):
         guard = self.guard("--serve", "0")

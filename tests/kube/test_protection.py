@@ -199,7 +199,8 @@ class FiveSystems(Changing):
         self.check("ismaster", (True, "sentinel"), {"redisPods": pods, "redisServices": ["redis-master"]})
 
     def test_spotahome(self):
-        self.check("spotahome", (True, "sentinel"), {"redisServices": ["rfrm-redis"], "redisConfigMaps": []})
+        services = ["rfrm-redisfailover", "rfrs-redisfailover"]
+        self.check("spotahome", (True, "sentinel"), {"redisServices": services, "redisConfigMaps": []})
 
 
 class PlainHosts(Changing):

@@ -22,7 +22,8 @@ GUESSES = {
     "failovr --promote redis-1 --yes orders": "redisctl failover orders --promote redis-1\n", "repair db1:6379": "redisctl heal db1:6379\n",
     "repair -a pa55": "redisctl heal\n", "failovr redis://:pa55@db": "redisctl failover HOST:PORT\n",
     "pause": "--reuse-values --set guard.failoverPaused=true\n", "switchover --scheduled 2030-01-01T02:00": "CronJob",
-    "guard install": "redisctl guard --print-values", "guard uninstall": "helm uninstall redisctl -n NAMESPACE", "replicaof no one": "redisctl failover --promote",
+    "guard install": "redisctl guard --print-values", "guard uninstall": "helm uninstall redisctl -n NAMESPACE",
+    "replicaof no one": "redisctl failover --promote",
     # The argument keeps its meaning.
     "demote redis-0": "redisctl failover --from redis-0\n", "stepdown": "redisctl failover\n", "switch redis-1 -n shop": "failover --promote redis-1 -n shop\n",
     "demote redis://:pa55@db": "redisctl failover --from NAME\n", "describe pod redis-1": "redisctl status redis-1\n",

@@ -119,7 +119,7 @@ Result<ChartValues> chart_values(Context& context, const GuardOptions& options) 
         builder.result.notes.push_back(fmt::format("{} is left out: {}.", state.full_name(), refusal->cause));
     }
     if (builder.result.instances.empty())
-        return fail(refusal.value_or(Error{ErrorCode::not_found, "found no instance", {}, Hint("status")}));
+        return fail(refusal.value_or(Error{ErrorCode::not_found, "found no instance", {}, Hint("status"), {}}));
     if (!shared.empty()) builder.result.values.merge_patch({{"guard", shared}});
     return std::move(builder.result);
 }
