@@ -39,7 +39,7 @@ rbac:
   # With false, bind roles of your own: see docs/rbac.yaml.
   create: true
   # Whether the Roles get the rules for the Spotahome operator's RedisFailovers: true, false, or auto, which means
-  # if the cluster has that API.
+  # if the cluster has that API, and `cluster` is true.
   operator: auto
   # With false, the admin of one namespace can install the chart. The guard then cannot see that a node is cordoned.
   cluster: true

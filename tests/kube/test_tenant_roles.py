@@ -75,6 +75,7 @@ class Tenant(unittest.TestCase):
         self.api.apply(CRD)
         eventually("the CRD is served", lambda: GROUP in self.api.kubectl("api-versions").stdout)
         for major in helm.VERSIONS:
+            self.assertNotIn("redisfailovers", self.installed_resources(major, "rbac.cluster=false"))
             self.assert_refused(major, "guard.evacuate=false", remedy="rbac.operator=false")
             granted = self.installed_resources(major, "guard.evacuate=false", "rbac.operator=false")
             self.assertNotIn("redisfailovers", granted)

@@ -15,7 +15,8 @@
 {{- $value := toString (.Values.rbac).operator }}
 {{- $apis := .Capabilities.APIVersions }}
 {{- $mayExist := or ($apis.Has "databases.spotahome.com/v1") (not ($apis.Has "apps/v1/Deployment")) }}
-{{- if or (eq $value "true") (and (ne $value "false") $mayExist) }}true{{ end }}
+{{- $isTenant := eq (toString (.Values.rbac).cluster) "false" }}
+{{- if or (eq $value "true") (and (ne $value "false") $mayExist (not $isTenant)) }}true{{ end }}
 {{- end }}
 
 {{/* Stops an installer who may not read such objects, and so cannot install the rules that follow. A template cannot

@@ -5,7 +5,7 @@
 {{- end }}
 {{- $isDetected := not (has (toString (.Values.rbac).operator) (list "true" "false")) }}
 {{- range $entry := include "redisctl.instances" . | fromJsonArray }}
-{{- if and $isDetected ($.Capabilities.APIVersions.Has "databases.spotahome.com/v1") }}
+{{- if and $isDetected (include "redisctl.hasOperatorRules" $) ($.Capabilities.APIVersions.Has "databases.spotahome.com/v1") }}
 {{- $advice := "without access to the Spotahome operator's resources, set rbac.operator=false" }}
 {{- include "redisctl.requireAccess" (list "databases.spotahome.com/v1" "RedisFailover" $entry.namespace $advice) }}
 {{- end }}
