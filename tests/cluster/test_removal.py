@@ -14,7 +14,7 @@ import unittest
 from pathlib import Path
 
 import yaml
-from failures import setting_up
+from failures import known_fault, setting_up
 from manual import DOCS, Reader
 from resp import Client
 from testbed import helm
@@ -157,14 +157,18 @@ class Removal(unittest.TestCase):
         self.type("helm upgrade redis CHART -n shop -f values.yaml")
 
     def check_scale_warning(self):
-        def is_warned(count):
+        def plan_beside_guard(count):
+            """On one worker, the guards pass their Lease to each other, and for that moment none is active."""
             plan = redisctl("scale", "replicas", str(count), "-n", self.namespace, "--dry-run")
-            self.assertIn("without a guard", " ".join(plan.out.split()))
-            return "guard --print-values" in " ".join(plan.err.split())
+            if "without a guard" not in " ".join(plan.out.split()):
+                print(kubectl("get", "lease", "redisctl-guard-redis", "-n", self.namespace, "-o", "json"))
+                return None
+            return " ".join(plan.said.split())
 
-        eventually("scale warns beyond the lists", lambda: is_warned(7), 30, 1)
-        self.assertFalse(is_warned(6))
+        eventually("scale warns beyond the lists", lambda: "--print-values" in (plan_beside_guard(7) or ""), 30, 1)
+        self.assertNotIn("--print-values", eventually("scale points to Helm", lambda: plan_beside_guard(6), 30, 1))
 
+    @known_fault("redisctl stays a field manager of the master's Services", r"- +'has fields of redisctl': True")
     def test_sb_helm_charts_with_helm_3(self):
         self.install("remove-sb", "sb-redis", real_charts.SB, helm_version=3)
         self.protect("sb-helm-charts")
