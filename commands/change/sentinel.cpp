@@ -59,7 +59,7 @@ Cell state_cell(const SentinelState& sentinel) {
 
 Cell millis_cell(const std::optional<int64_t>& ms) {
     if (!ms) return {};
-    return *ms % 1000 == 0 ? fmt::format("{}s", *ms / 1000) : fmt::format("{}ms", *ms);
+    return exact_duration(Millis(*ms));
 }
 
 Cell votes_cell(const GroupMember& member) {

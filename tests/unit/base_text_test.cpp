@@ -50,6 +50,12 @@ TEST_CASE("a duration with a wrong unit, or too large, is a usage error that say
     }
 }
 
+TEST_CASE("an exact duration is read back unchanged") {
+    CHECK(exact_duration(Millis(90'000)) == "90s");
+    for (const int64_t ms : {0, 1, 999, 1'000, 1'500, 86'400'000})
+        CHECK(parse_duration(exact_duration(Millis(ms))).value() == Millis(ms));
+}
+
 TEST_CASE("a bare number is seconds") {
     CHECK(parse_duration("5").value() == Millis(5000));
     CHECK(parse_duration("0").value() == Millis(0));

@@ -4,6 +4,7 @@
 #include "changes/executor/attachment.h"
 #include "model/replication.h"
 #include "model/self_fence.h"
+#include "rules/guard_alarms.h"
 
 #include <algorithm>
 #include <set>
@@ -27,12 +28,11 @@ bool is_served_a_resync(const InstanceState& state, const std::string& name) {
 
 // Empty if the finding is no alarm.
 std::string alarm_code_of(const InstanceState& state, const Finding& finding) {
-    if (finding.code == "REPLICA_LINK_DOWN" || finding.code == "REPLICA_SYNCING")
-        return is_served_a_resync(state, finding.node) ? "" : changes::not_linked_reason;
-    if (finding.code == "SPLIT_BRAIN") return "TWO_MASTERS";
+    const std::string code(rules::alarm_code_for(finding.code));
+    if (code == changes::not_linked_reason) return is_served_a_resync(state, finding.node) ? "" : code;
     if (finding.code == "HOME_DRIFT") return {};  // the guard is the protection against it
-    const bool needs_a_person = finding.code == "DATA_LOST" || finding.code == "SERVICES_UNKNOWN";
-    return finding.severity == Severity::critical || needs_a_person ? finding.code : "";
+    const bool needs_a_person = code == "TWO_MASTERS" || code == "DATA_LOST" || code == "SERVICES_UNKNOWN";
+    return finding.severity == Severity::critical || needs_a_person ? code : "";
 }
 
 bool repeats(const Alarm& alarm, const Error& open) {

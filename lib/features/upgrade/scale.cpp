@@ -9,6 +9,7 @@
 #include "kube/changes.h"
 #include "kube/request.h"
 #include "model/addresses.h"
+#include "model/hardening.h"
 #include "observe/guard_presence.h"
 #include "observe/observe.h"
 #include "observe/roles.h"
@@ -67,9 +68,12 @@ class Scale {
         changes::Plan plan = change_.empty_plan();
         plan.checks = scale_checks(state, target_, options_);
         plan.notes = target_.notes;
-        if (std::optional<std::string> note = helm_suffices_note(context_, state))
-            plan.notes.insert(plan.notes.begin(), std::move(*note));
-        warn_of_unguarded_pods(state);
+        if (model::is_hardened(state) || adds_named_pods()) {
+            const Result<model::GuardLease> lease = observe::read_guard_lease(*context_.client(), state);
+            if (std::optional<std::string> note = helm_suffices_note(state, lease))
+                plan.notes.insert(plan.notes.begin(), std::move(*note));
+            if (lease && adds_named_pods()) warn_of_unguarded_pods(state, *lease);
+        }
         changes::Proposal proposal{.about = fmt::format("{} -> {} pods", target_.count, options_.count)};
         // The switch away from a pod that is removed already reports this.
         proposal.expected_findings = {"HOME_DRIFT"};
@@ -83,13 +87,15 @@ class Scale {
     }
 
   private:
+    bool adds_named_pods() const {
+        return options_.what == Scaled::replicas && target_.workload.kind == "StatefulSet" &&
+               options_.count > target_.count;
+    }
+
     // The guard's Role may list the pods by name.
-    void warn_of_unguarded_pods(const InstanceState& state) {
-        if (options_.what != Scaled::replicas || target_.workload.kind != "StatefulSet") return;
-        if (options_.count <= target_.count) return;
-        const Result<model::GuardLease> lease = observe::read_guard_lease(*context_.client(), state);
-        if (!lease || !lease->newest_record()) return;
-        const std::vector<std::string>& permitted = lease->newest_record()->permitted_pods;
+    void warn_of_unguarded_pods(const InstanceState& state, const model::GuardLease& lease) {
+        if (!lease.newest_record()) return;
+        const std::vector<std::string>& permitted = lease.newest_record()->permitted_pods;
         if (permitted.empty()) return;
         std::vector<std::string> unlisted;
         for (int64_t index = target_.count; index < options_.count; index++) {

@@ -7,6 +7,8 @@
 #include "kube/ownership.h"
 #include "kube/resource.h"
 #include "kube/revision.h"
+#include "model/hardening.h"
+#include "observe/guard_presence.h"
 #include "observe/measurements.h"
 #include "observe/observe.h"
 #include "observe/sentinels.h"
@@ -358,8 +360,9 @@ class ImageChange {
             else if (owner && !owner->is_gitops)
                 notes.push_back(owner->note("revert the image and update strategy"));
         }
-        const std::optional<std::string> helm_suffices =
-            begun_ || job_.named ? std::nullopt : helm_suffices_note(context_, state);
+        std::optional<std::string> helm_suffices;
+        if (!begun_ && !job_.named && model::is_hardened(state))
+            helm_suffices = helm_suffices_note(state, observe::read_guard_lease(*context_.client(), state));
         if (helm_suffices) notes.push_back(*helm_suffices);
         if (restarts()) return;
         if (begun_)

@@ -42,13 +42,10 @@ void find_stopped_guard(Findings& out, const InstanceState& state) {
 }
 
 bool is_reported_otherwise(const InstanceState& state, const model::RecordedAlarm& alarm) {
-    const auto has = [&](std::string_view code) {
-        return std::ranges::count(state.findings, code, &Finding::code) > 0 ||
-               std::ranges::count(state.ignored, code) > 0;
+    const auto is_same = [&](std::string_view code) {
+        return code == alarm.code || alarm_code_for(code) == alarm.code;
     };
-    if (alarm.code == "TWO_MASTERS" && has("SPLIT_BRAIN")) return true;
-    if (alarm.code == "NOT_LINKED" && (has("REPLICA_LINK_DOWN") || has("REPLICA_SYNCING"))) return true;
-    return has(alarm.code);
+    return std::ranges::any_of(state.findings, is_same, &Finding::code) || std::ranges::any_of(state.ignored, is_same);
 }
 
 // The code is another program's text, which may be newer than this one.
@@ -76,6 +73,12 @@ void find_guard_alarms(Findings& out, const InstanceState& state, const model::G
 }
 
 }  // namespace
+
+std::string_view alarm_code_for(std::string_view finding_code) {
+    if (finding_code == "SPLIT_BRAIN") return "TWO_MASTERS";
+    if (finding_code == "REPLICA_LINK_DOWN" || finding_code == "REPLICA_SYNCING") return "NOT_LINKED";
+    return finding_code;
+}
 
 bool needs_next_renewal(const InstanceState& state) {
     if (!state.guard || state.health != model::Health::healthy) return false;

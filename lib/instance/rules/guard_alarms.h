@@ -4,10 +4,14 @@
 #include "model/instance_state.h"
 
 #include <string>
+#include <string_view>
 
 namespace redisctl::rules {
 
 inline constexpr const char* failover_not_permitted = "FAILOVER_NOT_PERMITTED";
+
+// The code under which a guard raises a finding as an alarm. Most findings keep their own.
+std::string_view alarm_code_for(std::string_view finding_code);
 
 // Whether the Lease's next renewal could change the findings of a healthy instance: the guard has an alarm that a
 // recovery would end, or its Lease looks expired.

@@ -116,10 +116,6 @@ void assess_guard(const InstanceState& state, Protection& out) {
         out.remark = "but not if its Kubernetes node fails";
 }
 
-std::string delay_text(Millis delay) {
-    return delay.count() % 1000 == 0 ? fmt::format("{}s", delay.count() / 1000) : fmt::format("{}ms", delay.count());
-}
-
 }  // namespace
 
 std::string_view name_of(AutomaticFailover by) {
@@ -173,7 +169,7 @@ std::string protection_sentence(const Protection& protection) {
     if (protection.after)
         text += fmt::format("{} replaces a dead master after {}",
                             protection.by == AutomaticFailover::guard ? "a guard" : "Sentinel",
-                            delay_text(*protection.after));
+                            exact_duration(*protection.after));
     else
         text += is_replacement_unknown ? "unknown what replaces a dead master" : "nothing replaces a dead master";
     if (protection.remark.empty()) return text;
@@ -185,7 +181,7 @@ std::string protection_summary(const Protection& protection) {
     std::string_view duration = "unknown";
     if (protection.is_permanent) duration = *protection.is_permanent ? "permanent" : "temporary";
     if (protection.after)
-        return fmt::format("{}, {} {}", duration, name_of(protection.by), delay_text(*protection.after));
+        return fmt::format("{}, {} {}", duration, name_of(protection.by), exact_duration(*protection.after));
     if (protection.by == AutomaticFailover::none) return fmt::format("{}, manual", duration);
     return protection.is_permanent ? fmt::format("{}, unknown", duration) : "unknown";
 }

@@ -249,6 +249,11 @@ std::string counted(int64_t number, std::string_view noun) {
     return std::to_string(number) + ' ' + std::string(noun) + (number == 1 ? "" : "s");
 }
 
+std::string exact_duration(Millis duration) {
+    const int64_t ms = duration.count();
+    return ms % 1000 == 0 ? fmt::format("{}s", ms / 1000) : fmt::format("{}ms", ms);
+}
+
 std::string rough_time(int64_t ms) {
     constexpr int64_t second = 1'000, minute = 60 * second, hour = 60 * minute, day = 24 * hour;
     if (ms < 2 * minute) return fmt::format("{} s", ms / second);

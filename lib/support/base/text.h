@@ -20,9 +20,11 @@ std::optional<int64_t> parse_int(std::string_view text);
 std::optional<uint16_t> parse_port(std::string_view text);
 
 // "500ms", "5s", "1m30s", "2h"; also "1.5s", rounded up to whole milliseconds. A bare number is seconds, as in
-// kubectl's
-// --request-timeout. Errors: usage.
+// kubectl's --request-timeout. Errors: usage.
 Result<Millis> parse_duration(std::string_view text);
+
+// "90s" or "1500ms": exact, and accepted by parse_duration().
+std::string exact_duration(Millis duration);
 
 // "10", "64KiB", "1Mi", "2GB", "100B" → bytes. K, KB, Ki and KiB all mean 1024, as redis.conf's kb does. Errors: usage.
 Result<uint64_t> parse_bytes(std::string_view text);

@@ -250,7 +250,7 @@ class HandOverSupervisor {
     Readings& readings_;
     TimePoint started_{};
     TimePoint sent_{};            // the server's TIMEOUT has begun by then
-    TimePoint old_asked_{};       // `old_` is no older
+    TimePoint old_asked_{};       // when `old_` was requested, so it shows the server at that time or later
     std::string unanswered_;      // why FAILOVER was not answered
     std::string waiting_replid_;  // while it is unchanged, the old master has not contacted the target
     std::optional<Result<NodeView>> old_;
