@@ -36,7 +36,7 @@ struct Meta {
     Labels labels;
     Labels annotations;  // without kubectl.kubernetes.io/last-applied-configuration: the whole object once more
     std::vector<OwnerReference> owners;
-    bool terminating = false;  // deletionTimestamp is set
+    bool terminating = false;                      // deletionTimestamp is set
     std::vector<std::string> field_managers = {};  // the names in managedFields
 };
 
@@ -69,8 +69,8 @@ struct VolumeMount {
 };
 
 struct Probe {
-    std::string kind;     // liveness | readiness | startup
-    std::string command;  // the words of exec, joined by blanks
+    std::string kind;       // liveness | readiness | startup
+    std::string command;    // the words of exec, joined by blanks
     std::string host = {};  // of tcpSocket or httpGet; empty: the pod itself
     int64_t timeout_seconds = 1;
 };
@@ -125,9 +125,9 @@ struct Pod {
     std::string phase;  // Pending | Running | Succeeded | Failed | Unknown
     std::string ip, node;
     std::string machine_ip;  // status.hostIP
-    bool ready = false;     // condition Ready
-    std::string created;    // RFC 3339
-    std::string subdomain;  // governing Service, for the pod's DNS name
+    bool ready = false;      // condition Ready
+    std::string created;     // RFC 3339
+    std::string subdomain;   // governing Service, for the pod's DNS name
     std::vector<Container> init_containers, containers;
     std::vector<Volume> volumes;
     std::vector<ContainerStatus> statuses;
@@ -159,7 +159,7 @@ struct Service {
     bool publish_not_ready = false;
     // Where its ports are open outside the cluster: the load balancer's addresses or names, then spec.externalIPs.
     std::vector<std::string> outside;
-    bool has_applied_selector = false;  // the last `kubectl apply`, or one like it, included the selector
+    bool has_applied_selector = false;    // the last `kubectl apply`, or one like it, included the selector
     bool has_applied_publishing = false;  // the same for publishNotReadyAddresses
 };
 
@@ -203,6 +203,7 @@ struct StatefulSet {
     LabelSelector selector = {};
     bool creates_in_order = true;       // podManagementPolicy OrderedReady
     std::optional<Pod> first_pod = {};  // as its template would make it; only while no pod is ready
+    int64_t first_ordinal = 0;          // spec.ordinals.start
 
     // The controller has seen the last change, and every pod has the newest revision and is ready.
     bool settled() const;

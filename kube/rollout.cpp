@@ -25,8 +25,7 @@ Result<std::vector<PatchOp>> change_of(const Rollout& rollout, const std::string
     if (found == nullptr)
         return fail(ErrorCode::not_found,
                     fmt::format("StatefulSet {} has no container {}", rollout.set.meta.name, container));
-    const std::string place =
-        fmt::format("/spec/template/spec/containers/{}", found - rollout.containers.data());
+    const std::string place = fmt::format("/spec/template/spec/containers/{}", found - rollout.containers.data());
     return std::vector<PatchOp>{{"test", "/metadata/uid", json_text(rollout.set.meta.uid)},
                                 {"test", "/spec/updateStrategy", rollout.strategy},
                                 {"test", place + "/name", json_text(container)},
@@ -56,7 +55,6 @@ Result<Rollout> parse_rollout(std::string_view text) {
             container.ports.push_back({text_at(port, "name"), port_at(port, "containerPort").value_or(0)});
     }
     out.strategy = dumped(member(spec, "updateStrategy"));
-    out.first_ordinal = integer_at(member(spec, "ordinals"), "start");
     const json& annotations = member(member(object, "metadata"), "annotations");
     out.annotated = annotations.is_object();
     out.note = text_at(annotations, std::string(upgrade_annotation).c_str());

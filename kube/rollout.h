@@ -20,7 +20,6 @@ struct Rollout {
     std::string strategy;               // spec.updateStrategy as JSON text
     std::string note;                   // annotation redisctl.io/upgrade; empty: there is none
     bool annotated = false;             // has any annotations
-    int64_t first_ordinal = 0;
 
     // The controller knows its last change, so that update_revision is that of the template.
     bool seen() const { return set.observed_generation >= set.generation; }

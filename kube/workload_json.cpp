@@ -16,9 +16,12 @@ using nlohmann::json;
 
 DisruptionBudget disruption_budget(const json& in) {
     const json& status = member(in, "status");
-    return {meta_of(in), label_selector(member(member(in, "spec"), "selector")),
-            integer_at(status, "disruptionsAllowed"), integer_at(status, "currentHealthy"),
-            integer_at(status, "desiredHealthy"), texts_by_name_at(status, "disruptedPods")};
+    return {meta_of(in),
+            label_selector(member(member(in, "spec"), "selector")),
+            integer_at(status, "disruptionsAllowed"),
+            integer_at(status, "currentHealthy"),
+            integer_at(status, "desiredHealthy"),
+            texts_by_name_at(status, "disruptedPods")};
 }
 
 bool meets(const Labels& labels, const LabelSelector::Requirement& requirement) {
@@ -55,6 +58,7 @@ StatefulSet stateful_set(const json& object) {
     out.current_revision = text_at(status, "currentRevision");
     out.update_revision = text_at(status, "updateRevision");
     out.update_strategy = text_at(member(spec, "updateStrategy"), "type");
+    out.first_ordinal = integer_at(member(spec, "ordinals"), "start");
     out.partition = integer_at(member(member(spec, "updateStrategy"), "rollingUpdate"), "partition");
     out.has_volume_claims = !list_at(spec, "volumeClaimTemplates").empty();
     out.selector = label_selector(member(spec, "selector"));

@@ -144,6 +144,12 @@ class Guard(Draining):
         limit = self.doctor()["DRAIN_NEEDS_CORDON"]
         self.assertIn("AKS can refuse to start an upgrade", limit["message"])
         self.assertIn("redisctl harden", limit["hint"].splitlines()[0])
+        self.assertEqual(limit["severity"], "info")
+
+        node = self.cluster.get("nodes", "machine-1")
+        self.cluster.store("nodes", node | {"metadata": {"name": "aks-pool-1"}})
+        self.cluster.change("pods", SECOND, lambda pod: pod["spec"].update(nodeName="aks-pool-1"))
+        self.assertEqual(self.doctor()["DRAIN_NEEDS_CORDON"]["severity"], "warning")
 
     def test_a_guard_that_loses_its_lease_leaves_its_evacuation_to_the_next_guard(self):
         def take_lease():

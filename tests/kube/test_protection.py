@@ -6,7 +6,7 @@ import subprocess
 import yaml
 from api_server import Answer
 from changing import PASSWORD, Changing
-from cluster import NAME, SERVICES, refused
+from cluster import NAME, POD_NAME, SERVICES, refused
 from five_systems import SystemCluster
 from instance import Instance
 from manual import DOCS
@@ -148,6 +148,21 @@ class WithGuard(Guarded):
         self.assertEqual(values["guard"], {"failoverAfter": "7s"})
         self.assertEqual(values["redisServices"], sorted(SERVICES))
         self.assertEqual(values["redisPods"], [f"{NAME}-{ordinal}" for ordinal in range(6)])
+
+    def test_the_spare_pods_follow_the_first_ordinal(self):
+        self.cluster.change("statefulsets", NAME, lambda workload: workload["spec"].update(ordinals={"start": 1}))
+        values = yaml.safe_load(redisctl("guard", "--print-values", *self.target).out)
+        self.assertEqual(values["redisPods"][-1], f"{NAME}-6")
+
+    def test_a_guarded_instance_stays_listed_while_its_type_is_not_recognized(self):
+        self.guard("--failover-after", "7s")
+        for pod in self.servers:
+            self.cluster.change("pods", pod, lambda found: found["spec"].pop("initContainers"))
+        for service in SERVICES:
+            self.cluster.change("services", service, lambda found: found["spec"]["selector"].pop(POD_NAME))
+        self.assertEqual(redisctl("guard", "--print-values", *self.target, "--json").code, 6)
+        [entry] = yaml.safe_load(redisctl("guard", "-A", "--print-values", *self.target).out)["instances"]
+        self.assertEqual(entry["failoverAfter"], "7s")
 
     def test_values_are_not_printed_from_an_incomplete_view(self):
         for kind in ("poddisruptionbudgets", "services"):

@@ -1,9 +1,11 @@
 #include "guard/chart_values.h"
 
+#include "base/text.h"
 #include "guard/guarded_objects.h"
 #include "guard/mode.h"
 #include "guard/startup.h"
 #include "observe/observe.h"
+#include "rules/guard_findings.h"
 
 #include <fmt/core.h>
 
@@ -14,11 +16,6 @@ namespace redisctl::guard {
 
 namespace {
 
-std::string duration_value(Millis duration) {
-    const int64_t ms = duration.count();
-    return ms % 1000 == 0 ? fmt::format("{}s", ms / 1000) : fmt::format("{}ms", ms);
-}
-
 // What the chart sets for all instances, or has no value for.
 Result<Json> shared_guard_values(const GuardOptions& options) {
     if (!options.save_directory.empty() && !options.save_directory.starts_with("s3://"))
@@ -28,7 +25,7 @@ Result<Json> shared_guard_values(const GuardOptions& options) {
     if (options.ignores_drains) guard["evacuate"] = false;
     if (!options.save_directory.empty()) guard["dir"] = options.save_directory;
     if (options.interval != GuardOptions().interval)
-        guard["extraArgs"].push_back("--interval=" + duration_value(options.interval));
+        guard["extraArgs"].push_back("--interval=" + exact_duration(options.interval));
     for (const std::string& check : options.overrides) guard["extraArgs"].push_back("--override=" + check);
     return guard;
 }
@@ -43,9 +40,13 @@ class ValuesBuilder {
         GuardOptions own = options_;
         // One flag serves a list in which some instances have Sentinels.
         if (is_list_ && mode_for(state) != GuardMode::repairs_roles) own.failover_after.reset();
-        if (std::optional<Error> why = why_no_guard(context_, own, state)) return fail(*why);
-        if (!own.failover_after && state.guard && state.guard->newest_record() &&
-            mode_for(state) == GuardMode::repairs_roles)
+        // A running guard keeps its mode while the deployment type is not recognized, so it keeps its entry too.
+        const bool keeps_its_guard =
+            is_list_ && !mode_for(state) && state.guard && rules::has_working_guard(*state.guard);
+        if (!keeps_its_guard)
+            if (std::optional<Error> why = why_no_guard(context_, own, state)) return fail(*why);
+        const bool may_fail_over = keeps_its_guard || mode_for(state) == GuardMode::repairs_roles;
+        if (may_fail_over && !own.failover_after && state.guard && state.guard->newest_record())
             own.failover_after = state.guard->newest_record()->failover_after;
         TRY_ASSIGN(const GuardedObjects objects, guarded_objects(context_, state));
 
@@ -55,7 +56,7 @@ class ValuesBuilder {
         const auto set_guard_value = [&](const char* name, const std::string& value) {
             (is_list_ ? entry : entry["guard"])[name] = value;
         };
-        if (own.failover_after) set_guard_value("failoverAfter", duration_value(*own.failover_after));
+        if (own.failover_after) set_guard_value("failoverAfter", exact_duration(*own.failover_after));
         if (!own.master_service.empty()) set_guard_value("masterService", own.master_service);
         add_lists(entry, objects);
         add_notes(state, own, objects);

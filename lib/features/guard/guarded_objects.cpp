@@ -51,8 +51,8 @@ std::vector<std::string> pods_of_guard(const InstanceState& state, const std::ve
         if (server == state.nodes.end()) continue;
         // A second pod of the initial master's StatefulSet would be a second master.
         const int64_t count = set.replicas + (model::has_master_component(server->labels) ? 0 : spare_pods);
-        for (int64_t ordinal = 0; ordinal < count; ordinal++)
-            names.insert(fmt::format("{}-{}", set.meta.name, ordinal));
+        for (int64_t index = 0; index < count; index++)
+            names.insert(fmt::format("{}-{}", set.meta.name, set.first_ordinal + index));
     }
     std::vector<std::string> sorted(names.begin(), names.end());
     std::ranges::sort(sorted, natural_less);

@@ -61,7 +61,7 @@ void NamedRestart::check_pod_order(const InstanceState& state, const UpgradedSet
     if (!rollout.set.creates_in_order) return;
     std::string obstacle;
     for (int64_t i = 0; i < rollout.set.replicas; i++) {
-        const std::string name = fmt::format("{}-{}", rollout.set.meta.name, rollout.first_ordinal + i);
+        const std::string name = fmt::format("{}-{}", rollout.set.meta.name, rollout.set.first_ordinal + i);
         if (!replaces(name)) {
             const kube::Pod* pod = pod_of(state, name);
             const bool is_ready = pod != nullptr && pod->ready && !pod->meta.terminating;
