@@ -135,6 +135,8 @@ class MoveToValkey(unittest.TestCase):
         self.type(*blocks_of("5."))
         self.assert_writes_to("valkey-0")
         self.assertEqual(self.ask("valkey-0", "XLEN", "jobs"), 1)
+        left = [each["metadata"]["name"] for each in get("services,leases", "-n", self.namespace)["items"]]
+        self.assertEqual([name for name in left if "valkey" not in name], [])
 
     def fail_over(self):
         """The new release is whole: it needs no repair before its first failover."""
@@ -151,6 +153,41 @@ class MoveToValkey(unittest.TestCase):
         self.start_application("valkey")
         self.finish(old_application)
         self.fail_over()
+
+    def harden(self):
+        """With the master on another pod than the first, as after any rollout under a guard."""
+        chart = Path(real_charts.FOLDER, "bitnami-redis")
+        self.type("redisctl harden -n shop --self-fence > harden.yaml\n"
+                  "redisctl harden -n shop --self-fence --apply\n"
+                  "helm upgrade redis CHART -n shop --reuse-values -f harden.yaml --wait\n"
+                  "redisctl wait -n shop --for healthy --timeout 3m\n"
+                  "redisctl failover -n shop --promote redis-replicas-0", str(chart))
+
+    def masters_of_old_replicas(self):
+        return {self.ask(pod, "ROLE")[1].decode().partition(".")[0] for pod in ("redis-master-0", "redis-replicas-1")}
+
+    def test_from_a_hardened_release(self):
+        """Its replicas follow the Service that the switch moves."""
+        self.install_bitnami("move-hardened", real_charts.TWO_REPLICAS)
+        self.harden()
+        self.install_valkey(REAL_CHART, with_sentinel=False)
+        self.assertEqual(self.masters_of_old_replicas(), {"redis-master"})
+        old_application = self.move("redis-replicas-0", "redis-master")
+        self.type(*blocks_of("The way back"))
+        self.assertEqual(self.masters_of_old_replicas(), {"redis-master"})
+        self.type(*blocks_of("3."))
+        self.start_application("valkey")
+        self.finish(old_application)
+        self.fail_over()
+
+    def test_an_old_service_that_stays_does_not_hide_the_switch(self):
+        self.install_bitnami("move-kept", real_charts.TWO_REPLICAS)
+        self.harden()
+        self.install_valkey(REAL_CHART, with_sentinel=False)
+        self.type(*blocks_of("2."))
+        self.type(blocks_of("3.")[0].rstrip() + " --keep-services")
+        self.type(blocks_of("5.")[0].splitlines()[0])
+        self.assertEqual(self.ask("redis-replicas-0", "ROLE")[2], 1, "the old master is detached")
 
     def test_with_sentinel(self):
         self.install_bitnami("move-sentinel", real_charts.WITH_SENTINEL)

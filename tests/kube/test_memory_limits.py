@@ -86,3 +86,19 @@ class Limits(Switching):
         running = self.start("migrate start", "--host", source.address, "--to-kubeconfig", self.config,
                              "--to-namespace", namespace, "--yes")
         self.assert_says(self.finished(running, 6, "refused"), "CHECK_FAILED", "maxmemory", f"{THIRD}.*container")
+
+    def test_a_migration_whose_target_is_killed_names_memory(self):
+        source = self.source(pages=100)
+        source.command("CONFIG", "SET", "rdb-key-save-delay", 300_000, "repl-diskless-sync-delay", 0)
+        namespace = self.cluster.get("pods", FIRST)["metadata"]["namespace"]
+        running = self.start("migrate start", "--host", source.address, "--to-kubeconfig", self.config,
+                             "--to-namespace", namespace, "--confirm", source.address, "--yes", "--replace-all")
+        eventually("the full resync runs", lambda: source.info("persistence")["rdb_bgsave_in_progress"] == "1")
+        eventually("the plan has ended", lambda: not (self.cluster.lease() or {}).get("holder"))
+        killed = {"lastState": {"terminated": {"reason": "OOMKilled", "exitCode": 137}}, "restartCount": 1}
+        self.cluster.change("pods", FIRST, lambda pod: pod["status"]["containerStatuses"][0].update(killed))
+        self.cluster.servers[FIRST].stop()
+        self.cluster.servers[FIRST].start()
+        answer = running.finish()
+        self.assertNotEqual(answer.code, 0, answer)
+        self.assertIn("MEMORY_LIMIT", answer.out)

@@ -2,7 +2,9 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <string>
+#include <vector>
 
 using namespace redisctl;
 
@@ -38,7 +40,9 @@ TEST_CASE_FIXTURE(Shop, "A Service stays where its clients would not reach the n
     CHECK(migrate::routes_there(state, node, labels, "").ahead.size() == 1);
     state.nodes.emplace_back().view.emplace();
     state.nodes.back().view->master_host = "redis.shop.svc";
-    CHECK(stays_for("replicas use it"));
+    CHECK(migrate::routes_there(state, node, labels, "").ahead.size() == 1);
+    state.nodes.back().of_other_system = true;
+    CHECK(stays_for("the new instance uses it"));
     service().meta.owners.emplace_back().controller = true;
     CHECK(stays_for("it is owned by a controller"));
 }
@@ -56,4 +60,21 @@ TEST_CASE_FIXTURE(Shop, "A Service gets its own selector back, behind the hand-o
     labels["role"] = "master";
     CHECK(migrate::routes_back(state, labels).ahead.at(0).to == there.ahead.at(0).from);
     CHECK(migrate::routes_back(state, labels).ahead.at(0).target_port.to == "redis");
+}
+
+TEST_CASE_FIXTURE(Shop, "Only a Service that moves needs the permission to patch it") {
+    state.kubernetes.emplace().reviews = {{{"patch", "", "services", "shop", "redis"}, kube::Permission::denied, ""},
+                                          {{"create", "", "leases", "shop", ""}, kube::Permission::denied, ""}};
+    for (const bool moves : {true, false}) {
+        CAPTURE(moves);
+        const migrate::Routes routes = migrate::routes_there(state, node, labels, moves ? "" : "another password");
+        std::vector<changes::Check> warnings;
+        migrate::warn_of_denied_services(routes, state.kubernetes, warnings);
+        CHECK(std::ranges::count(warnings, "service-moves", &changes::Check::name) == (moves ? 1 : 0));
+
+        std::vector<kube::Review> reviews = state.kubernetes->reviews;
+        migrate::drop_reviews_of_unmoved_services(routes, state, reviews);
+        CHECK(reviews.size() == (moves ? 2 : 1));
+        CHECK(reviews.back().access.resource == "leases");
+    }
 }

@@ -97,6 +97,8 @@ class Migration {
         return verb_ == Verb::finish ? finish() : cancel();
     }
 
+    Hint cancel_hint() const { return sides_.line("cancel"); }
+
   private:
     Result<void> none_unfinished() {
         const InstanceState& state = state_;
@@ -201,9 +203,6 @@ class Migration {
         if (!copy) {
             report.outcome = incomplete;
             report.errors.push_back(target_was_killed(context_, state_, sides_).value_or(copy.error()));
-            // cancel_if_out_of_memory() removes this line once it has done so.
-            if (Error& error = report.errors.back(); error.reason == changes::memory_limit_reached)
-                error.hint = fmt::format("first stop the copy: {}\n{}", sides_.line("cancel"), error.hint);
             return started;
         }
         started->achieved.push_back(*copy == Copy::complete ? sides_.target + " is fully synced"
@@ -242,6 +241,7 @@ class Migration {
             return input.old_ones_left_out || sentinel.of_other_system ||
                    has_sentinel(input.groups.new_ones, sentinel.name);
         });
+        if (state.kubernetes) drop_reviews_of_unmoved_services(input.routes, state, state.kubernetes->reviews);
         const bool all_left_out = state.sentinels.empty() && !state_.sentinels.empty();
         const std::string way_out = input.back ? fmt::format("{} is missing data: keep using {}", to, from)
                                                : sides_.line("cancel") + "\n" + sides_.line("start");
@@ -470,11 +470,12 @@ class Migration {
 }  // namespace
 
 Result<changes::Ended> migrate(Context& context, const Options& options, Verb verb, changes::ChangeObserver& observer) {
-    TRY_ASSIGN(changes::Ended ended, Migration(context, options, verb, observer).run());
+    Migration migration(context, options, verb, observer);
+    TRY_ASSIGN(changes::Ended ended, migration.run());
     if (ended && verb == Verb::start) {
         changes::PartObserver without_prompts(observer);
         const auto cancel = [&] { return Migration(context, options, Verb::cancel, without_prompts).run(); };
-        TRY(cancel_if_out_of_memory(*ended, cancel, observer));
+        TRY(cancel_if_out_of_memory(*ended, cancel, migration.cancel_hint(), observer));
     }
     if (!ended || !changes::was_planned_switch_reset(*ended)) return ended;
     // The Service leads to the old instance again, which refuses writes as a replica.

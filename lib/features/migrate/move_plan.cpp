@@ -45,6 +45,7 @@ class MovePlanner {
             if (auto* over = std::get_if<HandOver>(&one.action); over && !leading.steps.empty()) over->pause_ms = 0;
         insert(step("move-clients"), std::move(leading));
         insert(step("persist"), settling());
+        if (input_.back) add_rejoining_services(plan_, state_, input_.routes, history_);
         if (const auto follows = step("old-follows"); follows != plan_.steps.end())
             for (const std::string& sentence : input_.next)
                 follows->achieved += (follows->achieved.empty() ? "" : "\n") + sentence;
@@ -155,7 +156,9 @@ class MovePlanner {
                 part, "count-anew",
                 fmt::format("Reset the statistics of {}, to count the commands that it rejects from now on.", from_),
                 from_, send_to(from_, {{"CONFIG", "RESETSTAT"}}));
-        if (!input_.back) add_own_selectors(part, input_.routes);
+        if (input_.back) return part;
+        add_leaving_services(part, state_, input_.routes);
+        add_own_selectors(part, input_.routes);
         return part;
     }
 

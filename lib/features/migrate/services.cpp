@@ -1,8 +1,11 @@
 #include "migrate/services.h"
 
+#include "changes/plan/service_step.h"
 #include "checks/verdicts.h"
 #include "migrate/joined_instance.h"
 #include "model/services.h"
+#include "promotion/master_address.h"
+#include "promotion/switch_input.h"
 #include "redis/info_fields.h"
 
 #include <fmt/format.h>
@@ -37,12 +40,18 @@ std::optional<size_t> server_port_of(const InstanceState& state, const kube::Ser
     return port - service.ports.begin();
 }
 
+bool follows_service(const NodeState& node, const std::string& service) {
+    return node.view && (node.view->master_host + ".").starts_with(service + ".");
+}
+
+constexpr std::string_view leaving_step_prefix = "leave-service-";
+
 std::string why_it_stays(const InstanceState& state, const kube::Service& service) {
     if (std::ranges::any_of(service.meta.owners, &kube::OwnerReference::controller))
         return "it is owned by a controller";
     for (const NodeState& one : state.nodes)
-        if (one.view && (one.view->master_host + ".").starts_with(service.meta.name + "."))
-            return "replicas use it as their master's address";
+        if (one.of_other_system && follows_service(one, service.meta.name))
+            return "the new instance uses it as its master's address";
     return server_port_of(state, service) ? "" : "it has no Redis port";
 }
 
@@ -78,6 +87,11 @@ TargetPortChange original_target_port(const kube::Service& service) {
             return {static_cast<int64_t>(i), port.port, port.target_port, found->second};
     }
     return {};
+}
+
+bool asks_to_patch(const kube::Review& review, const std::string& service) {
+    const kube::Access& access = review.access;
+    return access.verb == "patch" && access.resource == "services" && access.name == service;
 }
 
 Annotate without_notes(const std::string& service) {
@@ -134,14 +148,22 @@ void warn_of_denied_services(const Routes& routes, const std::optional<model::Ku
     if (!kubernetes) return;
     for (const MovedService& service : routes.ahead) {
         const auto is_denied = [&](const kube::Review& review) {
-            const kube::Access& access = review.access;
-            return review.permission == kube::Permission::denied && access.verb == "patch" &&
-                   access.resource == "services" && access.name == service.name;
+            return review.permission == kube::Permission::denied && asks_to_patch(review, service.name);
         };
         if (std::ranges::none_of(kubernetes->reviews, is_denied)) continue;
         failover::Verdicts(out, "service-moves", {}, "a Service that follows the switch",
                            "bind the Role redisctl-switch of rbac.yaml before the switch")
             .warn(fmt::format("you may not patch Service {}, so the switch could not move it", service.name));
+    }
+}
+
+void drop_reviews_of_unmoved_services(const Routes& routes, const InstanceState& state,
+                                      std::vector<kube::Review>& reviews) {
+    for (const kube::Service& service : state.movable_services) {
+        const std::string& name = service.meta.name;
+        const bool moves = std::ranges::count(routes.ahead, name, &MovedService::name) > 0 ||
+                           std::ranges::count(routes.behind, name, &MovedService::name) > 0;
+        if (!moves) std::erase_if(reviews, [&](const kube::Review& review) { return asks_to_patch(review, name); });
     }
 }
 
@@ -157,6 +179,37 @@ void add_own_selectors(Plan& plan, const Routes& routes) {
                                      AnnotationIs{service.name, migrated_port_annotation, port}};
         step.undo = {without_notes(service.name)};
         step.undone = {AnnotationIs{service.name, migrated_annotation, ""}};
+    }
+}
+
+void add_leaving_services(Plan& plan, const InstanceState& state, const Routes& routes) {
+    const std::string& master = state.masters.current;
+    const net::HostPort direct = failover::address_to_follow(state, master).direct;
+    for (const MovedService& service : routes.ahead)
+        for (const NodeState& node : state.nodes) {
+            if (!follows_service(node, service.name)) continue;
+            Step& step = add_step(plan, fmt::format("{}{}/{}", leaving_step_prefix, service.name, node.name),
+                                  fmt::format("Attach {} directly to {}, because Service {} is about to move.",
+                                              node.name, master, service.name),
+                                  node.name, send_to(node.name, {replicaof(direct.host, direct.port)}));
+            step.after = {Follows{node.name, master, true}};
+            step.undo = {send_to(node.name, {replicaof(node.view->master_host, node.view->master_port.value_or(0))})};
+        }
+}
+
+void add_rejoining_services(Plan& plan, const InstanceState& state, const Routes& routes, const History& history) {
+    for (const MovedService& service : routes.ahead) {
+        ServiceMove move{service.name, {}, failover::address_to_follow(state, plan.to).direct, {}};
+        for (const Step* left : history.steps(fmt::format("{}{}/", leaving_step_prefix, service.name))) {
+            const std::optional<net::HostPort> address =
+                left->undo.empty() ? std::nullopt : first_replicaof_address(left->undo.front());
+            const bool is_replica = left->node != plan.to && state.view_of(left->node) != nullptr;
+            if (!address || !is_replica || is_among(move.replicas, left->node)) continue;
+            move.address = *address;
+            move.replicas.push_back(left->node);
+            plan.addresses[left->node] = failover::switch_node_for(state, *state.index_of(left->node)).addresses;
+        }
+        if (!move.replicas.empty()) add_service_step(plan, move);
     }
 }
 

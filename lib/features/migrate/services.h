@@ -4,7 +4,9 @@
 #include "changes/plan/check.h"
 #include "changes/plan/plan.h"
 #include "changes/plan/steps.h"
+#include "kube/access_review.h"
 #include "kube/objects.h"
+#include "migrate/history.h"
 #include "model/instance_state.h"
 
 #include <map>
@@ -32,10 +34,21 @@ void check_services(const Routes& routes, const Hint::Words& target_flags, std::
 void warn_of_denied_services(const Routes& routes, const std::optional<model::KubernetesState>& kubernetes,
                              std::vector<changes::Check>& out);
 
+// Permissions are reviewed before the routes are known, for every Service that might move. One that stays needs none.
+void drop_reviews_of_unmoved_services(const Routes& routes, const InstanceState& state,
+                                      std::vector<kube::Review>& reviews);
+
 // Appends steps that store each Service's original selector and targetPort in annotations, so that any machine can
 // restore them.
 void add_own_selectors(changes::Plan& plan, const Routes& routes);
 // Removes those annotations.
 void add_no_own_selectors(changes::Plan& plan, const InstanceState& state);
+
+// The replicas of a hardened release follow the master's Service. These steps attach them to the master itself, so that
+// they stay in the old instance when the Service moves.
+void add_leaving_services(changes::Plan& plan, const InstanceState& state, const Routes& routes);
+// For `back`: those replicas follow the Service again, once it leads to plan.to.
+void add_rejoining_services(changes::Plan& plan, const InstanceState& state, const Routes& routes,
+                            const History& history);
 
 }  // namespace redisctl::migrate

@@ -39,7 +39,8 @@ std::vector<std::string> chain_from(const InstanceState& state, const std::strin
 }
 
 // The replication root of one instance: its master, or the node that replicates from the other instance. After a
-// Sentinel failover all its nodes may do so; then one whose link is up is preferred.
+// Sentinel failover all its nodes may do so; then one whose link is up is preferred. A replica that follows a Service
+// has no known master here, so it comes after those that have one.
 Result<std::string> top_of(const InstanceState& state, bool other_system) {
     std::vector<std::string> masters, followers, cut_off;
     const Error* silent = nullptr;
@@ -62,6 +63,8 @@ Result<std::string> top_of(const InstanceState& state, bool other_system) {
             (view->link_up == true ? followers : cut_off).push_back(name);
     }
     followers.insert(followers.end(), cut_off.begin(), cut_off.end());
+    std::ranges::stable_partition(followers,
+                                  [&](const std::string& name) { return chain_from(state, name).size() > 1; });
     if (masters.size() == 1) return masters.front();
     if (masters.empty() && !followers.empty()) return followers.front();
     if (masters.empty() && silent) return fail(*silent);

@@ -83,20 +83,30 @@ std::optional<Error> target_was_killed(Context& context, const InstanceState& st
 }
 
 Result<void> cancel_if_out_of_memory(changes::OperationResult& started,
-                                     const std::function<Result<changes::Ended>()>& cancel,
+                                     const std::function<Result<changes::Ended>()>& cancel, const Hint& cancel_hint,
                                      changes::ChangeObserver& observer) {
     changes::Report& report = started.report;
-    const auto shortage = std::ranges::find(report.errors, changes::memory_limit_reached, &Error::reason);
-    if (shortage == report.errors.end() || !report.changed) return {};
-    const Result<changes::Ended> cancelled = cancel();
-    if (!cancelled) report.errors.push_back(cancelled.error());
-    if (!cancelled || !*cancelled) return {};
-    TRY(observer.part_ended(**cancelled));
-    if ((*cancelled)->report.outcome != changes::Outcome::done) return {};
+    const auto find_shortage = [&] {
+        return std::ranges::find(report.errors, changes::memory_limit_reached, &Error::reason);
+    };
+    if (find_shortage() == report.errors.end()) return {};
 
-    shortage->message += ", so the migration was cancelled";
-    shortage->hint.erase(0, shortage->hint.find('\n') + 1);  // the line that cancels
-    shortage->hint += "\nonly then start again: " + Hint::again();
+    bool is_cancelled = false;
+    if (report.changed) {
+        const Result<changes::Ended> cancelled = cancel();
+        if (!cancelled) report.errors.push_back(cancelled.error());
+        if (cancelled && *cancelled) {
+            TRY(observer.part_ended(**cancelled));
+            is_cancelled = (*cancelled)->report.outcome == changes::Outcome::done;
+        }
+    }
+    Error& shortage = *find_shortage();
+    if (!is_cancelled) {
+        shortage.hint = fmt::format("first stop the copy: {}\n{}", cancel_hint, shortage.hint);
+        return {};
+    }
+    shortage.message += ", so the migration was cancelled";
+    shortage.hint += "\nonly then start again: " + Hint::again();
     report.outcome = changes::Outcome::rolled_back;
     report.committed = false;
     started.achieved.clear();

@@ -26,9 +26,10 @@ void check_target_memory(const changes::MemoryBudget& budget, const InstanceStat
 std::optional<Error> target_was_killed(Context& context, const InstanceState& state, const Sides& sides);
 
 // If `started` has attached the target and then ended with MEMORY_LIMIT, the copy is cancelled before it kills the
-// target. Errors: those of the observer.
+// target. If the copy still runs afterwards, the error begins its hint with `cancel_hint`.
+// Errors: those of the observer.
 Result<void> cancel_if_out_of_memory(changes::OperationResult& started,
-                                     const std::function<Result<changes::Ended>()>& cancel,
+                                     const std::function<Result<changes::Ended>()>& cancel, const Hint& cancel_hint,
                                      changes::ChangeObserver& observer);
 
 }  // namespace redisctl::migrate

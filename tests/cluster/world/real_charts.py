@@ -3,6 +3,8 @@ import os
 import subprocess
 from pathlib import Path
 
+from testbed import helm
+
 from . import systems, volumes
 from .kubectl import KUBECONFIG
 
@@ -26,7 +28,7 @@ def install(system: systems.System, release: str, chart: Path, values: dict[str,
     """Returns when the pods are ready. `systems.end` removes the release."""
     volumes.serve()
     systems.make_namespace(system)
-    command = ["helm", "--kubeconfig", KUBECONFIG, "install", release, chart, "-n", system.namespace, *flags_for(values)]
+    command = [helm.program(3), "--kubeconfig", KUBECONFIG, "install", release, chart, "-n", system.namespace, *flags_for(values)]
     done = subprocess.run(command, capture_output=True, text=True, timeout=120)
     assert done.returncode == 0, f"helm cannot install {chart}: {done.stderr.strip()}"
     systems.need(system)

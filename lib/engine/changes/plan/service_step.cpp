@@ -15,7 +15,8 @@ namespace {
 
 constexpr std::string_view service_step_prefix = "follow-service-";
 
-// The address in the action's first REPLICAOF.
+}  // namespace
+
 std::optional<net::HostPort> first_replicaof_address(const Action& action) {
     const auto* send = std::get_if<Send>(&action);
     if (send == nullptr || send->to.empty() || send->to.front().commands.empty()) return std::nullopt;
@@ -23,8 +24,6 @@ std::optional<net::HostPort> first_replicaof_address(const Action& action) {
     if (words.size() != 3) return std::nullopt;
     return net::HostPort{words[1], parse_port(words[2]).value_or(0)};
 }
-
-}  // namespace
 
 void add_service_step(Plan& plan, const ServiceMove& move) {
     Send send;

@@ -27,6 +27,9 @@ struct ServiceMove {
 // Its failure is only a warning, because the replicas then still follow the master's own address.
 void add_service_step(Plan& plan, const ServiceMove& move);
 
+// The address in the action's first REPLICAOF.
+std::optional<net::HostPort> first_replicaof_address(const Action& action);
+
 // nullopt for any other step.
 std::optional<ServiceMove> service_move_of(const Step& step);
 
