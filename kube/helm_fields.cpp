@@ -21,17 +21,15 @@ bool is_applied_by_helm(const nlohmann::json& entry) {
     return text_at(entry, "manager") == "helm" && text_at(entry, "operation") == "Apply";
 }
 
-// `harden --apply` has created it in place of one that Helm will apply again when the hardening is removed.
-bool stands_in_for_helm(const nlohmann::json& metadata) {
-    const auto is_helm = [](const nlohmann::json& entry) { return text_at(entry, "manager") == "helm"; };
-    return text_at(member(metadata, "annotations"), hardening_annotation) == "helm" &&
-           std::ranges::none_of(list_at(metadata, "managedFields"), is_helm);
+// Helm takes such a Service back when the hardening is removed, and may apply it server-side by then.
+bool is_hardened_for_helm(const nlohmann::json& metadata) {
+    return text_at(member(metadata, "annotations"), hardening_annotation) == "helm";
 }
 
 bool is_shared_with_helm(const nlohmann::json& object) {
     const nlohmann::json& metadata = member(object, "metadata");
     const nlohmann::json& entries = list_at(metadata, "managedFields");
-    return (std::ranges::any_of(entries, is_applied_by_helm) || stands_in_for_helm(metadata)) &&
+    return (std::ranges::any_of(entries, is_applied_by_helm) || is_hardened_for_helm(metadata)) &&
            std::ranges::any_of(entries, is_entry_of_redisctl);
 }
 

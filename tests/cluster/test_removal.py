@@ -14,7 +14,7 @@ import unittest
 from pathlib import Path
 
 import yaml
-from failures import known_fault, setting_up
+from failures import setting_up
 from manual import DOCS, Reader
 from resp import Client
 from testbed import helm
@@ -119,6 +119,7 @@ class Removal(unittest.TestCase):
         self.assertEqual(self.protection(), (False, "none", None))
         self.type(*commands_of("recipes.md", recipe))
         guards.mount_program_in_release(self.namespace, IMAGE)
+        kubectl("rollout", "status", "deployment", guards.DEPLOYMENT, "-n", self.namespace, "--timeout=100s")
         eventually("status shows the guard", lambda: self.protection() == (True, "guard", 10_000), 180, 1)
 
     def start_application(self):
@@ -157,21 +158,28 @@ class Removal(unittest.TestCase):
         self.type("helm upgrade redis CHART -n shop -f values.yaml")
 
     def check_scale_warning(self):
-        def plan_beside_guard(count):
-            """On one worker, the guards pass their Lease to each other, and for that moment none is active."""
-            plan = redisctl("scale", "replicas", str(count), "-n", self.namespace, "--dry-run")
-            if "without a guard" not in " ".join(plan.out.split()):
-                print(kubectl("get", "lease", "redisctl-guard-redis", "-n", self.namespace, "-o", "json"))
-                return None
-            return " ".join(plan.said.split())
+        def plan(count):
+            return redisctl("scale", "replicas", str(count), "-n", self.namespace, "--dry-run").said
 
-        eventually("scale warns beyond the lists", lambda: "--print-values" in (plan_beside_guard(7) or ""), 30, 1)
-        self.assertNotIn("--print-values", eventually("scale points to Helm", lambda: plan_beside_guard(6), 30, 1))
+        self.assertIn("--print-values", " ".join(plan(7).split()))
+        self.assertNotIn("--print-values", " ".join(plan(6).split()))
+        for command in ("scale replicas 4", "restart", "upgrade run --image docker.io/local/redis:8.0"):
+            planned = redisctl(*command.split(), "-n", self.namespace, "--dry-run")
+            self.assertIn("without a guard", " ".join(planned.out.split()), planned)
 
-    @known_fault("redisctl stays a field manager of the master's Services", r"- +'has fields of redisctl': True")
+    def check_that_the_guard_keeps_its_lease(self):
+        """On one worker, a standby guard is no better placed."""
+        def holder():
+            return get("lease", "redisctl-guard-redis", "-n", self.namespace)["spec"].get("holderIdentity")
+
+        first = holder()
+        time.sleep(8)  # longer than a guard waits before it offers its Lease
+        self.assertEqual(holder(), first)
+
     def test_sb_helm_charts_with_helm_3(self):
         self.install("remove-sb", "sb-redis", real_charts.SB, helm_version=3)
         self.protect("sb-helm-charts")
+        self.check_that_the_guard_keeps_its_lease()
         self.check_scale_warning()
         self.remove(0, "redis-0")
 

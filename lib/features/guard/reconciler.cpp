@@ -221,8 +221,11 @@ void Reconciler::yield_if_colocated(const InstanceState& state, bool is_busy) {
     record_.guard_pod = shares_worker ? pod.name : "";
     if (!options_.stands_by) return;
 
+    // If all pods fail with that worker, a guard elsewhere has nothing to promote, and a hand-over only leaves a gap.
+    const auto is_elsewhere = [&](const NodeState& node) { return node.k8s_node != pod.k8s_node; };
+    const bool would_gain = shares_worker && std::ranges::any_of(state.nodes, is_elsewhere);
     const bool is_replacing_pod = state.missing_pods > 0 || std::ranges::any_of(state.nodes, &NodeState::terminating);
-    if (!colocation_.should_offer_lease(shares_worker, !is_busy && !is_replacing_pod, SteadyClock::now())) return;
+    if (!colocation_.should_offer_lease(would_gain, !is_busy && !is_replacing_pod, SteadyClock::now())) return;
 
     io_.messages().note(
         fmt::format("this guard shares {} with the master, so it lets a standby guard take over", pod.k8s_node));
