@@ -93,7 +93,9 @@ Error api_error(int http_status, std::string_view body, const Access& access) {
         missing.verb = missing_verb(said, access.verb);
         return error(ErrorCode::forbidden,
                      fmt::format("not permitted to {} {}{}", missing.verb, access.resource, where(access)), "FORBIDDEN",
-                     fmt::format("add this rule to your {}: {}{}", access.ns.empty() ? "ClusterRole" : "Role",
+                     fmt::format("{}: {}{}",
+                                 access.ns.empty() ? "a cluster administrator can add this rule to your ClusterRole"
+                                                   : "add this rule to your Role",
                                  rbac_rule(missing), resource_names_advice(missing)));
     }
     // Without a Status nothing of Kubernetes has answered, save the kubelet, whose 404 is plain text.

@@ -46,6 +46,21 @@ class Outdated(Switching):
         self.assertEqual((document["items"][0]["health"], finding["code"], finding["severity"]), ("healthy", "PODS_OUTDATED", "info"))
         self.assertRegex(finding["hint"], r"^redisctl restart --outdated ")
 
+    def hint_while_pending(self, pod) -> str:
+        waiting = [{"name": "redis", "ready": False, "state": {"waiting": {"reason": "ImagePullBackOff"}}}]
+        unready = [{"type": "Ready", "status": "False"}]
+        status = {"phase": "Pending", "conditions": unready, "containerStatuses": waiting}
+        self.cluster.change("pods", pod, lambda found: found["status"].update(status))
+        self.server(pod).stop()
+        answer = self.start("status", "--kubeconfig", self.config, "--via", "port-forward").finish()
+        return next(each["hint"] for each in answer.document["findings"] if each["code"] == "PODS_OUTDATED")
+
+    def test_a_pod_that_cannot_start_has_a_hint_that_is_not_refused(self):
+        self.change_template("RollingUpdate", updated=(THIRD,))
+        self.assertNotIn("restart", self.hint_while_pending(THIRD))
+        self.assertIn(f"redisctl restart {SECOND}", self.hint_while_pending(SECOND))
+        self.assertRegex(self.hint_while_pending(FIRST), f"kubectl .*delete pod .*{FIRST}")
+
     def test_a_label_that_holds_an_operator_back_hides_nothing(self):
         self.change_template(updated=(FIRST, SECOND, THIRD))
         self.cluster.change("pods", FIRST, lambda pod: pod["metadata"].update(annotations={"redisctl.io/revision": "a"}))

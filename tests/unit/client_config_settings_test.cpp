@@ -141,6 +141,14 @@ TEST_CASE("What clients of Sentinels should know") {
                                                    "CLIENTS_PASSWORDS_DIFFER", "CLIENTS_INSIDE_ONLY"});
 }
 
+TEST_CASE("A URI cannot hold the Sentinels' user, and says so") {
+    auto upstream = with_sentinels();
+    CHECK(std::ranges::count(codes(of(upstream, "uri")), "CLIENTS_SENTINEL_USER") == 0);
+    upstream.sentinel.login->user = "sentinel";
+    CHECK(std::ranges::count(codes(of(upstream, "uri")), "CLIENTS_SENTINEL_USER") == 1);
+    CHECK(std::ranges::count(codes(of(upstream, "env")), "CLIENTS_SENTINEL_USER") == 0);
+}
+
 TEST_CASE("Reads: the replicas' Service, else each replica with a link") {
     auto upstream = pods(3);
     upstream.nodes[1].linked = upstream.nodes[2].linked = upstream.replicated = true;

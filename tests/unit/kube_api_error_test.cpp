@@ -38,7 +38,9 @@ TEST_CASE("an object without a namespace is in none") {
         "nodes is forbidden: User \\\"jane\\\" cannot get resource \\\"nodes\\\" at the cluster scope";
     const Error denied = kube::api_error(403, status("Forbidden", rbac), access);
     CHECK(denied.message == "not permitted to get nodes");
-    CHECK(denied.hint == R"(add this rule to your ClusterRole: {apiGroups: [""], resources: [nodes], verbs: [get]})");
+    CHECK(
+        denied.hint ==
+        R"(a cluster administrator can add this rule to your ClusterRole: {apiGroups: [""], resources: [nodes], verbs: [get]})");
     CHECK(kube::api_error(403, status("Forbidden", rbac), kube::access_to("list", kube::resource::pods, "", ""))
               .message == "not permitted to get pods in all namespaces");
 }

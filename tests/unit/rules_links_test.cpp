@@ -74,6 +74,17 @@ TEST_CASE("The first layer that fails is reported") {
     CHECK(it.fault().setting == "bind");
 }
 
+TEST_CASE("A rollout that turns TLS on is awaited, and no setting is changed back") {
+    LinkDown it;
+    (*it.node("redis-1").settings)["tls-port"] = "6379";
+    (*it.node("redis-1").settings)["tls-ca-cert-file"] = "/certs/ca.crt";
+    CHECK(it.fault().setting != "tls-port");
+    it.node("redis-0").outdated = true;
+    CHECK(it.fault().setting == "tls-port");
+    CHECK(it.fault().fix.find("wait") != std::string::npos);
+    CHECK(it.fault().fix.find("config set") == std::string::npos);
+}
+
 TEST_CASE("A pod's log is evidence too") {
     LinkDown it;
     it.node("redis-1").log = {

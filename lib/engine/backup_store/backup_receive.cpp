@@ -36,8 +36,9 @@ Result<redis::NodeView> ask_node_view(Context& context, const fleet::Node& node)
 
 void note_of_source(Context& context, const InstanceState& state, const BackupSource& source) {
     if (source.state->view->role != Role::master) return;
-    context.messages().note(fmt::format("{}: backing up from the master {} ({}), which needs extra memory for the fork",
-                                        state.full_name(), source.node->name, source.why));
+    context.messages().note(
+        fmt::format("{}: backing up from the master {} ({}), which can need extra memory for a fork", state.full_name(),
+                    source.node->name, source.why));
 }
 
 void measure_data(Context& context, const BackupSource& source, backup::Manifest& manifest) {

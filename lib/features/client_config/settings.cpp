@@ -143,6 +143,11 @@ class Findings {
                 "to give each pod an external address: " + Hint("uri", "--outside", "--manifests"));
         reads ? reading(access, library) : reaching(access);
         if (access.way == Way::sentinel && (!reads || library.sentinels_reads)) sentinels(access);
+        if (access.way == Way::sentinel && !reads && library.name == "uri" && !access.sentinel_user.empty())
+            add(Severity::info, "CLIENTS_SENTINEL_USER",
+                fmt::format("clients log in to the Sentinels as {}, and a URI has no place for that login",
+                            access.sentinel_user),
+                "to get both logins: " + Hint("uri", "--library", "env"));
         if (access.tls) certificate(access, reads);
         if (upstream_.passwords_differ)
             add(Severity::warning, "CLIENTS_PASSWORDS_DIFFER", "the nodes have different passwords",

@@ -43,7 +43,8 @@ changes::Check check_ignored_selectors(kube::Client& client, const InstanceState
     if (!reset.empty())
         verdict.block(fmt::format("{} resets the selector of Service {}", application, reset.front()));
     else if (!policy)
-        verdict.unknown(fmt::format("{} cannot be read: {}", application, policy.error().message));
+        verdict.hint("unless you have done so, " + application_setting(release))
+            .unknown(fmt::format("{} cannot be read: {}", application, policy.error().message));
     else if (!unknown.empty())
         verdict.unknown(fmt::format("{} has rules that redisctl cannot evaluate", application));
     else

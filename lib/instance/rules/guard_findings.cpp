@@ -49,7 +49,8 @@ Finding fencing_forecast(const InstanceState& state, const NodeState& master) {
             "if the master's Kubernetes node fails, the guard promotes a replica once the self-fence has taken effect");
         return out.take().front();
     }
-    std::string hint = "keep every replica on another Kubernetes node than the master, and record from a replica";
+    std::string hint =
+        "spread the pods over Kubernetes nodes with podAntiAffinity; if you run a recorder, let it follow a replica";
     const std::vector<std::string> lone = model::lone_replicas(state);
     if (!lone.empty() && !model::is_alone_on_worker(state, master))
         hint = out.command("failover", "--promote", lone.front());

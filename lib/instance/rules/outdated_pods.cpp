@@ -1,6 +1,7 @@
 #include "rules/outdated_pods.h"
 
 #include "base/text.h"
+#include "redis/info_fields.h"
 #include "rules/findings.h"
 
 #include <fmt/core.h>
@@ -11,6 +12,33 @@
 
 namespace redisctl::rules {
 
+namespace {
+
+// A StatefulSet waits for its pods to be Ready before it updates them, so a corrected template does not reach one that
+// cannot start (kubernetes.io, StatefulSets, "Forced rollback").
+std::string replacement_hint(const Findings& out, const InstanceState& state, const NodeState& stuck) {
+    const std::string why = fmt::format("Kubernetes does not update {} while it cannot start", stuck.pod);
+    if (state.only_master() != nullptr) return why + ": " + out.command("restart", stuck.pod);
+    const auto has_keys = [](const NodeState& node) { return node.view && redis::count_keys(node.info) > 0; };
+    const char* risk = std::ranges::any_of(state.nodes, has_keys)
+                           ? "if it is the master and keeps no data files, fail over first, or it comes back empty\n"
+                           : "";
+    return fmt::format("{}{}: {}", risk, why, out.kubectl("delete pod", stuck.pod));
+}
+
+std::string hint_for(const Findings& out, const InstanceState& state, const std::string& first_pod) {
+    for (const NodeState& node : state.nodes)
+        if (node.not_running && node.outdated && !node.terminating) return replacement_hint(out, state, node);
+    for (const NodeState& node : state.nodes)
+        if (node.not_running && !node.terminating)
+            return fmt::format("wait for {}, which has the new template; if it does not start, correct that template",
+                               node.pod);
+    if (std::ranges::any_of(state.nodes, &NodeState::outdated)) return out.command("restart", "--outdated").text();
+    return "replace one Sentinel at a time: " + out.kubectl("delete pod", first_pod);
+}
+
+}  // namespace
+
 void add_outdated_pods(InstanceState& state) {
     if (!state.sets_in_upgrade.empty()) return;
     std::vector<std::string> pods;
@@ -19,9 +47,7 @@ void add_outdated_pods(InstanceState& state) {
     if (pods.empty()) return;
 
     Findings out(state);
-    const std::string hint = std::ranges::any_of(state.nodes, &NodeState::outdated)
-                                 ? out.command("restart", "--outdated").text()
-                                 : "replace one Sentinel at a time: " + out.kubectl("delete pod", pods.front());
+    const std::string hint = hint_for(out, state, pods.front());
     const char* verb = pods.size() == 1 ? "runs" : "run";
     out.add(Severity::info, "PODS_OUTDATED", "", fmt::format("{} {} an outdated pod template", some_of(pods), verb),
             hint);

@@ -128,6 +128,20 @@ std::vector<std::string> tls_protocols(const ProcessState& inspection) {
     return {names.begin(), names.end()};
 }
 
+// A rollout turns TLS on or off. The next pod will match the new one, so no setting should be changed back.
+std::optional<LinkFault> tls_rollout_fault(const InspectedLink& at) {
+    const Link& link = at.link;
+    if (!link.is_broken() || !at.from.settings || !at.to.settings) return std::nullopt;
+    const bool from_has_tls = at.from.number("tls-port") > 0, to_has_tls = at.to.number("tls-port") > 0;
+    if (from_has_tls == to_has_tls || link.from.node->outdated == link.to.node->outdated) return std::nullopt;
+    const LinkEnd& with_tls = from_has_tls ? link.from : link.to;
+    const LinkEnd& outdated = link.from.node->outdated ? link.from : link.to;
+    return LinkFault{
+        Layer::tls, outdated.name(), "tls-port",
+        fmt::format("only {} uses TLS, because a rollout has not replaced {} yet", with_tls.name(), outdated.name()),
+        "let the rollout finish: " + at.hints.command("wait", "--for", "healthy")};
+}
+
 }  // namespace
 
 std::optional<LinkFault> loopback_bind_fault(const InstanceState& state, const std::string& node,
@@ -149,6 +163,7 @@ std::optional<LinkFault> address_fault(const InspectedLink& at) {
 
 std::optional<LinkFault> tls_fault(const InspectedLink& at) {
     const Link& link = at.link;
+    if (std::optional<LinkFault> fault = tls_rollout_fault(at)) return fault;
     const int64_t tls_port = at.to.number("tls-port").value_or(0), plain_port = at.to.number("port").value_or(0);
     bool uses_tls = at.to.certificate.has_value();  // a Sentinel does not show its tls-replication
     if (link.is_replication() && at.from.settings && at.to.settings) {
