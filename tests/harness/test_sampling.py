@@ -24,7 +24,8 @@ class Sample(unittest.TestCase):
         for module in MODULES:
             with self.subTest(module=module.name):
                 job, = layers.jobs_of([module.name])
-                self.assertEqual(module.group, "three-workers" if job.three_workers else "builds" if job.background else "one-worker")
+                one_worker = ("builds",) if job.background else ("one-worker", "charts")
+                self.assertIn(module.group, ("three-workers", "charts-workers") if job.three_workers else one_worker)
                 self.assertLessEqual(set(module.directories), directories)
 
     def test_a_seed_gives_one_sample_within_the_budgets(self):

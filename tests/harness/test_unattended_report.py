@@ -32,6 +32,11 @@ class Unattended(unittest.TestCase):
         for outcome in tail, gap:
             outcome.compare_with_twin(report.Outcome(downtime=10, lost=1))
         self.assertEqual([len(one.problems) for one in (tail, gap)], [0, 1])
+        self.assertEqual([one.was_down_longer for one in (tail, gap)], [False, True])
+
+    def test_the_events_fill_a_dozen_rows(self):
+        events = [event for seed in range(1, 4) for event in schedule.generate(seed)]
+        self.assertEqual(len({report.row_of(event) for event in events}), 12)
 
     def test_downtime_includes_an_outage_that_has_not_ended(self):
         self.assertEqual(report.downtime_of([1, 10.25, 13.25, 13.5], start=10, end=20), 9.5)
@@ -41,4 +46,4 @@ class Unattended(unittest.TestCase):
         for number in 1, 3:
             outcomes = {"guard": report.Outcome(downtime=number, lost=2), "sentinel": report.Outcome(downtime=9)}
             report.save(directory, schedule.Event(number, "crash", "master", 0), outcomes)
-        self.assertIn("| crash (master) | 2 | 2.0 s, 3.0 s, 4 | 9.0 s, 9.0 s, 0 |", report.table(directory))
+        self.assertIn("| the master crashes | 2 | 2.0 s, 3.0 s, 4 | 9.0 s, 9.0 s, 0 |", report.table(directory))

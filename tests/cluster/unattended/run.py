@@ -23,12 +23,11 @@ from world.writers import Writers
 from . import deployments, report
 from .deployments import FAILOVER_AFTER_SECONDS
 from .promises import FAILOVER_GOAL_SECONDS
+from .report import DOWNTIME_TOLERANCE_SECONDS
 from .schedule import Conditions, Event
 from .system import System
 
 SECOND_FAULT_SECONDS = 12
-# The clients' timeout, which is the resolution of a comparison.
-DOWNTIME_TOLERANCE_SECONDS = 2
 
 
 def in_parallel(action: Callable, items: list) -> list:
