@@ -1,5 +1,5 @@
 # The container image, from the source at the top of this repository:
-#     docker build -f packaging/Dockerfile -t redisctl:1.0.0 .
+#     docker build -f packaging/Dockerfile -t redisctl:1.1.0 .
 FROM debian:12 AS build
 COPY . /src
 WORKDIR /src

@@ -27,7 +27,7 @@ spec:
               type: RuntimeDefault
           containers:
           - name: redisctl
-            image: redisctl:1.0.0
+            image: redisctl:1.1.0
             args: [replica-lag, --max-bytes, 10MiB, --max-seconds, "30"]
             securityContext:
               allowPrivilegeEscalation: false

@@ -55,7 +55,7 @@ spec:
               type: RuntimeDefault
           initContainers:
           - name: allow
-            image: redisctl:1.0.0
+            image: redisctl:1.1.0
             args: [drill, allow, --instance, redis, --confirm, redis, --for, 10m]
             securityContext: &safe
               allowPrivilegeEscalation: false
@@ -67,7 +67,7 @@ spec:
               limits: {cpu: 500m, memory: 128Mi}
           containers:
           - name: drill
-            image: redisctl:1.0.0
+            image: redisctl:1.1.0
             args: [drill, kill, --instance, redis, --confirm, redis, --override, backup, --expect, "away<=30s", --expect, lost=0]
             volumeMounts: [{name: state, mountPath: /state}]
             securityContext: *safe

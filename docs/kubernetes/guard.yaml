@@ -112,7 +112,7 @@ spec:
       - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 10}
       containers:
       - name: redisctl
-        image: redisctl:1.0.0
+        image: redisctl:1.1.0
         args: [guard, --instance, my-redis, --failover-after, 30s, --yes]
         securityContext:
           allowPrivilegeEscalation: false

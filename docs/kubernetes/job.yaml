@@ -21,7 +21,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: redisctl
-        image: redisctl:1.0.0
+        image: redisctl:1.1.0
         args: [doctor]
         securityContext:
           allowPrivilegeEscalation: false

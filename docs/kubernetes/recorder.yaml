@@ -26,7 +26,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: redisctl
-        image: redisctl:1.0.0
+        image: redisctl:1.1.0
         args:
         - backup
         - aof

@@ -18,7 +18,7 @@ instances: []
 # An entry can also override these values: failoverAfter, masterService, redisSecrets, redisPods, redisServices,
 # redisConfigMaps, redisBudgets and redisPodLabels.
 
-# Built from packaging/Dockerfile, such as registry.example.com/redisctl:1.0.0. Required.
+# Built from packaging/Dockerfile, such as registry.example.com/redisctl:1.1.0. Required.
 image: ""
 imagePullPolicy: IfNotPresent
 imagePullSecrets: []

@@ -6,7 +6,7 @@ kind: Plugin
 metadata:
   name: redisctl
 spec:
-  version: v1.0.0
+  version: v1.1.0
   shortDescription: Inspect and change Redis replication
   description: |
     Shows the master, the replicas, their lag and any problems of a Redis or Valkey instance. Switches the master without

@@ -21,7 +21,7 @@ from world.program import REDISCTL, environment, redisctl
 from world.releases import Release
 
 NAME = "redis"
-VERSION = "1.0.0"
+VERSION = "1.1.0"
 IMAGE = "docker.io/local/redisctl:recipes"
 WORDS = {"RELEASE": NAME, "FULLNAME": NAME, "NAME": NAME, "REPLICAS": 3, "PASSWORD": systems.PASSWORD, **systems.image("redis:7.0")}
 
