@@ -53,8 +53,12 @@ class TheyDoNotAct(Dead):
         writer = self.writing(nodes)
         self.kill(nodes)
         plan = self.plan("failover", nodes=nodes)
-        self.assertEqual([step["id"] for step in plan["steps"]],
-                         ["sentinel-failover", "tell-sentinels", "repoint", "replicas-linked", "write", "sentinels-agree", "persist"])
+        # The kill can fall between the master's writes to its replicas. A Sentinel's offsets are up to 10 s old, so it may
+        # then prefer the wrong one, and is steered.
+        steered = ["prefer", "preferred", "sentinel-failover", "tell-sentinels", "repoint", "give-back-priorities"]
+        self.assertIn([step["id"] for step in plan["steps"]],
+                      [[*promotion, "replicas-linked", "write", "sentinels-agree", "persist"]
+                       for promotion in (steered[2:5], steered)])
         self.assertRegex(" ".join(plan["notes"]), "the Sentinels will not mark the master as down for another [0-9]+ s")
         began = time.monotonic()
         change = self.emergency(nodes)
