@@ -192,7 +192,7 @@ void add_leaving_services(Plan& plan, const InstanceState& state, const Routes& 
                                   fmt::format("Attach {} directly to {}, because Service {} is about to move.",
                                               node.name, master, service.name),
                                   node.name, send_to(node.name, {replicaof(direct.host, direct.port)}));
-            step.after = {Follows{node.name, master, true}};
+            step.after = {Follows{node.name, master, node.view->link_up == true}};
             step.undo = {send_to(node.name, {replicaof(node.view->master_host, node.view->master_port.value_or(0))})};
         }
 }
