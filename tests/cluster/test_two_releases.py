@@ -1,4 +1,6 @@
 """Two releases in one namespace are two instances with two passwords; what has the same labels and is no Redis is left out."""
+import re
+
 from world import systems
 from world.kubectl import kubectl
 from world.program import REDISCTL, AskingCluster, environment
@@ -34,10 +36,11 @@ class TwoReleases(AskingCluster):
                 self.assertEqual((items[name]["master"], items[name]["system"]), (f"{full_name}-0", "sb-replica"))
 
     def test_the_overview_has_a_line_each(self):
-        lines = [line.split() for line in self.ask("status", *LOOK).out.splitlines()]
-        self.assertEqual(lines[0], ["INSTANCE", "HEALTH", "MASTER", "REPLICAS", "LAG", "TYPE", "MEMORY", "RESTARTS"])
-        self.assertEqual(sorted((line[0].rpartition("/")[2], *line[1:4], line[5]) for line in lines[1:3]),
-                         [("cache", "healthy", "cache-redis-0", "1/1", "sb-helm-charts"), ("queue-redis", "healthy", "queue-redis-0", "1/1", "sb-helm-charts")])
+        lines = [re.split(" {2,}", line) for line in self.ask("status", *LOOK).out.splitlines()]
+        self.assertEqual(lines[0], ["INSTANCE", "HEALTH", "MASTER", "REPLICAS", "LAG", "PROTECTION", "TYPE", "MEMORY", "RESTARTS"])
+        self.assertEqual(sorted((line[0].rpartition("/")[2], *line[1:4], line[5], line[6].split()[0]) for line in lines[1:3]),
+                         [(name, "healthy", master, "1/1", "temporary, manual", "sb-helm-charts")
+                          for name, master in (("cache", "cache-redis-0"), ("queue-redis", "queue-redis-0"))])
 
     def test_a_part_of_a_name_is_enough_where_nothing_is_changed(self):
         self.assertIn("queue-redis-0", self.ask("status", "queue", *LOOK).out)
