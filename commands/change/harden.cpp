@@ -154,8 +154,9 @@ bool is_repair(const InstanceState& state, const harden::Release& release) {
 }
 
 Result<void> require_preconditions(Context& context, const InstanceState& state, const harden::Release& release,
-                                   const HardenOptions& options) {
-    TRY_ASSIGN(const auto checks, harden::check_preconditions(context, state, release, options.overrides));
+                                   const HardenOptions& options, const failover::Checks& route_checks) {
+    TRY_ASSIGN(failover::Checks checks, harden::check_preconditions(context, state, release, options.overrides));
+    checks.insert(checks.end(), route_checks.begin(), route_checks.end());
     if (!is_repair(state, release) && std::ranges::any_of(checks, changes::refuses))
         return fail(changes::refused_by("hardening", checks));
     std::set<std::string> reported;
@@ -167,14 +168,14 @@ Result<void> require_preconditions(Context& context, const InstanceState& state,
 }
 
 // A release keeps its route unless --deployed-by names another. The route for Argo CD also requires an Application that
-// is known to ignore the selector.
-Result<void> choose_route(Context& context, const InstanceState& state, const HardenOptions& options,
-                          harden::Release& release) {
+// is known to ignore the selector. Returns that check if the user has overridden it.
+Result<failover::Checks> choose_route(Context& context, const InstanceState& state, const HardenOptions& options,
+                                      harden::Release& release) {
     const bool is_asked = options.deployed_by == model::argo_cd_route;
     if (is_asked) release.deployed_by = harden::DeployedBy::argo_cd;
-    if (release.deployed_by != harden::DeployedBy::argo_cd) return {};
+    if (release.deployed_by != harden::DeployedBy::argo_cd) return failover::Checks{};
     const bool has_route = model::has_argo_cd_route(state);
-    if (model::first_start_hook(state) && !has_route && !is_asked) return {};
+    if (model::first_start_hook(state) && !has_route && !is_asked) return failover::Checks{};
 
     changes::Check check = harden::check_ignored_selectors(*context.client(), state, release);
     check.overridable = check.verdict == changes::Verdict::unknown;
@@ -183,18 +184,21 @@ Result<void> choose_route(Context& context, const InstanceState& state, const Ha
     if (is_asked && !release.ignores_selectors) return fail(changes::refused_by("hardening", {check}));
     if (has_route && check.has_failed())
         context.messages().warn({ErrorCode::refused, check.name + ": " + check.value, "", check.hint, "CHECK_WARNING"});
-    return {};
+    if (!check.overridden) return failover::Checks{};
+    check.verdict = changes::Verdict::warn;
+    return failover::Checks{check};
 }
 
 Result<ExitCode> prepare_services(Context& context, Console& console, changes::Change& change,
                                   const InstanceState& state, const harden::Release& release,
-                                  const HardenOptions& options) {
+                                  const HardenOptions& options, const failover::Checks& route_checks) {
     TRY_ASSIGN(const std::vector<changes::Task> tasks, harden::service_tasks(*context.client(), state, release));
     change.examined(state);
     changes::Plan plan = change.empty_plan();
     if (!is_repair(state, release)) {
         TRY_ASSIGN(plan.checks, harden::check_preconditions(context, state, release, options.overrides));
     }
+    plan.checks.insert(plan.checks.end(), route_checks.begin(), route_checks.end());
     if (tasks.empty() && std::ranges::none_of(plan.checks, changes::refuses))
         return console.ended(change.nothing_to_do());
     changes::Proposal proposal{.writes_lock_key = false};
@@ -237,13 +241,13 @@ Result<ExitCode> run(Context& context, const HardenOptions& options) {
         release.deployed_by = harden::DeployedBy::helm;
     if (options.deployed_by == "manifests" || options.kustomize) release.deployed_by = harden::DeployedBy::kubectl;
     if (!options.on_crash.empty()) release.hook.settings["on_crash"] = options.on_crash;
-    TRY(choose_route(context, state, options, release));
+    TRY_ASSIGN(const failover::Checks route_checks, choose_route(context, state, options, release));
     HardenOutput result{.deployed_by = std::string(harden::name_of(release.deployed_by)),
                         .ignores_selectors = release.ignores_selectors};
     // Also with --apply: no Service is prepared for values that cannot be made.
     TRY_ASSIGN(result.values, harden::helm_values(release, options.self_fence));
-    if (options.apply) return prepare_services(context, console, change, state, release, options);
-    TRY(require_preconditions(context, state, release, options));
+    if (options.apply) return prepare_services(context, console, change, state, release, options, route_checks);
+    TRY(require_preconditions(context, state, release, options, route_checks));
 
     if (result.deployed_by == "manifests") result.kustomization = harden::kustomization(release);
     result.text =

@@ -206,6 +206,14 @@ class ArgoCdRoute(Harden):
         self.assertFalse(self.has_annotations())
         self.assertEqual(self.findings(code="GITOPS_UNDOES_FAILOVER"), [])
 
+    def test_the_plan_shows_an_overridden_check(self):
+        answer = self.run_command("harden", "--apply", "--dry-run", *self.ASK, "--override", "gitops")
+        self.assertIn("overridden: gitops", answer.out + answer.err)
+
+    def test_the_guards_values_name_the_application(self):
+        printed = self.run_command("guard", "--print-values", "--json")
+        self.assertIn("Argo CD", " ".join(json.loads(printed.out)["items"][0]["notes"]))
+
     def test_printing_again_keeps_the_route(self):
         self.harden()
         self.argo.publish_application(ignoreDifferences=self.IGNORED, syncPolicy=self.POLICY)

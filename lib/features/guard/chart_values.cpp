@@ -4,6 +4,7 @@
 #include "guard/guarded_objects.h"
 #include "guard/mode.h"
 #include "guard/startup.h"
+#include "kube/managed_by.h"
 #include "observe/observe.h"
 #include "rules/guard_findings.h"
 
@@ -91,6 +92,19 @@ class ValuesBuilder {
         if (!own.failover_after && mode_for(state) == GuardMode::repairs_roles)
             result.notes.push_back(fmt::format("This guard does not replace a dead master of {}. To change that: {}",
                                                state.full_name(), Hint::again("--failover-after", "10s")));
+        if (!is_list_) add_gitops_note(state);
+    }
+
+    void add_gitops_note(const InstanceState& state) {
+        for (const kube::Service& service : state.services) {
+            const std::string owner = kube::managed_by(service.meta);
+            if (owner.empty()) continue;
+            result.notes.push_back(
+                fmt::format("{} deploys {}. To deploy the guard that way too, commit these values with a copy of "
+                            "/usr/share/redisctl/chart, in place of the helm command.",
+                            printable(owner), state.full_name()));
+            return;
+        }
     }
 
     Context& context_;
