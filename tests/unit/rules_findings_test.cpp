@@ -222,6 +222,17 @@ TEST_CASE("The hint says to wait while the master's pod is only starting") {
     CHECK(hint_for("ImagePullBackOff", 20).starts_with("redisctl failover"));
 }
 
+TEST_CASE("An outage names the missing image of the master's pod first") {
+    auto listed = sb_replica();
+    listed.pods.at(0).phase = "Pending";
+    listed.pods.at(0).statuses = {{"redis", "ImagePullBackOff"}};
+    World world(std::move(listed));
+    world.silence("redis-0");
+    for (const char* name : {"redis-1", "redis-2"}) world.view(name).link_up = false;
+    const auto state = world.look();
+    CHECK(finding(state, "NO_MASTER")->message.starts_with("pod redis-0 cannot pull its image"));
+}
+
 TEST_CASE("A master whose pod is being deleted stays a node") {
     auto listed = sb_replica();
     listed.pods.at(0).meta.terminating = true;

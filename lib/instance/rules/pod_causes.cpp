@@ -39,7 +39,10 @@ const kube::ContainerStatus* oom_killed_container(const InstanceState& state, co
 std::string kubernetes_cause(const InstanceState& state, const fleet::Node& node) {
     if (oom_killed_container(state, node) != nullptr) return fmt::format("pod {} was OOMKilled", node.pod);
     const kube::Pod* pod = kube::pod_named(state.pods, node.pod);
-    if (pod == nullptr || pod->start.unscheduled.empty()) return {};
+    if (pod == nullptr) return {};
+    if (std::ranges::any_of(pod->statuses, kube::cannot_pull_image))
+        return fmt::format("pod {} cannot pull its image", node.pod);
+    if (pod->start.unscheduled.empty()) return {};
     return fmt::format("pod {} is not scheduled ({})", node.pod, printable(pod->start.unscheduled));
 }
 

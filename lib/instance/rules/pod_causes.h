@@ -10,7 +10,7 @@ namespace redisctl::rules {
 // The container of this process, if it has not become ready since the kernel killed it for its memory; else nullptr.
 const kube::ContainerStatus* oom_killed_container(const InstanceState& state, const fleet::Node& node);
 
-// "pod redis-0 was OOMKilled", or why it is not scheduled; empty if Kubernetes reports neither.
+// "pod redis-0 was OOMKilled", that its image is missing, or why it is not scheduled; otherwise empty.
 std::string kubernetes_cause(const InstanceState& state, const fleet::Node& node);
 
 // OOM_KILLED.
