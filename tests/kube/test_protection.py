@@ -52,6 +52,7 @@ class WithGuard(Guarded):
         stopped = eventually("that is a finding", lambda: self.findings("status").get("GUARD_STOPPED"), SECONDS, 1)
         self.assertEqual(stopped["severity"], "warning")
         self.assertIn(f"delete lease {LEASE}", stopped["hint"])
+        self.assertNotIn(" -A ", stopped["hint"].splitlines()[0], "a tenant may not list all namespaces")
         self.assertIn('failoverAfter: "7s"', redisctl("guard", "--print-values", *self.target).out)
         self.cluster.remove("leases", LEASE)
         self.assertEqual(self.findings("status"), {})

@@ -33,11 +33,13 @@ void find_stopped_guard(Findings& out, const InstanceState& state) {
     const std::optional<Millis> age = time_without_guard(*state.guard);
     // This finding says the same, and has the remedy for the budget that the guard has left.
     if (!age || std::ranges::count(state.findings, "GUARD_GONE", &Finding::code) > 0) return;
+    constexpr const char* guard_pods = "app.kubernetes.io/component=guard";
     out.add(state.guard->has_expired ? Severity::warning : Severity::info, "GUARD_STOPPED", "",
             fmt::format("the guard {} {} ago, and no other has taken over",
                         state.guard->has_expired ? "died" : "was stopped", rough_time(age->count())),
-            fmt::format("find out why no guard runs: {}\nif you have removed it: {}",
-                        Hint::kubectl("get pods", "-A", "-l", "app.kubernetes.io/component=guard"),
+            fmt::format("find out why no guard runs: {}\nif it is installed in another namespace: {}\n"
+                        "if you have removed it: {}",
+                        out.kubectl("get pods", "-l", guard_pods), Hint::kubectl("get pods", "-A", "-l", guard_pods),
                         out.kubectl("delete lease", state.guard->name)));
 }
 
