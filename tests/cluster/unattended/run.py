@@ -28,6 +28,7 @@ from .schedule import Conditions, Event
 from .system import System
 
 SECOND_FAULT_SECONDS = 12
+NOT_READY_SECONDS = 20  # as tests/support/runner.py starts the cluster
 
 
 def in_parallel(action: Callable, items: list) -> list:
@@ -166,6 +167,9 @@ class UnattendedRun(unittest.TestCase):
                 self.on_each(lambda system: system.forget_values(f"event-{event.number}"))
             case "restart-api":
                 workers.restart_api_server()
+                # The outage can exceed the workers' grace period, so Kubernetes may mark them NotReady afterwards.
+                time.sleep(NOT_READY_SECONDS)
+                in_parallel(workers.wait_until_schedulable, list(workers.NAMES))
             case "kill-guard":
                 self.on_each(System.kill_guard)
             case "power-loss":
