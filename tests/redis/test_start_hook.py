@@ -387,6 +387,45 @@ class Recovery(Hooked):
         self.release.net.repair()
         self.check_master(self.master.run(), keys)
 
+    def move_master_to(self, master):
+        """It gets a new replication ID. The resyncs are partial, so they replace no RDB."""
+        master.command("REPLICAOF", "NO", "ONE")
+        self.release.route_to(master)
+        for pod in self.release.pods:
+            if pod is not master:
+                pod.command("REPLICAOF", "127.0.0.1", "2")
+                pod.command("REPLICAOF", SERVICE, PORT)
+        self.release.wait_until_settled(master)
+
+    def save_after_failovers(self, pod, value):
+        """The key counts stay equal, and the RDB has no replication ID in common with earlier ones."""
+        self.move_master_to(self.first)
+        self.move_master_to(self.master)
+        with self.master.client() as client:
+            client.command("SET", "old:1", value)
+            eventually("the update is replicated", lambda: client.command("WAIT", 2, 1000) == 2)
+        pod.save()
+
+    def check_newest_rdb_wins(self, *pods):
+        keys = self.master.keys()
+        for number, pod in enumerate(pods):
+            self.save_after_failovers(pod, f"update-{number}")
+        for pod in self.release.pods:
+            pod.lose_power()
+        for pod in self.first, self.second:
+            pod.run()
+        self.check_master(self.master.run(), keys)
+        self.assertEqual(self.master.command("GET", "old:1"), b"update-2", self.master.hook_log())
+
+    def test_the_newest_rdb_of_a_replica_wins_across_failovers(self):
+        self.started(*RDB)
+        self.check_newest_rdb_wins(self.master, self.first, self.second)
+
+    def test_the_newest_rdb_of_the_master_wins_across_failovers(self):
+        self.started(*RDB)
+        self.check_newest_rdb_wins(self.second, self.first, self.master)
+        self.check_no_copy_was_needed()
+
     def test_a_second_crash_during_the_copy(self):
         self.started(*AOF)
         keys = self.crash_with_older_files()

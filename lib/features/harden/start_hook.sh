@@ -284,7 +284,8 @@ is_ahead_of() {
 
 is_best_peer() {
   [ -n "$newer" ] || return 0
-  if [ "$replid" = "$newer_replid" ]; then
+  # Two peers that have only loaded an RDB have no times to compare.
+  if [ "$replid" = "$newer_replid" ] || [ "$aof:$link_end:$newer_link_end" = 0:0:0 ]; then
     [ "$offset" -gt "$newer_offset" ]
   elif [ "$peer" = "$former_master" ]; then
     [ $((link_end + 5)) -ge "$newer_link_end" ]
@@ -305,6 +306,11 @@ has_newer_data() {
   [ "$own_keys" -gt 0 ] || return 0
   ! is_within_aof || return 1
   if [ "$idle" -lt 0 ]; then # it has restarted too, so only its files count
+    # An RDB names only its last history, but the offset grows across failovers.
+    if [ "$aof" = 0 ] && [ "$own_offset" -gt 1 ]; then
+      [ "$stop" != clean ] && [ "$offset" -gt "$own_offset" ]
+      return
+    fi
     [ "$link_end" -gt 0 ] && [ "$last_write" -ge 0 ] || return 1
     case $stop:$peer in
       # This pod may have been promoted since it last recorded its master.
