@@ -152,6 +152,22 @@ class Repairs(ServiceFollowers):
         guard.finish()
         self.assertEqual(self.calls(SECOND, "replicaof"), 0)
 
+    def test_a_late_proxy_delays_no_second_hand_over(self):
+        self.follow_service(SECOND, THIRD)
+        self.proxy.stale_route = FIRST
+        guard = self.begin("guard", "--interval", "300ms")
+        guard.until_event("watch", "started")
+        self.start_deletion(FIRST)
+        eventually("a replica is led to the old master", lambda: self.proxy.stale_connections, 60)
+        [master] = (pod for pod in PODS if self.server(pod).info()["role"] == "master")
+        [last] = {SECOND, THIRD} - {master}
+        self.start_deletion(master)
+        eventually("the last pod is the master", lambda: self.server(last).info()["role"] == "master", 60)
+        self.assertLess(self.proxy.stale_connections, 10, "a manual failover tries once a second, for 15 s")
+
+    def start_deletion(self, pod: str) -> None:
+        self.cluster.change("pods", pod, lambda one: one["metadata"].update(deletionTimestamp="2026-01-01T00:00:00Z"))
+
     def calls(self, pod: str, command: str) -> int:
         return int(self.server(pod).info("commandstats").get(f"cmdstat_{command}", "calls=0").split(",")[0].removeprefix("calls="))
 

@@ -67,7 +67,7 @@ class ServiceMover {
 
     Result<void> run(Millis timeout) {
         std::vector<std::string> left = move_.replicas;
-        Result<void> moved = await_safe_route(Deadline::after(timeout));
+        Result<void> moved = await_safe_route(timeout);
         if (moved) {
             const Deadline end = Deadline::after(timeout);
             left.clear();
@@ -105,15 +105,18 @@ class ServiceMover {
         return has_moved_route;
     }
 
-    Result<void> await_safe_route(Deadline end) {
+    Result<void> await_safe_route(Millis timeout) {
         const std::vector<Condition> routed{EndpointsAre{move_.service, plan_.to}};
-        const Holds holds = await(client_, plan_, routed, end);
+        const Holds holds = await(client_, plan_, routed, Deadline::after(timeout));
         if (holds.truth != Truth::yes) return fail(ErrorCode::conflict, holds.found);
         const Deadline proxies_updated = Deadline::after(Millis(slowest_proxy_ms));
-        bool must_wait = false;
-        for (const auto& [node, view] : look_at(client_, nodes_, Deadline::after(attach_request_timeout)))
-            must_wait |= !view && may_still_be_routed_to(node);
-        return must_wait ? client_.pause(proxies_updated.left()) : Result<void>();
+        for (const auto& [node, view] : look_at(client_, nodes_, Deadline::after(attach_request_timeout))) {
+            if (view || !may_still_be_routed_to(node)) continue;
+            if (timeout < Millis(slowest_proxy_ms))
+                return fail(ErrorCode::conflict, fmt::format("the Service may still lead to {}", node));
+            return client_.pause(proxies_updated.left());
+        }
+        return {};
     }
 
     // The current views, if every node that would accept a replica has the master's data.

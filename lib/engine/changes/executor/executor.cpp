@@ -546,6 +546,14 @@ class PlanExecution {
         }
     }
 
+    // A guard does not wait for a late kube-proxy: it could not react to the next fault, and moves the replicas later.
+    Result<void> follow_service(const ServiceMove& move) {
+        if (!observer_.watches_links()) return move_to_service(client_, plan_, move, Millis(slowest_proxy_ms));
+        const Result<void> moved = move_to_service(client_, plan_, move, watched_link_timeout);
+        has_left_links_ = !moved && moved.error().reason == service_not_followed_reason;
+        return has_left_links_ ? Result<void>() : moved;
+    }
+
     // The old master was not attached, because the new one can come back empty. As a replica, it can be promoted again.
     void detach_fenced_master() {
         const auto run_id = plan_.baseline.run_ids.find(plan_.from);
@@ -606,8 +614,7 @@ class PlanExecution {
             report_.readings.window_opened = SteadyClock::now();
         }
         const bool had_offset = report_.readings.final_offset.has_value();
-        if (const std::optional<ServiceMove> move = service_move_of(step))
-            return move_to_service(client_, plan_, *move, Millis(slowest_proxy_ms));
+        if (const std::optional<ServiceMove> move = service_move_of(step)) return follow_service(*move);
         // Before a point of no return, a wait that ends early must lead to the undo.
         const bool is_final = report_.committed || (commit_step(plan_) == nullptr && plan_.new_nodes.empty());
         if (is_final && !awaited_replicas(plan_, step).empty()) return await_links(step);
