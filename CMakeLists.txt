@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 include(cmake/Version.cmake)
 project(redisctl VERSION ${REDISCTL_VERSION} LANGUAGES CXX
         DESCRIPTION "Inspect and change Redis and Valkey replication on Kubernetes and plain hosts")

@@ -42,7 +42,7 @@ Result<void> needs(Given flag, Given other) {
     return {};
 }
 
-tl::unexpected<Error> of_flag(std::string_view flag, Error error) {
+std::unexpected<Error> of_flag(std::string_view flag, Error error) {
     error.message = fmt::format("{}: {}", flag, error.message);
     return fail(std::move(error));
 }

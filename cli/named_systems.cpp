@@ -52,7 +52,7 @@ class ConfigReader {
     }
 
   private:
-    tl::unexpected<Error> without_systems(const YAML::Node& root) const {
+    std::unexpected<Error> without_systems(const YAML::Node& root) const {
         std::string hint = "for example: systems: {orders: {host: db1:6379}}";
         for (const auto& entry : root.IsMap() ? root : YAML::Node(YAML::NodeType::Map)) {
             const std::string key = entry.first.Scalar();
@@ -93,7 +93,7 @@ class ConfigReader {
         return "remove it; the top-level keys are 'default' and 'systems'";
     }
 
-    tl::unexpected<Error> invalid(const YAML::Node& node, std::string message, std::string hint = {}) const {
+    std::unexpected<Error> invalid(const YAML::Node& node, std::string message, std::string hint = {}) const {
         return fail(ErrorCode::usage, std::move(message), fmt::format("{}, line {}", file_.path, node.Mark().line + 1),
                     hint.empty() ? "correct the file, or ignore it with --config /dev/null" : std::move(hint));
     }

@@ -35,11 +35,11 @@ std::string help_hint(const Command* command) {
     return command ? fmt::format("redisctl {} --help", command->name) : std::string("redisctl --help");
 }
 
-tl::unexpected<Error> misuse(std::string message, std::string hint) {
+std::unexpected<Error> misuse(std::string message, std::string hint) {
     return fail(ErrorCode::usage, std::move(message), {}, std::move(hint));
 }
 
-tl::unexpected<Error> empty_argument(std::string_view name) {
+std::unexpected<Error> empty_argument(std::string_view name) {
     return fail(ErrorCode::usage, fmt::format("the argument {} is empty", name), "a shell variable may be unset");
 }
 
@@ -83,7 +83,7 @@ std::string corrected_line(const std::string& name, std::vector<std::string> arg
     return fmt::format("{}", fmt::join(arguments, " "));
 }
 
-tl::unexpected<Error> unknown_command(const std::string& word, const Commands& commands, const Result<Words>& typed,
+std::unexpected<Error> unknown_command(const std::string& word, const Commands& commands, const Result<Words>& typed,
                                       const Environment& environment) {
     auto meant = nearest_command(word, commands);
     if (meant && has_other_verb(word, *meant)) meant.reset();
@@ -102,7 +102,7 @@ tl::unexpected<Error> unknown_command(const std::string& word, const Commands& c
 }
 
 // Without a command: one of the flags that may stand before its name was looked for.
-tl::unexpected<Error> unknown_flag(const std::string& name, const KnownFlags& known, const Command* command) {
+std::unexpected<Error> unknown_flag(const std::string& name, const KnownFlags& known, const Command* command) {
     auto meant = name.starts_with("--") ? nearest(std::string_view(name).substr(2), known.long_names()) : std::nullopt;
     if (meant) meant->insert(0, "--");
     if (const auto flag = flag_for_synonym(name, known)) meant = flag;

@@ -12,13 +12,19 @@ pkg_check_modules(libsodium REQUIRED IMPORTED_TARGET libsodium>=1.0.18)
 pkg_check_modules(libzstd REQUIRED IMPORTED_TARGET libzstd>=1.5)
 pkg_check_modules(zlib REQUIRED IMPORTED_TARGET zlib>=1.2.13)
 pkg_check_modules(pugixml REQUIRED IMPORTED_TARGET pugixml>=1.13)
-find_path(EXPECTED_INCLUDE_DIR tl/expected.hpp REQUIRED)
 
-# Debian 12 calls the target yaml-cpp, Debian 13 yaml-cpp::yaml-cpp.
-if(TARGET yaml-cpp::yaml-cpp)
-  set(YAML_CPP_TARGET yaml-cpp::yaml-cpp)
+# GCC 16's C++ runtime is newer than Debian's, so the program contains it. A shared C++ library would load a second
+# runtime into the process, so those libraries are linked in too. A system that lacks their archives uses its own runtime.
+add_library(redisctl_cxx_libraries INTERFACE)
+find_library(YAML_CPP_ARCHIVE libyaml-cpp.a)
+find_library(PUGIXML_ARCHIVE libpugixml.a)
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND YAML_CPP_ARCHIVE AND PUGIXML_ARCHIVE)
+  target_link_libraries(redisctl_cxx_libraries INTERFACE fmt::fmt-header-only ${YAML_CPP_ARCHIVE} ${PUGIXML_ARCHIVE})
+  target_link_options(redisctl_cxx_libraries INTERFACE -static-libstdc++ -static-libgcc)
 else()
-  set(YAML_CPP_TARGET yaml-cpp)
+  # Debian 12 calls the target yaml-cpp, Debian 13 yaml-cpp::yaml-cpp.
+  target_link_libraries(redisctl_cxx_libraries INTERFACE fmt::fmt PkgConfig::pugixml
+                        $<TARGET_NAME_IF_EXISTS:yaml-cpp> $<TARGET_NAME_IF_EXISTS:yaml-cpp::yaml-cpp>)
 endif()
 
 # wslay has a CMake config or a .pc file, depending on how it was built. Only the library's file name has the right version.

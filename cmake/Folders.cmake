@@ -8,18 +8,17 @@ else()
   set(REDISCTL_CODE_SCOPE PRIVATE)
 endif()
 add_library(redisctl_libraries INTERFACE)
-target_link_libraries(redisctl_libraries INTERFACE fmt::fmt nlohmann_json::nlohmann_json CLI11::CLI11 CURL::libcurl OpenSSL::SSL OpenSSL::Crypto wslay
-                      PkgConfig::hiredis PkgConfig::libsodium PkgConfig::libzstd PkgConfig::zlib PkgConfig::pugixml ${YAML_CPP_TARGET})
-target_include_directories(redisctl_libraries SYSTEM INTERFACE ${EXPECTED_INCLUDE_DIR})
+target_link_libraries(redisctl_libraries INTERFACE redisctl_cxx_libraries nlohmann_json::nlohmann_json CLI11::CLI11 CURL::libcurl OpenSSL::SSL OpenSSL::Crypto wslay
+                      PkgConfig::hiredis PkgConfig::libsodium PkgConfig::libzstd PkgConfig::zlib)
 target_link_libraries(redisctl_code INTERFACE redisctl_libraries)
 
-set(REDISCTL_LARGE_HEADERS <fmt/format.h> <nlohmann/json.hpp> <tl/expected.hpp> <algorithm> <chrono> <filesystem> <functional> <map> <memory>
+set(REDISCTL_LARGE_HEADERS <fmt/format.h> <nlohmann/json.hpp> <algorithm> <chrono> <expected> <filesystem> <functional> <map> <memory>
                            <optional> <set> <string> <vector>)
 
 set(REDISCTL_MODEL_HEADERS <model/instance_state.h> <changes/plan/plan.h> <session/context.h>)
 
 # redisctl_unit(NAME OPTIMIZE LEVEL [USES_MODEL] FOLDERS…): the folders that a unity build compiles as one translation unit.
-# Most of the compiler's time goes to instances of std::vector, tl::expected and nlohmann::json that every folder needs. A large unit compiles them once.
+# Most of the compiler's time goes to instances of std::vector, std::expected and nlohmann::json that every folder needs. A large unit compiles them once.
 # USES_MODEL: most of its files include the data model, which is a third of their compile time, so the dev preset precompiles it.
 function(redisctl_unit name)
   cmake_parse_arguments(arg "USES_MODEL" "OPTIMIZE" "FOLDERS" ${ARGN})

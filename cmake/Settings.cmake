@@ -1,6 +1,13 @@
 # How our own code is compiled. Third-party headers come through imported targets, as SYSTEM.
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
+  message(FATAL_ERROR "redisctl needs GCC 16, and ${CMAKE_CXX_COMPILER} is ${CMAKE_CXX_COMPILER_VERSION}. Run tests/install build, which says how to get it.")
+endif()
+# There are no modules, and the scan would preprocess every file a second time.
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
+set(CMAKE_CXX_STANDARD 23)
+set(CMAKE_CXX_STANDARD_REQUIRED ON)
+
 add_library(redisctl_settings INTERFACE)
-target_compile_features(redisctl_settings INTERFACE cxx_std_20)
 # An include names the directory without its layer: "model/lag.h".
 target_include_directories(redisctl_settings INTERFACE ${CMAKE_SOURCE_DIR} ${CMAKE_SOURCE_DIR}/lib)
 foreach(layer support instance engine features)
@@ -11,10 +18,6 @@ target_compile_options(redisctl_settings INTERFACE
   -fno-strict-overflow -fstack-protector-strong)
 # char is unsigned on arm64 by default, and most tests run where it is signed.
 target_compile_options(redisctl_settings INTERFACE -fsigned-char)
-# g++ 12 and 13 see uninitialised members in moved tl::expected values where there are none.
-if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-  target_compile_options(redisctl_settings INTERFACE -Wno-maybe-uninitialized)
-endif()
 # Where files are compiled together, each sees the names of those before it. That one hides another's, or has a type
 # of its own in a class, is no mistake then; builds that compile each file by itself go on looking for both.
 set(REDISCTL_UNITY_OPTIONS -Wno-shadow)

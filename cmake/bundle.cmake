@@ -1,5 +1,10 @@
 # Installs the libraries that `program` needs, except glibc, and the copyright file of each one's Debian package.
 # Leaves the names of those packages in `bundled_packages`, for sbom.cmake.
+include(${CMAKE_CURRENT_LIST_DIR}/compiled_in.cmake)
+foreach(package ${compiled_in_packages})
+  install_copyright(${package} ${CMAKE_INSTALL_PREFIX}/${licenses})
+endforeach()
+
 file(GET_RUNTIME_DEPENDENCIES EXECUTABLES ${program} RESOLVED_DEPENDENCIES_VAR libraries
      PRE_EXCLUDE_REGEXES "^ld-" "^lib(c|m|dl|rt|pthread|resolv)\\.so")
 foreach(library ${libraries})
@@ -14,6 +19,5 @@ foreach(library ${libraries})
   string(REGEX MATCH "^[^:]+" package "${owner}")
   string(REGEX MATCH "^[^:]+(:[a-z0-9]+)?" package_with_architecture "${owner}")
   list(APPEND bundled_packages ${package_with_architecture})
-  file(REAL_PATH /usr/share/doc/${package}/copyright copyright)
-  file(INSTALL ${copyright} DESTINATION ${CMAKE_INSTALL_PREFIX}/${licenses} RENAME ${package})
+  install_copyright(${package} ${CMAKE_INSTALL_PREFIX}/${licenses})
 endforeach()

@@ -1,6 +1,7 @@
 # Writes `sbom` in CycloneDX format: the Debian packages of the bundled libraries, and of those that are compiled in.
 # It has no time and no serial number, so that two builds give the same file.
-set(packages ${bundled_packages} libcli11-dev libexpected-dev nlohmann-json3-dev)
+include(${CMAKE_CURRENT_LIST_DIR}/compiled_in.cmake)
+set(packages ${bundled_packages} ${compiled_in_packages})
 list(REMOVE_DUPLICATES packages)
 list(SORT packages)
 cmake_host_system_information(RESULT distribution QUERY DISTRIB_ID)
@@ -32,4 +33,9 @@ foreach(package ${packages})
   string(JSON document SET "${document}" components ${count} "${component}")
   string(JSON document SET "${document}" dependencies 0 dependsOn ${count} "\"${purl}\"")
 endforeach()
+# The C++ runtime is the compiler's, which need not be a package of the distribution.
+set(purl "pkg:generic/libstdc%2B%2B@${compiler_version}")
+string(CONFIGURE [[{"type": "library", "name": "libstdc++", "version": "@compiler_version@", "purl": "@purl@"}]] component @ONLY)
+string(JSON count LENGTH "${document}" components)
+string(JSON document SET "${document}" components ${count} "${component}")
 file(WRITE $ENV{DESTDIR}${CMAKE_INSTALL_PREFIX}/${sbom} "${document}\n")

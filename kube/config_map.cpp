@@ -11,7 +11,7 @@ namespace redisctl::kube {
 Reading<ConfigMapTexts> read_config_map(Client& client, const std::string& ns, const std::string& name,
                                         Deadline deadline) {
     return read_one<ConfigMapTexts>(client, resource::config_maps, ns, name, deadline, [](std::string_view text) {
-        return read_object(text, "ConfigMap").map([](const nlohmann::json& in) {
+        return read_object(text, "ConfigMap").transform([](const nlohmann::json& in) {
             return texts_by_name_at(in, "data");
         });
     });

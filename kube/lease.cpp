@@ -49,7 +49,7 @@ Result<Page<Lease>> parse_leases(std::string_view text) {
 }  // namespace
 
 Result<Lease> parse_lease(std::string_view text) {
-    return read_object(text, "Lease").map(lease_from_json);
+    return read_object(text, "Lease").transform(lease_from_json);
 }
 
 std::unique_ptr<Listing<Lease>> list_leases(Client& client, const std::string& ns, const std::string& selector) {

@@ -83,7 +83,7 @@ Result<Page<Service>> parse_services(std::string_view text) {
 }
 
 Result<Service> parse_service(std::string_view text) {
-    return read_object(text, "Service").map(service);
+    return read_object(text, "Service").transform(service);
 }
 
 Result<Page<EndpointSlice>> parse_endpoint_slices(std::string_view text) {
@@ -96,7 +96,7 @@ Result<SliceEvent> parse_slice_event(std::string_view text) {
 }
 
 Result<Meta> parse_meta(std::string_view text) {
-    return read_object(text, "").map(meta_of);
+    return read_object(text, "").transform(meta_of);
 }
 
 Result<SecretObject> parse_secret(std::string_view text) {

@@ -162,7 +162,7 @@ Result<Page<Pod>> parse_pods(std::string_view text) {
 }
 
 Result<Pod> parse_pod(std::string_view text) {
-    return read_object(text, "Pod").map(pod_from_json);
+    return read_object(text, "Pod").transform(pod_from_json);
 }
 
 }  // namespace redisctl::kube

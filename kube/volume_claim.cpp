@@ -57,7 +57,7 @@ Result<Page<VolumeClaim>> parse_volume_claims(std::string_view text) {
 Reading<VolumeClaim> read_volume_claim(Client& client, const std::string& ns, const std::string& name,
                                        Deadline deadline) {
     return read_one<VolumeClaim>(client, resource::volume_claims, ns, name, deadline, [](std::string_view text) {
-        return read_object(text, "PersistentVolumeClaim", true).map(volume_claim);  // whole, for its resources
+        return read_object(text, "PersistentVolumeClaim", true).transform(volume_claim);  // whole, for its resources
     });
 }
 

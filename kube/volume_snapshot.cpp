@@ -34,7 +34,7 @@ SnapshotClass snapshot_class(const json& in) {
 }
 
 Result<VolumeSnapshot> parse_volume_snapshot(std::string_view text) {
-    return read_object(text, "VolumeSnapshot").map(volume_snapshot);
+    return read_object(text, "VolumeSnapshot").transform(volume_snapshot);
 }
 
 }  // namespace

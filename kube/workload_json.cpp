@@ -112,7 +112,7 @@ bool StatefulSet::settled() const {
 }
 
 Result<StatefulSet> parse_stateful_set(std::string_view text) {
-    return read_object(text, "StatefulSet").map(stateful_set);
+    return read_object(text, "StatefulSet").transform(stateful_set);
 }
 
 Result<Page<StatefulSet>> parse_stateful_sets(std::string_view text) {

@@ -3,6 +3,10 @@
 FROM debian:12 AS build
 COPY . /src
 WORKDIR /src
+# Debian's compiler and CMake are too old.
+COPY --from=mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
+RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates dpkg-dev file && packaging/toolchain /opt/toolchain
+ENV PATH=/opt/toolchain/bin:$PATH
 RUN tests/install build
 RUN cmake --preset release -DREDISCTL_TESTS=OFF
 RUN cmake --build --preset release --parallel "$(nproc)"

@@ -1,6 +1,6 @@
 find_package(doctest 2.4 REQUIRED)
 include(doctest)
-find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
+find_package(Python3 3.15 REQUIRED COMPONENTS Interpreter)
 
 add_subdirectory(bench)
 

@@ -115,7 +115,7 @@ class RestoreConfig {
         for (const std::string& note : notes_) context_.messages().record_plan_note(note);
         TRY_ASSIGN(const auto set,
                    set_everywhere(context_, change, seen_, changes_, AtStart::passes, options_.rewrite));
-        if (!set) return print("planned").map([] { return SettingsRestored{}; });
+        if (!set) return print("planned").transform([] { return SettingsRestored{}; });
         set_ = *set;
         using enum SettingsSet::Outcome;
         TRY(print(set_.outcome == done ? "done" : set_.outcome == rolled_back ? "rolled-back" : "incomplete"));

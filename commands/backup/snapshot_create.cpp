@@ -126,7 +126,7 @@ Result<ExitCode> run(Context& context, const SnapshotCreateOptions& options) {
                              }};
     const changes::Proposal proposal{.consent = {.is_implied = true}, .lock_is_optional = true};
     TRY_ASSIGN(const changes::Ended ended, console.unless_refused(change.run(change.empty_plan(), proposal, {task})));
-    if (!ended) return print(context, plan, {}, "planned").map([] { return ExitCode::ok; });
+    if (!ended) return print(context, plan, {}, "planned").transform([] { return ExitCode::ok; });
     if (!ended->new_findings.empty()) made.error = ended->new_findings.front();
     const bool json = output::is_document(context.output().settings().format);
     TRY(print(context, plan, made, made.error ? "incomplete" : "ready"));

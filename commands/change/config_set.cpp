@@ -52,7 +52,7 @@ class ConfigSet {
                 "clients, replicas (masterauth), Sentinels (auth-pass) and redisctl will need the new password");
         for (const std::string& note : notes_) context_.messages().record_plan_note(note);
         TRY_ASSIGN(const auto set, set_everywhere(context_, change, seen_, nodes_, AtStart::fails, options_.rewrite));
-        if (!set) return print("planned").map([] { return ExitCode::ok; });
+        if (!set) return print("planned").transform([] { return ExitCode::ok; });
         set_ = *set;
         using enum SettingsSet::Outcome;
         TRY(print(set_.outcome == rolled_back                                ? "rolled-back"

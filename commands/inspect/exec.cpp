@@ -222,7 +222,7 @@ void bind_cli(Spec& spec) {
         if (!options->command.empty()) return run(context, *options);
         if (options->replicas || options->all || !options->value_file.empty() ||
             output::is_document(context.output().settings().format))
-            return check_words(context, *options).map([] { return ExitCode::usage; });
+            return check_words(context, *options).transform([] { return ExitCode::usage; });
         return run_prompt(context, options->database);
     };
 }

@@ -23,7 +23,7 @@ using nlohmann::json;
 constexpr size_t kMaxAnswerBytes = 1 << 20;
 
 // An error of run_child(), as an error of the plugin.
-tl::unexpected<Error> plugin_failure(const Error& error, const ExecPlugin& plugin) {
+std::unexpected<Error> plugin_failure(const Error& error, const ExecPlugin& plugin) {
     constexpr ErrorCode code = ErrorCode::unauthenticated;
     const std::string name = printable(plugin.command), install = printable(plugin.install_hint);
     if (error.code == ErrorCode::interrupted) return fail(error);

@@ -37,7 +37,7 @@ Result<std::string> read_local_file(const std::string& path, size_t max_bytes) {
 }
 
 Result<std::string> read_local_text(const std::string& path, size_t max_bytes) {
-    return read_local_file(path, max_bytes).map(as_utf8);
+    return read_local_file(path, max_bytes).transform(as_utf8);
 }
 
 }  // namespace redisctl::kube

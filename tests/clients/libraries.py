@@ -16,7 +16,7 @@ VERSIONS = {"redis-py": "8.2.1", "celery": "5.7.0", "go-redis": "9.24.1", "lettu
 KOMBU = "5.7.0"  # Celery's Redis transport
 RQ = "3.1.0"
 JEDIS = "8.0.2"
-NODE_PACKAGES = ["redis@6.4.0", "bullmq@6.9.0", "ioredis@6.2.0", "socket.io@4.8.4", "socket.io-client@4.8.4", "@socket.io/redis-adapter@8.3.0"]
+NODE_PACKAGES = ["redis@6.4.0", "bullmq@6.9.14", "ioredis@6.2.0", "socket.io@4.8.4", "socket.io-client@4.8.4", "@socket.io/redis-adapter@8.3.0"]
 POM = f"""<project>
   <modelVersion>4.0.0</modelVersion>
   <groupId>redisctl.test</groupId><artifactId>clients</artifactId><version>1</version>
@@ -36,13 +36,13 @@ def tool(name: str) -> str:
 
 
 def node_directory() -> Path:
-    """Where node and npm are. ioredis needs Node.js 20, and Debian 12 has 18."""
+    """Where node and npm are. Without Node.js 26 in PATH, it comes from conda-forge."""
     if (node := shutil.which("node")) and shutil.which("npm", path=Path(node).parent):
         version = subprocess.run([node, "--version"], capture_output=True, text=True, check=True).stdout
-        if int(version.removeprefix("v").split(".")[0]) >= 20:
+        if int(version.removeprefix("v").split(".")[0]) >= 26:
             return Path(node).parent
     tool("micromamba")
-    return kept("clients", "node", ["nodejs>=20"], lambda target: conda.install(target / "prefix", "nodejs>=20")) / "prefix" / "bin"
+    return kept("clients", "node", ["nodejs>=26"], lambda target: conda.install(target / "prefix", "nodejs>=26")) / "prefix" / "bin"
 
 
 def run(directory: Path, *command: str | Path) -> None:
@@ -96,7 +96,7 @@ def go_redis(settings: str, directory: Path, source: str = "go_redis_app.go") ->
 def maven_jars(name: str, pom: str) -> Path:
     def install(target: Path) -> None:
         (target / "pom.xml").write_text(pom)
-        run(target, tool("mvn"), "--batch-mode", "--quiet", "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies",
+        run(target, tool("mvn"), "--batch-mode", "--quiet", "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies",
             "-DoutputDirectory=jars")
 
     return kept("clients", name, [pom], install) / "jars/*"
@@ -110,7 +110,7 @@ def jedis_jars() -> Path:
 def lettuce(settings: str, directory: Path) -> list[Command]:
     compiler = tool("javac")
     jars = maven_jars("lettuce", POM)
-    run(directory, compiler, "-J-XX:TieredStopAtLevel=1", "-cp", jars, with_settings("LettuceApp.java", settings, directory))
+    run(directory, compiler, "-J-XX:TieredStopAtLevel=1", "--release", "25", "-cp", jars, with_settings("LettuceApp.java", settings, directory))
     # The optimizing compiler would take the processor from the other applications.
     return [[tool("java"), "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", f"{jars}:.", "LettuceApp"]]
 

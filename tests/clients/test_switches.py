@@ -11,7 +11,7 @@ SWITCHES = int(os.environ.get("REDISCTL_TEST_SWITCHES", "20"))
 
 class Switches(unittest.TestCase):
     def libraries(self):
-        """Debian 12 has no Node.js for ioredis. The summary then names the test as partly skipped."""
+        """Without Node.js for ioredis, the summary names the test as partly skipped."""
         with self.subTest("Node.js"):
             node_directory()
             return list(BUILDERS)

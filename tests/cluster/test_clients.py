@@ -1,6 +1,7 @@
 """What `uri` prints is run as it stands, in the cluster and from outside it, before the master has moved and after that."""
 import socket
 import subprocess
+import sys
 
 from testbed.places import NODE_IP
 from world import systems
@@ -9,7 +10,6 @@ from world.kubectl import eventually, kubectl
 from world.program import environment
 from world.switching import POD_NAME
 
-PYTHON = "/usr/bin/python3"  # has python3-redis
 AS_IN_A_POD = {"LOCALDOMAIN": "cluster.local", "RES_OPTIONS": "ndots:5"}  # a pod's resolv.conf says so too
 
 
@@ -22,7 +22,7 @@ def is_open(port: int) -> bool:
 class Clients(Chart):
     def used(self, *arguments, line: str) -> str:
         settings = self.only(self.document("uri", "ClientSettings", "-n", self.redis.namespace, "--for", "redis-py", *arguments)["items"])
-        done = subprocess.run([PYTHON, "-c", f"{settings['text']}\nprint({line})"], env=environment(REDIS_PASSWORD=systems.PASSWORD, **AS_IN_A_POD),
+        done = subprocess.run([sys.executable, "-c", f"{settings['text']}\nprint({line})"], env=environment(REDIS_PASSWORD=systems.PASSWORD, **AS_IN_A_POD),
                               capture_output=True, text=True, timeout=30)
         self.assertEqual((done.returncode, done.stderr), (0, ""), settings["text"])
         return done.stdout.strip()

@@ -10,7 +10,7 @@ endif()
 
 if(NOT REDISCTL_FUZZ)
   add_library(fuzz_driver OBJECT driver.cpp)
-  target_link_libraries(fuzz_driver PRIVATE redisctl_settings fmt::fmt)
+  target_link_libraries(fuzz_driver PRIVATE redisctl_settings redisctl_cxx_libraries)
 endif()
 
 file(GLOB targets CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_fuzz.cpp)

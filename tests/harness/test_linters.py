@@ -22,7 +22,7 @@ class Linters(unittest.TestCase):
         for number, text in enumerate(texts):
             path = self.directory / f"{number}.cpp"
             path.write_text(text + "\n")
-            found.append(sources.Source(path, target, ("c++", "-std=c++20", "-Wall", "-Werror", f"-I{self.directory}")))
+            found.append(sources.Source(path, target, ("c++", "-std=c++23", "-Wall", "-Werror", f"-I{self.directory}")))
         return found
 
     def test_a_finding_in_a_batch_names_its_file_and_line(self):

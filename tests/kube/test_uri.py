@@ -1,5 +1,6 @@
 """`uri --outside` and `--reads` for pods: load balancers and node ports that really lead to the servers, and what is not reached from outside."""
 import subprocess
+import sys
 import unittest
 
 from asking import PASSWORD, schema_of
@@ -9,7 +10,6 @@ from program import environment
 from servers import Server
 from schema import problems
 
-PYTHON = "/usr/bin/python3"
 FIRST, SECOND = f"{NAME}-0", f"{NAME}-1"
 HEADLESS = f"{NAME}-headless"
 
@@ -44,9 +44,8 @@ class Outside(Looking):
         self.cluster.reconcile()
 
     def used(self, text: str, line: str) -> str:
-        if subprocess.run([PYTHON, "-c", "import redis"], capture_output=True).returncode != 0:
-            self.skipTest("python3-redis is not installed")
-        done = subprocess.run([PYTHON, "-c", f"{text}\nprint({line})"], env=environment(REDIS_PASSWORD=PASSWORD), capture_output=True, text=True, timeout=30)
+        done = subprocess.run([sys.executable, "-c", f"{text}\nprint({line})"], env=environment(REDIS_PASSWORD=PASSWORD),
+                              capture_output=True, text=True, timeout=30)
         self.assertEqual((done.returncode, done.stderr), (0, ""), text)
         return done.stdout.strip()
 

@@ -17,6 +17,7 @@ MANIFESTS = SOURCE / "docs" / "kubernetes"
 class Container(unittest.TestCase):
     def test_the_first_stage_builds_as_the_readme_does(self):
         commands = [" ".join(word for word in rest.split() if not word.startswith(("-D", "--parallel", "\"$(nproc)"))) for word, rest in stages()[0] if word == "RUN"]
+        self.assertIn("packaging/toolchain", commands.pop(0))
         for command in commands[:3]:
             self.assertIn(command, (SOURCE / "README.md").read_text())
         self.assertTrue(commands[3].startswith("cd build/release && cpack -G DEB"))

@@ -9,6 +9,7 @@ from roots import Root, this_suite
 from servers import Server
 
 HERE = Path(__file__).resolve().parent
+COMPILED_IN = ("libcli11-dev", "libfmt-dev", "libpugixml-dev", "libyaml-cpp-dev", "nlohmann-json3-dev")
 
 
 def setUpModule():
@@ -43,10 +44,10 @@ class Deb(unittest.TestCase):
 
     def test_it_depends_on_the_libraries_that_the_program_is_linked_to(self):
         depends = field("Depends")
-        for library in ("libc6", "libcurl4", "libfmt", "libhiredis", "libpugixml1v5", "libsodium23", "libssl3", "libstdc++6", "libwslay1", "libyaml-cpp",
-                        "libzstd1", "zlib1g"):
+        for library in ("libc6", "libcurl4", "libhiredis", "libsodium23", "libssl3", "libwslay1", "libzstd1", "zlib1g"):
             self.assertIn(library, depends)
         self.assertNotIn("redis-server", depends)
+        self.assertNotIn("libstdc++", depends, "Debian's is older than the compiler's")
         self.assertEqual(field("Section"), "database")
         for line in field("Description").splitlines():
             self.assertLessEqual(len(line), 80)
@@ -55,6 +56,7 @@ class Deb(unittest.TestCase):
         files = {"usr/bin/redisctl": "755", "usr/bin/kubectl-redisctl": "→ redisctl", "usr/bin/kubectl_complete-redisctl": "755", "usr/share/bash-completion/completions/redisctl": "644", "usr/share/zsh/vendor-completions/_redisctl": "644",
                  "usr/share/fish/vendor_completions.d/redisctl.fish": "644"}
         files |= {f"usr/share/doc/redisctl/{name}": "644" for name in (*TOP_DOCUMENTS, "changelog.Debian.gz", "copyright")}
+        files |= {f"usr/share/doc/redisctl/licenses/{name}": "644" for name in COMPILED_IN}
         files |= {f"usr/share/doc/redisctl/docs/{name}": "644" for name in committed("docs")}
         files |= {f"usr/share/man/man{name[-1]}/{name}.gz": "644" for name in committed("man")}
         files |= {f"usr/share/man/man1/{name}.1.gz": "→ redisctl.1.gz" for name in ("kubectl-redisctl", "kubectl_complete-redisctl")}

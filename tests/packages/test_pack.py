@@ -30,8 +30,9 @@ class Fortified(unittest.TestCase):
     def test_checked_functions_and_library_assertions(self):
         for program in programs():
             imports = tool("nm", "--dynamic", "--undefined-only", program)
-            for pattern in r"__\w+_chk@", "__stack_chk_fail", "__glibcxx_assert_fail":
+            for pattern in r"__\w+_chk@", "__stack_chk_fail":
                 self.assertRegex(imports, pattern)
+            self.assertIn("__n < this->size()", tool("strings", program))
 
     def test_full_relro_and_no_executable_stack(self):
         for program in programs():
@@ -50,10 +51,13 @@ class Files(unittest.TestCase):
         sbom, = (json.loads(file.read_text()) for file in files.glob("*.cdx.json"))
         self.assertEqual((sbom["bomFormat"], sbom["metadata"]["component"]["version"]), ("CycloneDX", VERSION))
         shipped = set()
-        for component in (each for each in sbom["components"] if each["type"] == "library"):
+        libraries = {each["name"]: each for each in sbom["components"] if each["type"] == "library"}
+        self.assertEqual(libraries.pop("libstdc++")["version"], tool("c++", "-dumpfullversion").strip())
+        for component in libraries.values():
             self.assertEqual(component["version"], tool("dpkg-query", "--show", "--showformat=${Version}", component["name"]))
             shipped |= {path.rpartition("/")[2] for path in tool("dpkg-query", "--listfiles", component["name"]).splitlines()}
-        self.assertLessEqual({*files_below(tarball / "lib/redisctl"), "libcurl.so.4", "json.hpp", "CLI.hpp", "expected.hpp"}, shipped)
+        compiled_in = {"json.hpp", "CLI.hpp", "format.h", "libyaml-cpp.a", "libpugixml.a"}
+        self.assertLessEqual({*files_below(tarball / "lib/redisctl"), "libcurl.so.4", *compiled_in}, shipped)
 
     def test_the_dockerfile_needs_only_the_package(self):
         first, *others = stages(*files.glob("*.Dockerfile"))

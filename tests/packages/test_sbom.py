@@ -31,7 +31,7 @@ class Sbom(unittest.TestCase):
         directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
         sources = {"zlib1g": "zlib", "libcli11-dev": "cli11"}
         output_of("cmake", "-Dversion=1.2.3", "-Dsbom=sbom.json", f"-DCMAKE_INSTALL_PREFIX={directory}",
-                  "-Dbundled_packages=zlib1g", "-P", ROOT / "cmake/sbom.cmake")
+                  "-Dcompiler_version=16.1.0", "-Dbundled_packages=zlib1g", "-P", ROOT / "cmake/sbom.cmake")
         report = json.loads(output_of(trivy(), "sbom", *OFFLINE, "--quiet", "--cache-dir", directory, "--format=json",
                                       "--list-all-pkgs", directory / "sbom.json"))
 

@@ -1,5 +1,6 @@
 """The settings that redisctl shows lead clients to the master: URIs, environment and code, the Python ones run as they stand."""
 import subprocess
+import sys
 import tempfile
 import unittest
 from contextlib import ExitStack
@@ -10,8 +11,6 @@ from servers import Authority, Sentinel, Server, eventually
 
 LIBRARIES = ("uri", "env", "redis-py", "celery", "lettuce", "jedis", "go-redis", "ioredis", "node-redis", "phpredis")
 SENTINEL_PASSWORD = "pa55-of-sentinel"
-# Debian's own, for which python3-redis is a package.
-PYTHON = "/usr/bin/python3"
 
 
 class Settings(Asking):
@@ -75,10 +74,8 @@ class Settings(Asking):
 
     def run_python(self, text: str, **variables) -> str:
         """What the settings say when they are used: a write is taken, and where the two clients are."""
-        if subprocess.run([PYTHON, "-c", "import redis"], capture_output=True).returncode != 0:
-            self.skipTest("python3-redis is not installed")
         reads = "reads.config_get('port')['port']" if "reads =" in text else "''"
-        done = subprocess.run([PYTHON, "-c", f"{text}\nprint(redis.set('a', '1'), redis.config_get('port')['port'], {reads})"], env=environment(**variables),
+        done = subprocess.run([sys.executable, "-c", f"{text}\nprint(redis.set('a', '1'), redis.config_get('port')['port'], {reads})"], env=environment(**variables),
                               capture_output=True, text=True, timeout=30)
         self.assertEqual((done.returncode, done.stderr), (0, ""), text)
         return done.stdout
@@ -151,9 +148,7 @@ class Settings(Asking):
 
     def reads_from(self, text: str) -> int:
         """The port that the printed client reads from, after it has read a key."""
-        if subprocess.run([PYTHON, "-c", "import redis"], capture_output=True).returncode != 0:
-            self.skipTest("python3-redis is not installed")
-        done = subprocess.run([PYTHON, "-c", f"{text}\nprint(reads.get('a').decode(), reads.config_get('port')['port'])"],
+        done = subprocess.run([sys.executable, "-c", f"{text}\nprint(reads.get('a').decode(), reads.config_get('port')['port'])"],
                               env=environment(REDIS_PASSWORD=PASSWORD), capture_output=True, text=True, timeout=30)
         self.assertEqual((done.returncode, done.stderr), (0, ""), text)
         value, port = done.stdout.split()

@@ -18,7 +18,7 @@ namespace {
 // Long enough for the Sentinels to replace a master that has become a replica.
 constexpr Millis long_absence{35'000};
 
-tl::unexpected<Error> no_answer(const char* reason = reasons::no_answer) {
+std::unexpected<Error> no_answer(const char* reason = reasons::no_answer) {
     return fail(Error{ErrorCode::timeout, "no answer", "", "", reason});
 }
 

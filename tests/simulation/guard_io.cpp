@@ -25,7 +25,7 @@ output::Settings quiet_output() {
     return settings;
 }
 
-tl::unexpected<Error> api_server_down() {
+std::unexpected<Error> api_server_down() {
     return fail(ErrorCode::timeout, "the API server does not respond");
 }
 

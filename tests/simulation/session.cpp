@@ -40,7 +40,7 @@ class AfterEachStep final : public ChangeObserver {
     std::function<void()> action_;
 };
 
-tl::unexpected<Error> refusal(std::string message, std::string hint) {
+std::unexpected<Error> refusal(std::string message, std::string hint) {
     return fail(ErrorCode::refused, std::move(message), "", std::move(hint));
 }
 

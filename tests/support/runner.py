@@ -13,6 +13,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 
+import interpreter
 import layers
 import results
 from program import REDISCTL
@@ -154,6 +155,7 @@ def run_layer(usage: str, layer: Path) -> int:
     if not REDISCTL.exists():
         print(f"run: {REDISCTL} does not exist. Build it with tests/demo, or name another program in REDISCTL.", file=sys.stderr)
         return 1
+    interpreter.enter()
     os.environ["REDISCTL"] = str(REDISCTL)  # absolute, because a worker runs in its layer's folder
     share_bytecode()
     try:
@@ -175,6 +177,7 @@ def main(arguments: list[str]) -> int:
         return 2
     if "--check" in arguments:
         return 0
+    interpreter.enter()
     share_bytecode()
     if "sample" in parts:
         print(f"left out of the sample with REDISCTL_SAMPLE_SEED={layers.sample_seed()}; tests/all full runs them:", *layers.left_out_of_sample(),

@@ -34,6 +34,13 @@ def all_sources() -> list[Source]:
     return list(found.values())
 
 
+@functools.cache
+def gcc_library_option() -> str:
+    """Makes Clang read the C++ library of the GCC in PATH. By itself it takes the distribution's, which may be too old."""
+    libgcc = subprocess.check_output(["g++", "-print-libgcc-file-name"], text=True)
+    return f"--gcc-install-dir={Path(libgcc).parent}"
+
+
 def errors_of(*command: str | Path) -> str:
     """The output of a command that failed; empty if it succeeded."""
     done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace")

@@ -12,7 +12,7 @@ from scheduler import CORES
 from sources import ROOT, Passed, Source, all_sources, errors_of, inputs_of
 
 # Parsing these takes most of a file's time. They are precompiled, and a file is given only those that it includes anyway.
-LARGE_HEADERS = ("chrono", "fmt/format.h", "nlohmann/json.hpp", "tl/expected.hpp", "model/instance_state.h", "changes/plan/plan.h", "session/context.h")
+LARGE_HEADERS = ("chrono", "fmt/format.h", "nlohmann/json.hpp", "model/instance_state.h", "changes/plan/plan.h", "session/context.h")
 MIN_FILES_TO_PRECOMPILE = 4
 
 

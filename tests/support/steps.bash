@@ -48,8 +48,7 @@ run_label() { # label
 
 run_queue() { # part…
     say "run $*"
-    # Debian's Python, for which tests/install installs the libraries. Every job runs on the same interpreter.
-    /usr/bin/python3 tests/support/runner.py "$@" || check queue false
+    python3 tests/support/runner.py "$@" || check queue false
 }
 
 # cmake/sanitizer_options.cpp.in sends the reports there. Some tests run the program as another user.

@@ -14,15 +14,15 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from scheduler import CORES
-from sources import ROOT, Passed, Source, all_sources, errors_of
+from sources import ROOT, Passed, Source, all_sources, errors_of, gcc_library_option
 
 # From version 21 on it skips the headers of libraries.
 TIDY = "clang-tidy-22"
 CONFIG = ROOT / ".clang-tidy"
 # The steps that the analyzer follows in a function. Its default of 225,000 adds an hour.
 ANALYZER = ["-Xclang", "-analyzer-config", "-Xclang", "max-nodes=20000"]
-# Clang does not know all warnings of g++, and reports a deprecation inside std::stable_sort of libstdc++ 12.
-LEFT_TO_GCC = ["-Wno-unknown-warning-option", "-Wno-deprecated-declarations"]
+# Clang does not know all warnings of g++.
+LEFT_TO_GCC = ["-Wno-unknown-warning-option"]
 BATCH_SIZE = 25
 UNIT_TESTS = "unit_tests"
 
@@ -68,7 +68,7 @@ class Tidy:
 
     def findings_in(self, file: Path, compiler: tuple[str, ...]) -> str:
         return errors_of(TIDY, "--quiet", f"--config-file={CONFIG}", "--checks=clang-diagnostic-*", f"--header-filter={self.headers}", file,
-                         "--", *compiler[1:], *LEFT_TO_GCC, *ANALYZER)
+                         "--", *compiler[1:], gcc_library_option(), *LEFT_TO_GCC, *ANALYZER)
 
     def check_file(self, source: Source) -> str:
         findings = self.findings_in(source.path, source.compiler)

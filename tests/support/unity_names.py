@@ -11,7 +11,7 @@ import sys
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
 
-from sources import ROOT, all_sources
+from sources import ROOT, all_sources, gcc_library_option
 
 MATCHER = 'match declRefExpr(isExpansionInFileMatching("[.]cpp$"), to(namedDecl(isInAnonymousNamespace()).bind("definition")))'
 BINDING = re.compile(r'^(\S+):(\d+):\d+: note: "(\w+)" binds here$', re.MULTILINE)
@@ -21,7 +21,7 @@ def foreign_references(files: list[str], flags: list[str]) -> list[str]:
     with tempfile.NamedTemporaryFile("w", suffix=".cxx") as unit:
         unit.writelines(f'#include "{file}"\n' for file in files)
         unit.flush()
-        done = subprocess.run(["clang-query-22", "-c", MATCHER, unit.name, "--", *flags, "-w"], capture_output=True, text=True)
+        done = subprocess.run(["clang-query-22", "-c", MATCHER, unit.name, "--", *flags, gcc_library_option(), "-w"], capture_output=True, text=True)
     if done.returncode != 0 or "error:" in done.stderr or "Match #" not in done.stdout:
         return [f"clang-query could not read the unit that starts with {files[0]}:\n{done.stderr[-2000:]}"]
     found = set()

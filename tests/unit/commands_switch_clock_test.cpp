@@ -29,7 +29,7 @@ InstanceState agreed(std::string master, std::string flags = "master") {
     InstanceState state;
     state.masters.agreed = std::move(master);
     SentinelState sentinel;
-    sentinel.view.emplace();
+    sentinel.view = redis::SentinelView{};
     sentinel.master.emplace();
     sentinel.master->flags = std::move(flags);
     state.sentinels.push_back(sentinel);

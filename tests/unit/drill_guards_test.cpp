@@ -17,7 +17,7 @@ InstanceState healthy() {
     state.masters.agreed = "redis-0";
     NodeState replica;
     replica.name = "redis-1";
-    replica.view.emplace();
+    replica.view = redis::NodeView{};
     replica.view->role = redis::Role::replica;
     replica.view->link_up = true;
     state.nodes = {replica};

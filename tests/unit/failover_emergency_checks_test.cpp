@@ -161,7 +161,7 @@ TEST_CASE("Sentinels are witnesses, and their systems are left to them") {
     SentinelState sentinel;
     sentinel.name = "redis-sentinel-0";
     sentinel.master_node = "redis-0";
-    sentinel.view.emplace();
+    sentinel.view = redis::SentinelView{};
     sentinel.details = fail(ErrorCode::timeout, "no reply");
     sentinel.master.emplace();
     const auto says = [&](const std::string& flags) {

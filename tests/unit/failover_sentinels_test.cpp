@@ -59,7 +59,7 @@ Lines ids(const Plan& plan) {
     return all;
 }
 
-const Step& step(const Plan& plan, const std::string& id) {
+const Step& step(const Plan& plan, std::string_view id) {
     return *std::find_if(plan.steps.begin(), plan.steps.end(), [&](const Step& one) { return one.id == id; });
 }
 

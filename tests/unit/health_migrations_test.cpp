@@ -19,7 +19,7 @@ struct ExplainedMigration {
         plan.others = {"old", "old-replica"};
         NodeState& old = state.nodes.emplace_back();
         old.name = "old";
-        old.view.emplace();
+        old.view = redis::NodeView{};
         old.view->role = redis::Role::replica;
     }
     void add(const char* code, const char* node, const char* hint) {

@@ -38,7 +38,7 @@ struct Shop {
 TEST_CASE_FIXTURE(Shop, "A Service stays where its clients would not reach the new master") {
     CHECK(stays_for("another password", "another password"));
     CHECK(migrate::routes_there(state, node, labels, "").ahead.size() == 1);
-    state.nodes.emplace_back().view.emplace();
+    state.nodes.emplace_back().view = redis::NodeView{};
     state.nodes.back().view->master_host = "redis.shop.svc";
     CHECK(migrate::routes_there(state, node, labels, "").ahead.size() == 1);
     state.nodes.back().of_other_system = true;

@@ -38,7 +38,7 @@ InstanceState healthy() {
     state.masters.expected = "m";
     NodeState master;
     master.name = "m";
-    master.view.emplace();
+    master.view = redis::NodeView{};
     master.view->role = redis::Role::master;
     for (int i = 1; i <= 2; i++) master.view->replicas.push_back({fmt::format("10.0.0.{}", i), 6379, "online", 0, 0});
     state.nodes = {master};
@@ -54,7 +54,7 @@ InstanceState healthy() {
         watched.down_after_ms = 5'000;
         watched.failover_timeout_ms = 10'000;
         watched.parallel_syncs = 1;
-        sentinel.view.emplace();
+        sentinel.view = redis::SentinelView{};
         sentinel.view->tilt = false;
         sentinel.view->masters = {watched};
         sentinel.master = watched;
@@ -176,7 +176,7 @@ TEST_CASE("a reset is refused if it would remove a live node, or leave too few S
     NodeState replica;
     replica.name = "r1";
     replica.master_node = "m";
-    replica.view.emplace();
+    replica.view = redis::NodeView{};
     replica.view->link_up = true;
     state.nodes.push_back(replica);
     state.sentinels[0].group.sentinels.push_back(recalled("", "10.0.1.7:26379", Standing::ghost));

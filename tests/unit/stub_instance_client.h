@@ -8,7 +8,7 @@ namespace redisctl::changes {
 class StubInstanceClient : public InstanceClient {
   public:
     using EndpointsPredicate = std::function<bool(const std::vector<kube::EndpointSlice>&)>;
-    static tl::unexpected<Error> down() { return fail(ErrorCode::unreachable, "no connection"); }
+    static std::unexpected<Error> down() { return fail(ErrorCode::unreachable, "no connection"); }
 
     Answer ask_through(const net::HostPort&, const Ask&, Deadline) override { return down(); }
     Result<fleet::HistoryPart> history(const std::string&, const fleet::HistoryRange&, Deadline) override {

@@ -30,7 +30,7 @@ Result<std::vector<std::string>> lists_in(const std::string& folder) {
     return found;
 }
 
-tl::unexpected<Error> no_set(const std::string& path, std::string cause, std::string hint = {}) {
+std::unexpected<Error> no_set(const std::string& path, std::string cause, std::string hint = {}) {
     return fail(ErrorCode::not_found, fmt::format("{} is not an AOF", printable(path)), std::move(cause),
                 std::move(hint));
 }

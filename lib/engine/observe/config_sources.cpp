@@ -81,7 +81,7 @@ Result<ConfigSources> read_config_sources(Context& context, const InstanceState&
     if (!failover_read) return sources;
 
     const Result<kube::FailoverWishes> spec = kube::await(client, *failover_read, deadline);
-    if (!spec) return note_unread(spec.error()).map([&] { return sources; });
+    if (!spec) return note_unread(spec.error()).transform([&] { return sources; });
     std::string lines;
     for (const std::string& line : spec->redis_config) lines += line + "\n";
     for (auto& [node, of_node] : sources.by_node)

@@ -121,7 +121,7 @@ Result<void> read_kubernetes(kube::Client& client, const AccessNeeded& needed, I
         deadline = Deadline::after(timeout);
         // Its holder may have finished since.
         const auto is_held = [](const kube::Lease& one) { return !one.holder.empty(); };
-        if (lease.done() && lease.take().map(is_held).value_or(false))
+        if (lease.done() && lease.take().transform(is_held).value_or(false))
             lease = kube::read_lease(client, ns, LeaseLock::lease_name(state.name), deadline);
     }
     const Result<void> waited = client.loop().run(

@@ -84,7 +84,7 @@ Result<void> PendingOperator::add_to(Observation& seen) {
     if (!reading_) start();
     const auto page = kube::await(*context_.client(), *reading_, deadline_);
     if (!page && page.error().code == ErrorCode::interrupted) return fail(page.error());
-    seen.operators = page.map([](const auto& read) { return read.items; });
+    seen.operators = page.transform([](const auto& read) { return read.items; });
     for (InstanceState& state : seen.instances) rules::add_operator(state, seen.operators);
     return {};
 }

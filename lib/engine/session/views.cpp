@@ -171,7 +171,7 @@ fleet::Call sentinel_call(const fleet::Node& sentinel, const std::string& expect
 Result<redis::SentinelView> sentinel_view(const fleet::Outcome& outcome, const std::string& expected) {
     TRY(outcome.replies);
     const std::vector<redis::Value>& replies = *outcome.replies;
-    TRY_ASSIGN(redis::SentinelView view, first_sentinel_view(replies).map_error(redis::as_sentinel_error));
+    TRY_ASSIGN(redis::SentinelView view, first_sentinel_view(replies).transform_error(redis::as_sentinel_error));
     std::vector<std::string> names = other_master_names(view, expected);
     names.insert(names.begin(), expected);
     const auto count = std::ssize(redis::sentinel_memory_requests(expected));

@@ -65,7 +65,7 @@ class Evacuation {
         abandoned_budget_.clear();
         if (lease)
             abandoned_budget_ = rules::find_abandoned_budget(*lease, state(), observe::guard_budget_name(state().name));
-        const Result<bool> guard_runs = lease.map(rules::has_working_guard);
+        const Result<bool> guard_runs = lease.transform(rules::has_working_guard);
         guard_runs_ = guard_runs.value_or(false);
         checks_ = drain_checks(state(), k8s_node_, guard_runs);
         check_schedulable_replica();

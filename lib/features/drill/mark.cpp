@@ -51,7 +51,7 @@ Result<changes::Ended> allow(Context& context, Millis time, changes::ChangeObser
         .lines = {request[0] + ' ' + request[1]},
         .node = subject.master.name,
         .run = [&](changes::TaskRun& run) {
-            return ask_node(context, subject.master, request).map([&](const auto&) { run.mark_changed(); });
+            return ask_node(context, subject.master, request).transform([&](const auto&) { run.mark_changed(); });
         }};
     const changes::Proposal proposal{.consent = {revokes ? "" : "Drills will take the master down. ", revokes},
                                      .lock_is_optional = true};

@@ -37,7 +37,7 @@ std::string LiveIo::holder() const {
 Result<std::string> LiveIo::read_record() {
     return changes::LeaseLock::peek(*context_.client(), first_.ns, observe::guard_lock_name(first_.name),
                                     Deadline::after(timing::request_timeout), observe::guard_lease_terms)
-        .map(&changes::LockHolder::note);
+        .transform([](const changes::LockHolder& holder) { return holder.note; });
 }
 
 Result<const InstanceState*> LiveIo::observe() {
@@ -97,7 +97,8 @@ Result<changes::Ended> LiveIo::evacuate(const drain::EvacuateOptions& options, c
 }
 
 Result<changes::Ended> LiveIo::heal(const heal::HealRequest& request, changes::ChangeObserver& observer) {
-    return heal::heal(context_, request, observer).map(&heal::Healed::change);
+    TRY_ASSIGN(heal::Healed healed, heal::heal(context_, request, observer));
+    return std::move(healed.change);
 }
 
 Result<changes::Ended> LiveIo::sync_labels(changes::ChangeObserver& observer) {

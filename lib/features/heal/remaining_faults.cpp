@@ -61,7 +61,7 @@ std::vector<Error> remaining_faults(const InstanceState& state) {
 }
 
 Result<std::vector<Error>> await_remaining_faults(Context& context, const InstanceState& before) {
-    return changes::await_findings_cleared(context, before, replication_faults).map(as_unrepaired);
+    return changes::await_findings_cleared(context, before, replication_faults).transform(as_unrepaired);
 }
 
 }  // namespace redisctl::heal

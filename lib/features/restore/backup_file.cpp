@@ -201,7 +201,7 @@ Result<redis::RdbFacts> visit_keys(const RestoreFile& file, redis::RdbVisitor& v
     TRY(storage::local_storage()->read(file.dumped ? file.dumped->path : file.checked_path,
                                        [&](std::string_view chunk) {
                                            bytes += chunk.size();
-                                           return reader.feed(chunk).map([&] { progress(bytes); });
+                                           return reader.feed(chunk).transform([&] { progress(bytes); });
                                        }));
     if (!reader.ended()) return fail(ErrorCode::io, fmt::format("the copy of {} is truncated", printable(file.path)));
     return facts;

@@ -32,7 +32,7 @@ namespace {
 constexpr const char *config_name = "server.conf", *password_name = "password";
 constexpr size_t lines_shown = 4;
 
-tl::unexpected<Error> cannot(std::string_view what, int number) {
+std::unexpected<Error> cannot(std::string_view what, int number) {
     return fail(ErrorCode::io, fmt::format("cannot start a local server to load the AOF: {}", what),
                 std::strerror(number));
 }

@@ -107,7 +107,7 @@ Result<std::optional<std::string>> Snapshot::resume(const std::string& replid, i
 Result<void> Snapshot::stream_commands(const ReplicationClient::Consumer& consume, int64_t received) {
     // A master is told 0, so that WAIT does not count redisctl as a replica.
     const auto acknowledge = [consume, of_master = of_master_](std::string_view bytes) {
-        return consume(bytes).map([&](int64_t offset) { return of_master ? int64_t{0} : offset; });
+        return consume(bytes).transform([&](int64_t offset) { return of_master ? int64_t{0} : offset; });
     };
     if (!behind_.empty()) {
         TRY_ASSIGN(received, consume(std::exchange(behind_, {})));

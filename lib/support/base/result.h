@@ -1,22 +1,21 @@
-// Result<T>: a value or an Error. The name is ours, the implementation is tl::expected until std::expected is everywhere.
+// Result<T>: a value or an Error.
 #pragma once
 
 #include "base/error.h"
 #include "base/hint.h"
 
-#include <tl/expected.hpp>
-
+#include <expected>
 #include <utility>
 
 namespace redisctl {
 
 template <class T>
-using Result = tl::expected<T, Error>;
+using Result = std::expected<T, Error>;
 
-inline tl::unexpected<Error> fail(Error error) { return tl::unexpected<Error>(std::move(error)); }
+inline std::unexpected<Error> fail(Error error) { return std::unexpected<Error>(std::move(error)); }
 
-inline tl::unexpected<Error> fail(ErrorCode code, std::string message, std::string cause = {}, std::string hint = {}) {
-    return tl::unexpected<Error>(Error{code, std::move(message), std::move(cause), std::move(hint), {}});
+inline std::unexpected<Error> fail(ErrorCode code, std::string message, std::string cause = {}, std::string hint = {}) {
+    return std::unexpected<Error>(Error{code, std::move(message), std::move(cause), std::move(hint), {}});
 }
 
 }  // namespace redisctl

@@ -280,7 +280,7 @@ class Parser {
         return wrong(fmt::format("{} is missing", c));
     }
 
-    tl::unexpected<Error> wrong(std::string_view why) const {
+    std::unexpected<Error> wrong(std::string_view why) const {
         const std::string_view rest = text_.substr(std::min(at_, text_.size()));
         return fail(ErrorCode::usage, fmt::format("invalid jsonpath '{}'", printable(text_)),
                     fmt::format("{} {}", why, rest.empty() ? "at the end" : "before '" + printable(rest) + "'"),

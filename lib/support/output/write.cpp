@@ -14,7 +14,7 @@ namespace redisctl::output {
 
 Result<void> write_all(int fd, std::string_view text) {
     int signals = interrupt::count();
-    auto failed = [&](int error) -> tl::unexpected<Error> {
+    auto failed = [&](int error) -> std::unexpected<Error> {
         std::string name = fd == STDOUT_FILENO   ? "stdout"
                            : fd == STDERR_FILENO ? "stderr"
                                                  : fmt::format("descriptor {}", fd);

@@ -97,14 +97,14 @@ struct Decoder::Impl {
 
     std::string_view unread() const { return {reader->buf + reader->pos, reader->len - reader->pos}; }
 
-    tl::unexpected<Error> too_large(std::string message, size_t limit, std::string_view unit) const {
+    std::unexpected<Error> too_large(std::string message, size_t limit, std::string_view unit) const {
         return fail(Error{ErrorCode::protocol, std::move(message), fmt::format("the limit is {} {}", limit, unit),
                           has_answered ? "request less data at a time, for example with SCAN, HSCAN, LRANGE or GETRANGE"
                                        : "check that the address points to a Redis server or Sentinel",
                           "REPLY_TOO_LARGE"});
     }
 
-    static tl::unexpected<Error> violation(std::string cause) {
+    static std::unexpected<Error> violation(std::string cause) {
         return fail(ErrorCode::protocol, "the reply violates the Redis protocol", std::move(cause));
     }
 
@@ -175,7 +175,7 @@ struct Decoder::Impl {
         const char type = unread().front();
         if (type == '*') return read_array_header();
         if (type == '$' || type == '+' || type == '-' || type == ':') return read_scalar();
-        return check_other_protocol().map([] { return false; });
+        return check_other_protocol().transform([] { return false; });
     }
 
     Result<std::optional<Value>> next() {

@@ -17,7 +17,7 @@ namespace collection_type {
 constexpr uint8_t list = 1, set = 2, text_zset = 3, hash = 4, zset = 5, ziplists = 14, listpacks = 18;
 }  // namespace collection_type
 
-tl::unexpected<Error> invalid_collection() {
+std::unexpected<Error> invalid_collection() {
     return fail(ErrorCode::protocol, "a collection in the RDB is invalid");
 }
 

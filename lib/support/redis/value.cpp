@@ -26,7 +26,7 @@ std::string_view what_came(Value::Type type) {
     return "something else";
 }
 
-tl::unexpected<Error> unexpected_type(std::string_view expected, Value::Type came) {
+std::unexpected<Error> unexpected_type(std::string_view expected, Value::Type came) {
     return fail(ErrorCode::protocol, fmt::format("the reply contains {} instead of {}", what_came(came), expected));
 }
 

@@ -3,14 +3,13 @@
 Every mount that is made in it disappears with the last process in it. Each FOLDER is hidden by an empty one.
 
 In a chroot the namespace would still begin above it, and whoever joins it later (as `kubectl exec` has crun join a container's)
-would find itself outside. So the root we see becomes the namespace's own. Python 3.11 has none of these calls.
+would find itself outside. So the root we see becomes the namespace's own.
 """
 import ctypes
 import os
 import sys
 from pathlib import Path
 
-CLONE_NEWNS = 0x00020000
 MS_REC, MS_SLAVE = 0x4000, 0x80000
 MNT_DETACH = 2
 HYBRID_CGROUPS = b"/sys/fs/cgroup/unified"
@@ -26,10 +25,10 @@ def call(name: str, *arguments) -> None:
 
 
 def own_root() -> None:
-    call("unshare", CLONE_NEWNS)
+    os.unshare(os.CLONE_NEWNS)
     seen = os.open("/", os.O_DIRECTORY)  # only now: opened before, it would be the other namespace's
     namespace = os.open("/proc/self/ns/mnt", os.O_RDONLY)
-    call("setns", namespace, CLONE_NEWNS)  # joining one's own namespace leads to where it begins: out of a chroot
+    os.setns(namespace, os.CLONE_NEWNS)  # joining one's own namespace leads to where it begins: out of a chroot
     # Mounts made outside are still seen in here (slave), none made in here is seen outside.
     call("mount", None, b"/", None, MS_REC | MS_SLAVE, None)
     if not os.path.samestat(os.fstat(seen), os.stat("/")):

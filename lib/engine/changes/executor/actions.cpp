@@ -380,7 +380,9 @@ class Performer {
         return fail(at_node(node, is_unanswered ? with_uncertainty(error) : error));
     }
 
-    Answer send_change(const Ask& ask) { return client_.ask_one(ask, action_timeout).map_error(with_uncertainty); }
+    Answer send_change(const Ask& ask) {
+        return client_.ask_one(ask, action_timeout).transform_error(with_uncertainty);
+    }
 
     // While writes are refused, the timeout counts from the start of the outage.
     Deadline window_deadline(Millis timeout) const {

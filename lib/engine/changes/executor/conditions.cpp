@@ -83,7 +83,7 @@ std::vector<Answer> ask_each_node_once(InstanceClient& client, const std::vector
             const auto part = std::span(replies).subspan(places[i].second, asks[i].requests.size());
             return std::vector<redis::Value>(part.begin(), part.end());
         };
-        answers.push_back(whole[places[i].first].map(own_part));
+        answers.push_back(whole[places[i].first].transform(own_part));
     }
     return answers;
 }
@@ -182,7 +182,7 @@ class ConditionEvaluator {
                              fmt::format("Service {} selects {}", c.service, fmt::join(pairs, ",")));
     }
     Result<Holds> operator()(const EndpointsAre& c) const {
-        TRY_ASSIGN(const std::set<std::string> pods, client_.endpoints(c.service).map(ready_pods));
+        TRY_ASSIGN(const std::set<std::string> pods, client_.endpoints(c.service).transform(ready_pods));
         return Holds::yes_if(pods == std::set{c.pod},
                              fmt::format("Service {} routes to {}", c.service,
                                          pods.empty() ? "nothing" : fmt::format("{}", fmt::join(pods, ", "))));

@@ -24,7 +24,7 @@ constexpr Millis distant_round_trip{20};
 
 }  // namespace
 
-tl::unexpected<Error> LiveInstanceClient::no_kubernetes() {
+std::unexpected<Error> LiveInstanceClient::no_kubernetes() {
     return fail(ErrorCode::internal, "this target does not use Kubernetes");
 }
 
@@ -164,7 +164,7 @@ Result<std::string> LiveInstanceClient::resource_version(ObjectKind kind, const 
     // If it is outdated, the patch fails its test and asks again.
     if (auto known = read_versions_.extract({kind, name})) return std::move(known.mapped());
     const auto version = [](const auto& found) { return found.meta.resource_version; };
-    return kind == ObjectKind::pod ? pod(name).map(version) : service(name).map(version);
+    return kind == ObjectKind::pod ? pod(name).transform(version) : service(name).transform(version);
 }
 
 // Any write changes the resourceVersion, which the abandoned patch tests.

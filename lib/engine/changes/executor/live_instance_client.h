@@ -60,7 +60,7 @@ class LiveInstanceClient final : public InstanceClient {
     Result<void> patch_config_map(const std::string& name, const std::vector<kube::PatchOp>& ops) override;
 
   private:
-    static tl::unexpected<Error> no_kubernetes();
+    static std::unexpected<Error> no_kubernetes();
     Result<const fleet::Node*> find(const std::string& name) const;
     Result<kube::SecretObject> read_secret(const std::string& name);
     Result<std::string> resource_version(ObjectKind kind, const std::string& name);

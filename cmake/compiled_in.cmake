@@ -1,0 +1,7 @@
+# The Debian packages of the libraries that are compiled or linked into the program.
+set(compiled_in_packages libcli11-dev libfmt-dev libpugixml-dev libyaml-cpp-dev nlohmann-json3-dev)
+
+function(install_copyright package directory)
+  file(REAL_PATH /usr/share/doc/${package}/copyright copyright)
+  file(INSTALL ${copyright} DESTINATION ${directory} RENAME ${package})
+endfunction()
