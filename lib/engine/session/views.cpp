@@ -171,7 +171,9 @@ fleet::Call sentinel_call(const fleet::Node& sentinel, const std::string& expect
 Result<redis::SentinelView> sentinel_view(const fleet::Outcome& outcome, const std::string& expected) {
     TRY(outcome.replies);
     const std::vector<redis::Value>& replies = *outcome.replies;
-    TRY_ASSIGN(redis::SentinelView view, first_sentinel_view(replies).transform_error(redis::as_sentinel_error));
+    Result<redis::SentinelView> read = first_sentinel_view(replies);
+    if (!read) return fail(redis::as_sentinel_error(read.error()));
+    redis::SentinelView view = std::move(*read);
     std::vector<std::string> names = other_master_names(view, expected);
     names.insert(names.begin(), expected);
     const auto count = std::ssize(redis::sentinel_memory_requests(expected));

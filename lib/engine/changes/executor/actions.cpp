@@ -381,7 +381,9 @@ class Performer {
     }
 
     Answer send_change(const Ask& ask) {
-        return client_.ask_one(ask, action_timeout).transform_error(with_uncertainty);
+        Answer answer = client_.ask_one(ask, action_timeout);
+        if (!answer) return fail(with_uncertainty(answer.error()));
+        return answer;
     }
 
     // While writes are refused, the timeout counts from the start of the outage.
