@@ -2,6 +2,7 @@
 import os
 import signal
 import threading
+from datetime import datetime
 from pathlib import Path
 
 from changing import PASSWORD, is_master
@@ -101,6 +102,21 @@ class SlowSave(WithSecondMaster):
         self.start_deletion(SECOND)
         guard.until_event("evacuate", "done", THIRD, SECONDS)
         self.assertEqual((self.selected(), self.servers[THIRD].command("GET", "newer")), (THIRD, b"1"))
+
+    def test_a_replica_that_loads_does_not_prolong_a_hand_over(self):
+        self.saved.command("CONFIG", "SET", "rdb-key-save-delay", 0, "key-load-delay", 200_000)
+        self.saved.command("CONFIG", "SET", "loading-process-events-interval-bytes", 1024)
+        self.servers[SECOND].command("MSET", *(word for n in range(3000) for word in (n, os.urandom(500).hex())))
+        guard = self.guard("--failover-after", "5m", evacuates=True)
+        eventually("the saved node loads", lambda: self.saved.info("persistence")["loading"] == "1", SECONDS)
+        self.start_deletion(SECOND)
+        started, done = (datetime.fromisoformat(guard.until_event("evacuate", status, seconds=SECONDS)["time"])
+                         for status in ("started", "done"))
+        self.assertEqual((self.selected(), self.servers[THIRD].command("GET", "newer")), (THIRD, b"1"))
+        self.assertLess((done - started).total_seconds(), 30, "the guard has awaited the timeout of a sync")
+        self.saved.command("CONFIG", "SET", "key-load-delay", 0)
+        self.remove_master()
+        self.await_master(THIRD, pods=(FIRST, THIRD))
 
     def test_a_replica_that_restarts_meanwhile_returns_to_the_master(self):
         guard = self.guard("--failover-after", "2s")

@@ -37,7 +37,8 @@ constexpr Millis condition_timeout{1'000};
 constexpr Millis loading_timeout{30'000};  // without progress, or while other steps cannot wait
 // A failover does its other steps first if a replica's sync takes longer than this.
 constexpr Millis postpone_sync_after{3'000};
-constexpr const char* postponed_reason = "POSTPONED";  // never reported
+constexpr const char* postponed_reason = "POSTPONED";    // never reported
+constexpr const char* left_reason = "LEFT_TO_OBSERVER";  // never reported
 // A replica reconnects within a second, and a partial resync is immediate.
 constexpr Millis watched_link_timeout{2'000};
 constexpr Millis recheck_interval{500}, fast_recheck_interval{20};
@@ -381,8 +382,7 @@ class PlanExecution {
 
     Result<void> run(const Step& step) {
         const auto took = [&] { return reported_time(step) + lap(); };
-        const auto is_left_to_observer = [&] { return has_left_links_ && needs_linked_replicas(plan_, step); };
-        if (is_left_to_observer()) {
+        if (has_left_links_ && needs_linked_replicas(plan_, step)) {
             notify(step, StepStatus::skipped, took(), {});
             return {};
         }
@@ -394,13 +394,18 @@ class PlanExecution {
         notify(step, StepStatus::started, Micros(0), {});
         Result<void> done = attempt(step);
         if (!done && done.error().reason == postponed_reason) return done;
+        if (!done && done.error().reason == left_reason) {
+            has_left_links_ = true;
+            notify(step, StepStatus::skipped, took(), {});
+            return {};
+        }
         if (!done) {
             notify(step, StepStatus::failed, took(), reported_error(step, done.error()));
             return done;
         }
         if (step.commits) report_.committed = true;
         unanswered_.erase(step.id);
-        notify(step, is_left_to_observer() ? StepStatus::skipped : StepStatus::done, took(), {});
+        notify(step, StepStatus::done, took(), {});
         return {};
     }
 
@@ -500,6 +505,13 @@ class PlanExecution {
         std::ranges::stable_partition(remaining, [this](const Step* step) { return !can_be_postponed(plan_, *step); });
     }
 
+    // A guard that waits cannot react to the next fault. Its later polls attach the replicas.
+    bool has_observer_waited_enough(TimePoint began) const {
+        return observer_.watches_links() && SteadyClock::now() - began > watched_link_timeout;
+    }
+
+    static Result<void> leave_to_observer() { return fail(Error{ErrorCode::conflict, "", "", "", left_reason}); }
+
     // Errors: POSTPONED, SYNC_RESTARTS.
     Result<void> watch_syncs(const Step& step, const std::vector<std::string>& nodes, TimePoint began,
                              SyncWatch& watch) {
@@ -527,9 +539,7 @@ class PlanExecution {
             if (linked.truth == Truth::yes) return {};
             const Error unmet = unmet_condition_error(step, linked, "after");
             if (!client_.pause(Millis(1)) || has_lost_master(silent_since)) return fail(unmet);
-            // A guard that waits cannot react to the next fault.
-            has_left_links_ = observer_.watches_links() && SteadyClock::now() - began > watched_link_timeout;
-            if (has_left_links_) return {};
+            if (has_observer_waited_enough(began)) return leave_to_observer();
             TRY(watch_syncs(step, replicas, began, watch));
             if (awaits_second_master(client_, plan_, replicas)) return fail(unmet);
 
@@ -546,12 +556,11 @@ class PlanExecution {
         }
     }
 
-    // A guard does not wait for a late kube-proxy: it could not react to the next fault, and moves the replicas later.
+    // A guard does not wait for a late kube-proxy either.
     Result<void> follow_service(const ServiceMove& move) {
         if (!observer_.watches_links()) return move_to_service(client_, plan_, move, Millis(slowest_proxy_ms));
         const Result<void> moved = move_to_service(client_, plan_, move, watched_link_timeout);
-        has_left_links_ = !moved && moved.error().reason == service_not_followed_reason;
-        return has_left_links_ ? Result<void>() : moved;
+        return !moved && moved.error().reason == service_not_followed_reason ? leave_to_observer() : moved;
     }
 
     // The old master was not attached, because the new one can come back empty. As a replica, it can be promoted again.
@@ -587,6 +596,7 @@ class PlanExecution {
         std::optional<TimePoint> silent_since;
         while (is_loading() && !watch.has_expired() && client_.pause(Millis(100))) {
             if (has_lost_master(silent_since)) break;
+            if (points_replicas_at_master(step) && has_observer_waited_enough(began)) return leave_to_observer();
             TRY(watch_syncs(step, recipients_of(step), began, watch));
             if (!step.after.empty() && evaluate(step.after).truth == Truth::yes) return {};
             performed = actions_.perform(step.action);
@@ -633,6 +643,7 @@ class PlanExecution {
         if (!had_offset && report_.readings.final_offset && report_.readings.fenced_at_reading)
             journal_.note({{"record", "reading"}, {"finalOffset", *report_.readings.final_offset}});
         if (!performed) client_.stop_sharing();
+        if (!performed && performed.error().reason == left_reason) return performed;
         if (!performed && performed.error().reason != reasons::uncertain) {
             refused_[step.id] = performed.error().reason;
             return performed;

@@ -47,12 +47,16 @@ bool needs_linked_replicas(const Plan& plan, const Step& step) {
     return !awaited_replicas(plan, step).empty() || service_move_of(step);
 }
 
+bool points_replicas_at_master(const Step& step) {
+    return step.id == "repoint" || step.id == "repoint-" + step.node;
+}
+
 bool can_be_postponed(const Plan& plan, const Step& step) {
     if (!plan.is_switch() || plan.kind() == PlanKind::migration_switch) return false;
     if (std::holds_alternative<CloseClients>(step.action)) return false;
     if (needs_linked_replicas(plan, step)) return true;
     if (step.id == "persist" || step.id == "persist-service") return true;
-    if (step.id == "repoint" || step.id == "repoint-" + step.node) return true;
+    if (points_replicas_at_master(step)) return true;
     // The steps that save a replica's data precede `repoint`, which any further replica would have to wait for.
     return plan.others == std::vector{step.node};
 }

@@ -23,6 +23,9 @@ std::vector<std::string> recipients_of(const Step& step);
 // Whether the step waits for the replicas' links, or can fail without them.
 bool needs_linked_replicas(const Plan& plan, const Step& step);
 
+// Whether the step sends the other replicas their REPLICAOF, after the promotion.
+bool points_replicas_at_master(const Step& step);
+
 // After the promotion of a failover, these steps can go last, so that a slow replica does not delay the clients.
 bool can_be_postponed(const Plan& plan, const Step& step);
 
