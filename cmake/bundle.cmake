@@ -2,7 +2,7 @@
 # Leaves the names of those packages in `bundled_packages`, for sbom.cmake.
 include(${CMAKE_CURRENT_LIST_DIR}/compiled_in.cmake)
 foreach(package ${compiled_in_packages})
-  install_copyright(${package} ${CMAKE_INSTALL_PREFIX}/${licenses})
+  install_copyright(${package} $ENV{DESTDIR}${CMAKE_INSTALL_PREFIX}/${licenses})
 endforeach()
 
 file(GET_RUNTIME_DEPENDENCIES EXECUTABLES ${program} RESOLVED_DEPENDENCIES_VAR libraries
@@ -19,5 +19,5 @@ foreach(library ${libraries})
   string(REGEX MATCH "^[^:]+" package "${owner}")
   string(REGEX MATCH "^[^:]+(:[a-z0-9]+)?" package_with_architecture "${owner}")
   list(APPEND bundled_packages ${package_with_architecture})
-  install_copyright(${package} ${CMAKE_INSTALL_PREFIX}/${licenses})
+  install_copyright(${package} $ENV{DESTDIR}${CMAKE_INSTALL_PREFIX}/${licenses})
 endforeach()

@@ -2,6 +2,6 @@
 set(compiled_in_packages libcli11-dev libfmt-dev libpugixml-dev libyaml-cpp-dev nlohmann-json3-dev)
 
 function(install_copyright package directory)
-  file(REAL_PATH /usr/share/doc/${package}/copyright copyright)
-  file(INSTALL ${copyright} DESTINATION ${directory} RENAME ${package})
+  file(MAKE_DIRECTORY ${directory})
+  file(COPY_FILE /usr/share/doc/${package}/copyright ${directory}/${package})
 endfunction()

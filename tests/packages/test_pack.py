@@ -8,8 +8,8 @@ from dockerfile import stages
 from packing import BUILD, SOURCE, committed, files_below, folder, tool
 from program import VERSION
 
-# sub $0x1000,%rsp; orq $0,(%rsp)
-STACK_PROBE = bytes.fromhex("4881ec0010000048830c2400")
+# sub $0x1000,%rsp; orb $0,(%rsp)
+STACK_PROBE = bytes.fromhex("4881ec00100000800c2400")
 
 
 def setUpModule():
