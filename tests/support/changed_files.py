@@ -9,7 +9,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 # Every file of this commit has passed the linters. Move it with each release, and when linting the files since then gets slow.
-LAST_LINTED = "450271ef086b48991d28545f97794b15ba74ffb3"
+LAST_LINTED = "4466f7aa3b09144144cac664a881a13a94398ee4"
 LINT_SETTINGS = {".clang-format", ".clang-tidy", "tests/ruff.toml"}
 
 
