@@ -1,7 +1,7 @@
 """Types the commands of docs/valkey.md from outside the cluster, while an application writes.
 
-Only the namespace and CHART are replaced. The old release is Bitnami's real chart. The new one is the directory `valkey` of
-REDISCTL_TEST_CHARTS; with Sentinel it is charts/valkey-1, unless that directory has version 1.x.
+Only the namespace and CHART are replaced. The old release is Bitnami's real chart. The new one is in REDISCTL_TEST_CHARTS
+too: version 0.x in the directory `valkey`, and 1.x in `valkey-1`. Without the latter, charts/valkey-1 imitates it.
 """
 import base64
 import json
@@ -26,6 +26,7 @@ from world.kubectl import eventually, get, pods
 from world.program import REDISCTL, environment, redisctl
 
 REAL_CHART = Path(real_charts.FOLDER or "", "valkey")
+REAL_CHART_1 = Path(real_charts.FOLDER or "", "valkey-1")
 REDIS_8 = {f"{part}image.tag": "8.0" for part in ("", "sentinel.", "kubectl.")}
 VALKEY_IMAGE = "--set image.repository=local/valkey --set-string image.tag=8.1 --set image.pullPolicy=Never"
 
@@ -146,8 +147,15 @@ class MoveToValkey(unittest.TestCase):
         self.assert_writes_to("valkey-1")
 
     def test_without_sentinel(self):
-        self.install_bitnami("move", real_charts.TWO_REPLICAS)
-        self.install_valkey(REAL_CHART, with_sentinel=False)
+        self.move_without_sentinel("move", REAL_CHART)
+
+    @unittest.skipUnless(REAL_CHART_1.is_dir(), "REDISCTL_TEST_CHARTS has no directory valkey-1")
+    def test_without_sentinel_to_version_1(self):
+        self.move_without_sentinel("move-1", REAL_CHART_1)
+
+    def move_without_sentinel(self, name, chart):
+        self.install_bitnami(name, real_charts.TWO_REPLICAS)
+        self.install_valkey(chart, with_sentinel=False)
         old_application = self.move("redis-master-0", "redis-master")
         self.assertEqual(self.printed_address()["writes"], f"valkey.{self.namespace}.svc:6379")
         self.start_application("valkey")
@@ -191,7 +199,7 @@ class MoveToValkey(unittest.TestCase):
 
     def test_with_sentinel(self):
         self.install_bitnami("move-sentinel", real_charts.WITH_SENTINEL)
-        self.install_valkey(REAL_CHART if is_version_1(REAL_CHART) else SOURCE / "charts/valkey-1", with_sentinel=True)
+        self.install_valkey(REAL_CHART_1 if REAL_CHART_1.is_dir() else SOURCE / "charts/valkey-1", with_sentinel=True)
         old_application = self.move("redis-node-0", "redis")
         address = self.printed_address()
         password = base64.b64decode(get("secret", "valkey-sentinel", "-n", self.namespace)["data"]["password"]).decode()

@@ -1,12 +1,12 @@
 """The fixtures in tests/cluster/manifests equal the real charts in every object and field, except for those in chart_exceptions.yaml.
 
-The comparison needs `helm` on the PATH and these directories in REDISCTL_TEST_CHARTS, but no cluster:
+The comparison needs `helm` on the PATH and these directories in REDISCTL_TEST_CHARTS, in these versions, but no cluster:
 
-    bitnami-redis         bitnami/charts, bitnami/redis, with the chart `common` in charts/
-    sb-redis              ScriptonBasestar-containers/sb-helm-charts, charts/redis
-    valkey                valkey-io/valkey-helm, valkey
-    redis-ha              DandyDeveloper/charts, charts/redis-ha
-    cloudpirates-redis    CloudPirates-io/helm-charts, charts/redis, with the chart `common` in charts/
+    bitnami-redis         23.1.1     bitnami/charts, bitnami/redis, with the chart `common` in charts/
+    sb-redis              0.4.0      ScriptonBasestar-containers/sb-helm-charts, charts/redis
+    valkey                0.11.0     valkey-io/valkey-helm, valkey
+    redis-ha              4.47.0     DandyDeveloper/charts, charts/redis-ha
+    cloudpirates-redis    0.42.16    CloudPirates-io/helm-charts, charts/redis, with the chart `common` in charts/
 """
 import functools
 import os
