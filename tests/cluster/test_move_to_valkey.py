@@ -28,7 +28,7 @@ from world.program import REDISCTL, environment, redisctl
 REAL_CHART = Path(real_charts.FOLDER or "", "valkey")
 REAL_CHART_1 = Path(real_charts.FOLDER or "", "valkey-1")
 REDIS_8 = {f"{part}image.tag": "8.0" for part in ("", "sentinel.", "kubectl.")}
-VALKEY_IMAGE = "--set image.repository=local/valkey --set-string image.tag=8.1 --set image.pullPolicy=Never"
+VALKEY_IMAGE = "--set image.repository=local/valkey --set image.pullPolicy=Never"
 
 
 def blocks_of(title):
@@ -73,7 +73,9 @@ class MoveToValkey(unittest.TestCase):
         if with_sentinel:
             self.type(sentinel)
         storage = "persistence" if is_version_1(chart) else "replica.persistence"
-        self.type(install, f"{chart} {VALKEY_IMAGE} --set {storage}.storageClass={volumes.CLASS}")
+        tag = "9" if chart == REAL_CHART_1 else "8.1"
+        self.type(install, f"{chart} {VALKEY_IMAGE} --set-string image.tag={tag} "
+                           f"--set {storage}.storageClass={volumes.CLASS}")
 
     def start_application(self, service, **sentinel_login):
         spec = get("service", service, "-n", self.namespace)["spec"]

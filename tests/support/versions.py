@@ -27,8 +27,6 @@ FROM_DEBIAN = {
     "valkey-9": ("forky", "valkey-server"),
 }
 PACKAGES = {"bullseye": "redis-server", "trixie": "redis-server,valkey-server", "forky": "valkey-server"}
-# Debian's next release is still in the making: its lists end after a week, and a mirror may be later than that. Signatures are verified all the same.
-SOURCE_OPTIONS = {"forky": "[check-valid-until=no]"}
 # version → conda-forge's redis-server. Debian has none of these.
 FROM_CONDA_FORGE = {"6.2": "6.2.6", "7.4": "7.4.7", "8.6": "8.6.2", "8.8": "8.8.0"}
 VERSIONS = (*FROM_DEBIAN, *FROM_CONDA_FORGE)
@@ -41,7 +39,7 @@ def suite_root(suite: str) -> Path:
         debian.require_packages({"mmdebstrap": "mmdebstrap"})
         print(f"unpacking {PACKAGES[suite]} of Debian {suite}", file=sys.stderr, flush=True)
         root = folder / "root"
-        command = ["mmdebstrap", "--quiet", "--variant=extract", f"--include={PACKAGES[suite]}", suite, str(root), f"deb {SOURCE_OPTIONS.get(suite, '')} {debian.mirror()} {suite} main"]
+        command = ["mmdebstrap", "--quiet", "--variant=extract", f"--include={PACKAGES[suite]}", suite, str(root), debian.source(suite)]
         done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True)
         if done.returncode != 0:
             raise CannotRun(f"the packages of Debian {suite} cannot be had: {(done.stderr.strip().splitlines() or ['mmdebstrap failed'])[-1]}")

@@ -78,3 +78,10 @@ def mirror() -> str:
             if len(words) >= 2 and words[0] in ("URIs:", "deb") and "debian" in words[1] and "security" not in words[1]:
                 return words[1]
     raise CannotRun("no Debian mirror in /etc/apt: the container images are made from Debian's packages")
+
+
+def source(suite: str) -> str:
+    """The suite's line for sources.list."""
+    # The lists of the next release expire after a week, and a mirror may be older. Signatures are still verified.
+    options = "[check-valid-until=no] " if suite == "forky" else ""
+    return f"deb {options}{mirror()} {suite} main"

@@ -48,6 +48,9 @@ cp {folder}/redis.conf {folder}/sentinel.conf "$1/etc/redis/"
 chmod -R a+rwX "$1/etc/redis" "$1/node-conf" "$1/run"
 """
 
+# The probes of Valkey's chart 1.x pass the password in VALKEYCLI_AUTH, which valkey-cli 8 does not read.
+VALKEY_9 = "busybox-static,valkey-server,valkey-sentinel,valkey-tools,coreutils,dash,grep,sed,perl-base"
+
 # Unpacked packages have no shell of their own (nothing was configured); the pods' scripts need one and its small tools.
 GIVE_A_SHELL = """
 mkdir -p "$1/data" "$1/tmp"
@@ -67,6 +70,8 @@ def build() -> list:
             hook = GIVE_BITNAMI_SCRIPTS + (GIVE_OPSTREE_SCRIPTS.format(folder=opstree) if opstree.is_dir() else "")
             made.append(pool.submit(suite_archive, "trixie", FOREIGN_CHARTS, FOREIGN_IMAGES, hook))
             made.append(pool.submit(suite_archive, "bookworm", CHARTS, {"chart-redis:7.0": "redis-server"}, GIVE_BITNAMI_SCRIPTS))
+            if Path(charts, "valkey-1").is_dir():
+                made.append(pool.submit(suite_archive, "forky", VALKEY_9, {"valkey:9": "valkey-server"}, GIVE_A_SHELL))
         made.append(pool.submit(pause_archive))
         return [m.result() / "image.tar" for m in made]
 
@@ -76,7 +81,7 @@ def suite_archive(suite: str, packages: str, names: dict[str, str], hook: str) -
         print(f"cluster: making {', '.join(names)} of Debian {suite}", flush=True)
         layer = folder / "layer.tar"
         command = ["mmdebstrap", "--quiet", "--variant=extract", f"--include={packages}",
-                   f"--extract-hook={hook}", suite, str(layer), f"deb {debian.mirror()} {suite} main"]
+                   f"--extract-hook={hook}", suite, str(layer), debian.source(suite)]
         done = subprocess.run(command, capture_output=True, text=True)
         if done.returncode != 0:
             raise Broken(f"mmdebstrap {suite} failed:\n{done.stderr.strip()[-2000:]}")
