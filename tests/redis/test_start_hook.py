@@ -106,7 +106,7 @@ class Restart(Hooked):
 
     def test_a_complete_aof_wins_after_a_crash(self):
         """The replicas lack the last writes, and the stock chart would keep them."""
-        self.started(*AOF)
+        self.started(*AOF, "appendfsync always")
         for replica in (self.first, self.second):
             self.release.net.cut(self.master, replica)
         self.release.write(self.master, "unreplicated", replicas=0)
@@ -643,7 +643,7 @@ class StaleService(Hooked):
             self.assertEqual(saved.command("GET", "unreplicated"), b"kept")
 
     def test_the_kept_aof_brings_back_an_unreplicated_write(self):
-        self.started(*AOF, "repl-diskless-sync-delay 2")
+        self.started(*AOF, "appendfsync always", "repl-diskless-sync-delay 2")
         self.master.save()
         self.fail_over_behind_the_service()
         self.master.command("SET", "unreplicated", "kept")
