@@ -19,7 +19,7 @@ from writer import Writer
 BACKGROUND = True  # it compiles the whole program
 
 BUILD = SOURCE / "build" / "libcxx"
-PACKAGES = ("clangxx", "libcxx-devel", "cli11", "cpp-expected", "fmt", "libcurl", "libhiredis", "libsodium",
+PACKAGES = ("clangxx", "libcxx-devel", "cli11", "fmt", "libcurl", "libhiredis", "libsodium",
             "nlohmann_json", "openssl", "pugixml", "zlib", "zstd")
 # conda-forge builds its C++ libraries for libstdc++. So fmt is used as headers, and yaml-cpp is compiled from Debian's source.
 YAML_CPP = "pool/main/y/yaml-cpp/yaml-cpp_0.8.0+dfsg.orig.tar.xz"
