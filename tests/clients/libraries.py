@@ -68,7 +68,7 @@ def python(source: str, settings: str, directory: Path) -> Path:
     (directory / "settings.py").write_text(settings)
     for name in (source, "events.py"):
         shutil.copy(APPS / name, directory)
-    return kept("clients", "python", [sys.executable, sys.version, *packages], install) / "bin/python"
+    return kept("clients", "python", [sys.base_prefix, sys.version, *packages], install) / "bin/python"
 
 
 def redis_py(settings: str, directory: Path) -> list[Command]:

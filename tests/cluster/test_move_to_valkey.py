@@ -6,7 +6,6 @@ too: version 0.x in the directory `valkey`, and 1.x in `valkey-1`. Without the l
 import base64
 import json
 import re
-import socket
 import subprocess
 import sys
 import tempfile
@@ -18,12 +17,12 @@ from pathlib import Path
 import yaml
 from failures import setting_up
 from manual import DOCS, Reader
-from resp import Client
-from testbed import helm
+from testbed import helm, keys
 from testbed.places import SOURCE
 from world import application, real_charts, systems, volumes
-from world.kubectl import eventually, get, pods
-from world.program import REDISCTL, environment, redisctl
+from world.kubectl import eventually, get, kubectl, pods
+from world.program import REDISCTL, environment, redisctl, start
+from world.switching import RunningInCluster
 
 REAL_CHART = Path(real_charts.FOLDER or "", "valkey")
 REAL_CHART_1 = Path(real_charts.FOLDER or "", "valkey-1")
@@ -31,9 +30,12 @@ REDIS_8 = {f"{part}image.tag": "8.0" for part in ("", "sentinel.", "kubectl.")}
 VALKEY_IMAGE = "--set image.repository=local/valkey --set image.pullPolicy=Never"
 
 
+def section_of(title, page="valkey.md"):
+    return (DOCS / page).read_text(encoding="utf-8").split(f"## {title}")[1].split("\n## ")[0]
+
+
 def blocks_of(title):
-    section = (DOCS / "valkey.md").read_text(encoding="utf-8").split(f"\n## {title}")[1].split("\n## ")[0]
-    return [textwrap.dedent(block) for block in re.findall(r"(?:^    .*\n)+", section, re.MULTILINE)]
+    return [textwrap.dedent(block) for block in re.findall(r"(?:^    .*\n)+", section_of(title), re.MULTILINE)]
 
 
 def is_version_1(chart):
@@ -42,6 +44,8 @@ def is_version_1(chart):
 
 @unittest.skipUnless(real_charts.FOLDER and REAL_CHART.is_dir(), "REDISCTL_TEST_CHARTS has no directory valkey")
 class MoveToValkey(unittest.TestCase):
+    ca_file = None
+
     def install_bitnami(self, name, values):
         system = systems.System(name, 3)
         self.addCleanup(systems.end, system)
@@ -72,6 +76,9 @@ class MoveToValkey(unittest.TestCase):
         (self.directory / "valkey.yaml").write_text(values)
         if with_sentinel:
             self.type(sentinel)
+        if self.ca_file:
+            self.create_certificate("valkey-tls", "With TLS", "valkey.md")
+            self.type(blocks_of("With TLS")[0])
         storage = "persistence" if is_version_1(chart) else "replica.persistence"
         tag = "9" if chart == REAL_CHART_1 else "8.1"
         self.type(install, f"{chart} {VALKEY_IMAGE} --set-string image.tag={tag} "
@@ -80,7 +87,8 @@ class MoveToValkey(unittest.TestCase):
     def start_application(self, service, **sentinel_login):
         spec = get("service", service, "-n", self.namespace)["spec"]
         asks_sentinels = any(port["port"] == 26379 for port in spec["ports"])
-        target = application.Target(spec["clusterIP"], real_charts.PASSWORD, asks_sentinels, True, **sentinel_login)
+        target = application.Target(spec["clusterIP"], real_charts.PASSWORD, asks_sentinels, True,
+                                    ca_file=self.ca_file, **sentinel_login)
         self.logs.append(self.directory / f"application-{len(self.logs)}.jsonl")
         with self.logs[-1].open("w") as log:
             process = subprocess.Popen([sys.executable, application.__file__, json.dumps(target), service], stdout=log)
@@ -93,7 +101,7 @@ class MoveToValkey(unittest.TestCase):
         return [(at, key, server) for at, key, server, failure in lines if not failure]
 
     def ask(self, pod, *words):
-        with Client(socket.create_connection((pods(self.namespace)[pod]["status"]["podIP"], 6379), 5)) as client:
+        with application.connect_to_server(pods(self.namespace)[pod]["status"]["podIP"], self.ca_file, 5) as client:
             client.command("AUTH", real_charts.PASSWORD)
             return client.command(*words)
 
@@ -102,8 +110,8 @@ class MoveToValkey(unittest.TestCase):
         since, run_id = time.monotonic(), re.search(r"run_id:(\w+)", self.ask(pod, "INFO", "server").decode())[1]
         eventually(f"the application writes to {pod}", lambda: any(
             at > since and server == run_id for at, _, server in self.acknowledged(self.logs[-1])), 20, 0.2)
-        keys = [key for log in self.logs for _, key, _ in self.acknowledged(log)]
-        self.assertEqual(self.ask(pod, "EXISTS", *keys), len(keys))
+        written = [key for log in self.logs for _, key, _ in self.acknowledged(log)]
+        self.assertEqual(self.ask(pod, "EXISTS", *written), len(written))
 
     def assert_status_explains_the_migration(self):
         """Of the new release too, where a hint would undo a safeguard of the migration."""
@@ -198,6 +206,40 @@ class MoveToValkey(unittest.TestCase):
         self.type(blocks_of("3.")[0].rstrip() + " --keep-services")
         self.type(blocks_of("5.")[0].splitlines()[0])
         self.assertEqual(self.ask("redis-replicas-0", "ROLE")[2], 1, "the old master is detached")
+
+    def create_certificate(self, secret, title, page):
+        """With only the names that the manual lists."""
+        names = re.findall(r"`(\S+\.cluster\.local|localhost)`", section_of(title, page))
+        extension = "subjectAltName=" + ",".join(f"DNS:{name.replace('shop', self.namespace)}" for name in names)
+        keys.certificate(self.directory, "tls", f"/CN={secret}", extension)
+        files = (f"--from-file={self.directory / name}" for name in ("ca.crt", "tls.crt", "tls.key"))
+        kubectl("create", "secret", "generic", secret, "-n", self.namespace, *files)
+
+    def turn_tls_on(self):
+        keys.authority(self.directory, "shop-ca")
+        self.create_certificate("redis-tls", "Turn TLS on", "harden.md")
+        [values] = re.findall(r"```yaml\n(.*?)```", section_of("Turn TLS on", "harden.md"), re.DOTALL)
+        (self.directory / "tls.yaml").write_text(values)
+        self.type("helm upgrade redis CHART -n shop --reuse-values -f tls.yaml --set tls.authClients=false --wait\n"
+                  "redisctl wait -n shop --for healthy --timeout 5m", str(Path(real_charts.FOLDER, "bitnami-redis")))
+        self.ca_file = str(self.directory / "ca.crt")
+
+    def test_with_tls(self):
+        self.install_bitnami("move-tls", real_charts.TWO_REPLICAS)
+        self.harden()
+        self.turn_tls_on()
+        self.install_valkey(REAL_CHART_1 if REAL_CHART_1.is_dir() else REAL_CHART, with_sentinel=False)
+        old_application = self.start_application("redis-master")
+        self.assert_writes_to("redis-replicas-0")
+        self.ask("redis-replicas-0", "XADD", "jobs", "*", "kind", "mail")
+        _, *words = blocks_of("With TLS")[1].replace("shop", self.namespace).split()
+        relay = self.enterContext(RunningInCluster(start(*words, HOME=str(self.directory))))
+        eventually("both relay ports are open", lambda: len(relay.lines) == 2, 30)
+        self.type(blocks_of("2.")[0].rstrip() + " --link relay")
+        self.type(*blocks_of("3."))
+        self.start_application("valkey")
+        self.finish(old_application)
+        self.fail_over()
 
     def test_with_sentinel(self):
         self.install_bitnami("move-sentinel", real_charts.WITH_SENTINEL)

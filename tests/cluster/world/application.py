@@ -8,6 +8,7 @@ import itertools
 import json
 import re
 import socket
+import ssl
 import sys
 import time
 from typing import NamedTuple
@@ -18,6 +19,17 @@ INTERVAL_SECONDS = 0.1
 TIMEOUT_SECONDS = 2
 
 
+def connect_to_server(host: str, ca_file: str | None, timeout: float) -> Client:
+    """With TLS if there is a CA. The host is an IP address, which no certificate names."""
+    connection = socket.create_connection((host, 6379), timeout)
+    if not ca_file:
+        return Client(connection)
+    context = ssl.create_default_context(cafile=ca_file)
+    context.check_hostname = False
+    context.verify_flags &= ~ssl.VERIFY_X509_STRICT  # the tests' CA has no key usage
+    return Client(context.wrap_socket(connection))
+
+
 class Target(NamedTuple):
     service_ip: str
     password: str | None
@@ -25,6 +37,7 @@ class Target(NamedTuple):
     sentinels_need_password: bool
     old_password: str | None = None  # tried if the other is rejected
     sentinel_login: tuple[str, str] | None = None  # if it is not the servers' password
+    ca_file: str | None = None
 
     def connect(self) -> Client:
         host = self.service_ip
@@ -36,7 +49,7 @@ class Target(NamedTuple):
             if not master:
                 raise ConnectionError("the Sentinel monitors no master")
             host = master[0].decode()
-        client = Client(socket.create_connection((host, 6379), TIMEOUT_SECONDS))
+        client = connect_to_server(host, self.ca_file, TIMEOUT_SECONDS)
         try:
             if self.password:
                 client.command("AUTH", self.password)
