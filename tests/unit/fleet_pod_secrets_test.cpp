@@ -244,6 +244,15 @@ TEST_CASE("TLS is read from environment, arguments and probes, with the certific
              p.volumes = {secret_volume("c", "own")};
          },
          "probe with --tls", "own", "ca.crt", "", "", 6379},
+        {"probe in a script with quoted words, as in Valkey's chart",
+         [](auto& p) {
+             p.containers[0].probes = {{"liveness",
+                                        "sh -c r=$('valkey-cli' '--cacert' '/c/ca.crt' '--cert' '/c/tls.crt' '--key' "
+                                        "'/c/tls.key' '--tls' 'ping' 2>&1)"}};
+             p.containers[0].mounts = {{"c", "/c", ""}};
+             p.volumes = {secret_volume("c", "own")};
+         },
+         "probe with --tls", "own", "ca.crt", "tls.crt", "tls.key", 6379},
         {"no file named",
          [](auto& p) {
              p.containers[0].env = {env("TLS_MODE", "true")};

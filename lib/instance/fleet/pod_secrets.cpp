@@ -183,8 +183,7 @@ std::optional<std::string> tls_evidence(const Process& process, const std::vecto
         return "arg --tls-port " + std::string(port);
     if (option(list, "--port") == "0") return "arg --port 0";
     for (const auto& probe : container.probes)
-        for (auto word : split(probe.command, ' '))
-            if (word == "--tls") return "probe with --tls";
+        if (std::ranges::contains(script_words(probe.command), "--tls")) return "probe with --tls";
     return std::nullopt;
 }
 
@@ -195,7 +194,7 @@ std::string_view tls_file(const Process& process, const std::vector<std::string_
         if (auto value = env_value(*process.container, prefix + std::string(env)); !value.empty()) return value;
     if (auto value = option(list, argument); !value.empty()) return value;
     for (const auto& probe : process.container->probes)
-        if (auto value = option(split(probe.command, ' '), probe_option); !value.empty()) return value;
+        if (auto value = option(script_words(probe.command), probe_option); !value.empty()) return value;
     return {};
 }
 

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <initializer_list>
+#include <iterator>
 #include <optional>
 #include <string>
 
@@ -127,18 +128,22 @@ std::optional<uint16_t> port_from_env(const kube::Container& container, std::ini
 
 }  // namespace
 
-Words words(const kube::Container& container) {
+Words script_words(std::string_view script) {
     constexpr std::string_view separators = " \t\r\n;|&()'\"`";
     Words out;
+    size_t at = 0;
+    while ((at = script.find_first_not_of(separators, at)) != std::string_view::npos) {
+        const size_t end = std::min(script.find_first_of(separators, at), script.size());
+        out.push_back(script.substr(at, end - at));
+        at = end;
+    }
+    return out;
+}
+
+Words words(const kube::Container& container) {
+    Words out;
     for (const auto* list : {&container.command, &container.args})
-        for (const std::string_view text : *list) {
-            size_t at = 0;
-            while ((at = text.find_first_not_of(separators, at)) != std::string_view::npos) {
-                auto end = std::min(text.find_first_of(separators, at), text.size());
-                out.push_back(text.substr(at, end - at));
-                at = end;
-            }
-        }
+        for (const std::string_view text : *list) std::ranges::copy(script_words(text), std::back_inserter(out));
     return out;
 }
 

@@ -37,8 +37,10 @@ Hint log_command(std::string_view ns, std::string_view pod, std::string_view con
 // (restore/pod_spec.h), or a failed one that its controller has replaced.
 bool counts(const kube::Pod& pod);
 
-// The words of command and args; a script is split at blanks, quotes and shell punctuation. They point into the
-// container.
+// Splits at blanks, quotes and shell punctuation. The words point into `script`.
+std::vector<std::string_view> script_words(std::string_view script);
+
+// The script_words() of command and args.
 std::vector<std::string_view> words(const kube::Container& container);
 
 // The word after the last `option`; empty when there is none.
