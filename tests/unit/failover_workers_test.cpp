@@ -292,6 +292,20 @@ TEST_CASE("Replicas that are killed after their pods were listed are waited for"
     CHECK(recovery_without_master(lost.state).awaited == both_replicas());
 }
 
+TEST_CASE("A sandbox is suspected only if every port-forward is refused") {
+    const auto suggests_direct = [](const char* cause) {
+        fleet::Listed listed = chart_on_workers();
+        for (kube::Pod& one : listed.pods) one.ready = true;
+        LostWorker lost(std::move(listed));
+        for (const char* name : {lost_master, "redis-replicas-0", "redis-replicas-1"})
+            lost.silence(name, {ErrorCode::unreachable, "port 6379", cause, "", "PORT_REFUSED"});
+        return std::ranges::any_of(lost.state.findings,
+                                   [](const Finding& finding) { return finding.hint.contains("--via direct"); });
+    };
+    CHECK(suggests_direct("connect: connection refused"));
+    CHECK_FALSE(suggests_direct("read: connection reset by peer"));
+}
+
 TEST_CASE("--failed names the master after its pod is gone") {
     LostWorker lost;
     lost.state.nodes.erase(lost.state.nodes.begin());

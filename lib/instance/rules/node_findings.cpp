@@ -1,5 +1,6 @@
 #include "base/reasons.h"
 #include "base/text.h"
+#include "fleet/refusal.h"
 #include "model/data_difference.h"
 #include "model/lag.h"
 #include "model/liveness.h"
@@ -31,7 +32,9 @@ std::string master_text(const NodeState& node) {
 
 bool are_ready_pods_closed_to_port_forward(const InstanceState& state) {
     const auto is_closed = [&](const NodeState& node) {
-        if (node.view || node.error()->reason != reasons::port_refused || node.error()->in_tunnel) return false;
+        if (node.view || node.error()->reason != reasons::port_refused) return false;
+        // A server that resets the connection was reached.
+        if (!fleet::is_refused(*node.error())) return false;
         const kube::Pod* pod = kube::pod_named(state.pods, node.pod);
         return pod != nullptr && pod->ready;
     };
