@@ -21,7 +21,7 @@ FEATURES_THAT_RUN_OTHERS = {
 }
 
 # These do no I/O, so they include only the directories and headers of their row.
-FLEET_VALUES = {"fleet/grouping.h", "fleet/node.h", "fleet/process.h", "fleet/refusal.h"}
+FLEET_VALUES = {"fleet/grouping.h", "fleet/node.h", "fleet/process.h", "fleet/refusal.h", "fleet/relay_port.h"}
 KUBE_VALUES = {f"kube/{name}.h" for name in ("access_review", "failover_wishes", "managed_by", "network_policy", "objects", "pod_condition", "resource",
                                              "rollout", "rollout_note", "spotahome")}
 PURE = {

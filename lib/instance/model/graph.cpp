@@ -1,5 +1,7 @@
 #include "model/graph.h"
 
+#include "fleet/relay_port.h"
+
 #include <algorithm>
 #include <string>
 #include <unordered_map>
@@ -14,15 +16,26 @@ bool is(const Result<redis::NodeView>& view, Role role) {
     return view && view->role == role;
 }
 
+// The master lists such a replica under the relay's address.
+bool has_replica_behind_relay(const InstanceState& state, const AddressBook& book, size_t master) {
+    return std::ranges::any_of(state.nodes, [&](const NodeState& node) {
+        if (!is(node.view, Role::replica) || node.view->link_up != true) return false;
+        const auto port = node.view->master_port.value_or(0);
+        return fleet::is_relay_port(port) && book.find(node.view->master_host, port, node) == master;
+    });
+}
+
 // Nodes with a replica line that none of our nodes' addresses explains, by replication id.
 std::unordered_map<std::string, std::vector<size_t>> nodes_with_strangers(const InstanceState& state,
                                                                           const AddressBook& book) {
     std::unordered_map<std::string, std::vector<size_t>> out;
     for (size_t i = 0; i < state.nodes.size(); i++) {
         if (!state.nodes[i].view || book.first_of(i) != i || state.nodes[i].view->replid.empty()) continue;
-        if (std::ranges::any_of(state.nodes[i].view->replicas,
-                                [&](const auto& line) { return !book.find(line.host, line.port, state.nodes[i]); }))
-            out[state.nodes[i].view->replid].push_back(i);
+        const auto unknown_lines = std::ranges::count_if(state.nodes[i].view->replicas, [&](const auto& line) {
+            return !book.find(line.host, line.port, state.nodes[i]);
+        });
+        if (unknown_lines == 0 || (unknown_lines == 1 && has_replica_behind_relay(state, book, i))) continue;
+        out[state.nodes[i].view->replid].push_back(i);
     }
     return out;
 }
