@@ -41,6 +41,8 @@ class Relaying {
         TRY_ASSIGN(const auto relay_ports, migrate::RelayPorts::open(context_, state, sides_));
         std::vector<bool> reported(relay_ports->states().size());
         while (!context_.output().closed()) {
+            // With only one direction, the copy and the switch would work, but there would be no way back.
+            if (sides_.stage == migrate::Stage::apart) TRY(relay_ports->check_listeners());
             for (const Error& error : relay_ports->take_errors()) {
                 if (error.code == ErrorCode::forbidden) return fail(error);
                 TRY(report_error(error));

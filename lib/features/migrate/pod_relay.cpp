@@ -100,6 +100,8 @@ void PodRelay::handle_exit() {
     error_ = Error{result ? ErrorCode::refused : result.error().code,
                    fmt::format("cannot listen on port {} in pod {}", port_.port, port_.pod), std::move(cause),
                    result ? "" : result.error().hint, "DOOR"};
+    lacks_listener_ = lacks_program;
+    if (lacks_program) error_->hint = "add a container with perl or nc to the pod, such as a busybox sidecar";
     container_ = 0;
     close(retry_delay);
 }

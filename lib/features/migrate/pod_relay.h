@@ -33,6 +33,8 @@ class PodRelay final : private net::Task {
     ~PodRelay() override;
 
     bool is_open() const { return open_; }
+    // No container of the pod has a program that can listen, so the port will never open.
+    bool lacks_listener() const { return lacks_listener_; }
     // Why it could not be opened, or a connection broke, since the last call.
     std::optional<Error> take_error() { return std::exchange(error_, std::nullopt); }
 
@@ -62,6 +64,7 @@ class PodRelay final : private net::Task {
     std::string to_node_;
     size_t container_ = 0;
     bool open_ = false, node_closed_ = false;
+    bool lacks_listener_ = false;
     Deadline open_at_, connected_by_ = Deadline::never(), keepalive_at_ = Deadline::never();
     std::optional<Error> error_;
 };

@@ -85,6 +85,14 @@ std::vector<RelayPorts::State> RelayPorts::states() const {
     return states;
 }
 
+Result<void> RelayPorts::check_listeners() {
+    for (RelayPort& relay : relays_) {
+        if (!relay.in_pod || !relay.in_pod->lacks_listener()) continue;
+        if (std::optional<Error> error = relay.in_pod->take_error()) return fail(std::move(*error));
+    }
+    return {};
+}
+
 std::vector<Error> RelayPorts::take_errors() {
     std::vector<Error> errors;
     for (RelayPort& relay : relays_) {

@@ -39,6 +39,8 @@ class RelayPorts {
     std::vector<State> states() const;
     // The relay errors since the last call.
     std::vector<Error> take_errors();
+    // The error of a pod in which no program can listen, if there is one. Call it before take_errors().
+    Result<void> check_listeners();
 
   private:
     struct RelayPort {
