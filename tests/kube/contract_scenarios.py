@@ -12,7 +12,7 @@ from instance import Instance, known
 from program import Answer
 from servers import Server, eventually
 from storage import Storage
-from workloads import Workloads
+from workloads import Workloads, installed_image
 
 INSTANCE = "shop"
 CALM = ["--override", "latency"]
@@ -186,7 +186,7 @@ def rebuild(test: Changing) -> Scenario:
 
 def upgrade_rollback(test: Changing) -> Scenario:
     scenario = pods(test, *ROLL)
-    prepare(test, scenario, "upgrade run", "--image", "redis:7.0", *ROLL)
+    prepare(test, scenario, "upgrade run", "--image", installed_image(), *ROLL)
     return scenario
 
 
@@ -246,5 +246,5 @@ SCENARIOS = {
     "snapshot restore": snapshot_restore,
     "switchover": switch,
     "upgrade rollback": upgrade_rollback,
-    "upgrade run": lambda test: pods(test, "--image", "redis:7.0", *ROLL),
+    "upgrade run": lambda test: pods(test, "--image", installed_image(), *ROLL),
 }

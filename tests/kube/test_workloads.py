@@ -6,7 +6,7 @@ from cluster import NAME
 from instance import Instance, known
 from program import redisctl
 from switching import FIRST, SECOND, THIRD, Switching
-from workloads import FIRST_IMAGE, Workloads
+from workloads import FIRST_IMAGE, Workloads, installed_image
 
 LATE = ["--override", "latency", "--wait", "30s"]
 # These servers save nothing, which `doctor` reports as critical.
@@ -31,8 +31,8 @@ class Pods(Switching):
 
     def test_upgrade_and_roll_back(self):
         self.write()
-        self.succeeds("upgrade run", "--image", "redis:7.0", *WITHOUT_VOLUMES, *LATE)
-        self.assertEqual((self.images(), self.cluster.deleted), ({"redis:7.0"}, [THIRD, SECOND, FIRST]))
+        self.succeeds("upgrade run", "--image", installed_image(), *WITHOUT_VOLUMES, *LATE)
+        self.assertEqual((self.images(), self.cluster.deleted), ({installed_image()}, [THIRD, SECOND, FIRST]))
         self.check_state(FIRST)
         self.write()
         self.succeeds("upgrade rollback", *WITHOUT_VOLUMES, *LATE)

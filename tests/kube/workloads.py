@@ -1,5 +1,6 @@
 """The fake cluster with a StatefulSet controller and a kubelet: pods are replaced, removed and entered, and a real server stands behind each."""
 import json
+import re
 import subprocess
 import threading
 from http.server import BaseHTTPRequestHandler
@@ -8,9 +9,16 @@ from urllib.parse import parse_qs, urlsplit
 from api_server import Answer, frame
 from cluster import NAME, Cluster
 from servers import Server
+from versions import program
 
 REVISION = "controller-revision-hash"
 FIRST_IMAGE = "redis:7"
+
+
+def installed_image() -> str:
+    """Its tag names the version that the pods really run, which differs between Debian 12 and 13."""
+    version = subprocess.check_output([*program(), "--version"], text=True)
+    return "redis:" + re.search(r"v=(\d+\.\d+)", version)[1]
 
 
 def revision_of(image: str) -> str:
