@@ -209,7 +209,7 @@ class MoveToValkey(unittest.TestCase):
 
     def create_certificate(self, secret, title, page):
         """With only the names that the manual lists."""
-        names = re.findall(r"`(\S+\.cluster\.local|localhost)`", section_of(title, page))
+        names = re.findall(r"`(\S+\.svc\S*|localhost)`", section_of(title, page))
         extension = "subjectAltName=" + ",".join(f"DNS:{name.replace('shop', self.namespace)}" for name in names)
         keys.certificate(self.directory, "tls", f"/CN={secret}", extension)
         files = (f"--from-file={self.directory / name}" for name in ("ca.crt", "tls.crt", "tls.key"))
@@ -238,8 +238,24 @@ class MoveToValkey(unittest.TestCase):
         self.type(blocks_of("2.")[0].rstrip() + " --link relay")
         self.type(*blocks_of("3."))
         self.start_application("valkey")
+        self.assert_writes_to("valkey-0")
+        self.type(*blocks_of("The way back"))
+        self.type(*blocks_of("3."))
+        host = self.printed_address()["writes"].partition(":")[0]
+        keys.openssl("verify", "-CAfile", self.ca_file, "-verify_hostname", host, self.directory / "tls.crt")
         self.finish(old_application)
         self.fail_over()
+
+    def test_a_relay_that_could_not_carry_the_way_back_does_not_start(self):
+        volume, mount = "master.extraVolumes[0]", "master.extraVolumeMounts[0]"
+        hides_perl = {f"{volume}.name": "text", f"{volume}.configMap.name": "kube-root-ca.crt",
+                      f"{mount}.name": "text", f"{mount}.subPath": "ca.crt", f"{mount}.mountPath": "/usr/bin/perl"}
+        self.install_bitnami("move-no-perl", real_charts.TWO_REPLICAS | hides_perl)
+        self.install_valkey(REAL_CHART, with_sentinel=False)
+        _, *words = blocks_of("With TLS")[1].replace("shop", self.namespace).split()
+        refused = redisctl(*words, timeout=30)
+        self.assertEqual(refused.code, 6, refused)
+        self.assertIn("redis-master-0", refused.err)
 
     def test_with_sentinel(self):
         self.install_bitnami("move-sentinel", real_charts.WITH_SENTINEL)

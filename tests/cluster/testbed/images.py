@@ -36,7 +36,8 @@ ln -sf bash "$1/bin/sh"
 """
 
 # The same for the charts of test_foreign, which name several images. Opstree's entry scripts come from the folder of the charts.
-FOREIGN_CHARTS = f"{CHARTS},valkey-server,valkey-sentinel,valkey-tools,haproxy"
+# Like every image that is based on Debian, these have perl.
+FOREIGN_CHARTS = f"{CHARTS},valkey-server,valkey-sentinel,valkey-tools,haproxy,perl-base"
 FOREIGN_IMAGES = {
     "redis:charts": "redis-server", "chart-redis:8.0": "redis-server", "valkey:charts": "valkey-server", "kubectl:charts": "kubectl",
     "haproxy:charts": "haproxy -W -db -f /usr/local/etc/haproxy/haproxy.cfg",
