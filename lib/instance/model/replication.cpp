@@ -1,6 +1,7 @@
 #include "model/replication.h"
 
 #include "base/text.h"
+#include "fleet/relay_port.h"
 #include "model/addresses.h"
 #include "model/lag.h"
 
@@ -100,6 +101,9 @@ const AttachedReplica* line_of(const InstanceState& state, std::string_view repl
     // A remaining entry is never that of a silent node or of another node's replica.
     const NodeState& node = state.nodes[*wanted];
     if (!may_follow_master(state, node)) return nullptr;
+    // Only one replica is behind a relay. Its peers reach this master through that replica, such as by their Service.
+    if (!node.master_node.empty() && fleet::is_relay_port(node.view->master_port.value_or(0)))
+        std::erase_if(unlisted, [](const NodeState* other) { return other->master_node.empty(); });
     if (node.is_connected_replica())
         if (const AttachedReplica* line = line_among_linked(state.nodes[*master], strange, unlisted)) return line;
     return line_by_elimination(state.nodes[*master], strange, unlisted.size());
