@@ -178,6 +178,37 @@ TEST_CASE("The Sentinels have to forget a replica that announced the master's ad
     CHECK(fix().ends_with(R"(if redis-node-0 replicates from itself, send it "REPLICAOF NO ONE")"));
 }
 
+TEST_CASE("A link that recovers before its diagnosis is not blamed on a fault in the log") {
+    LinkDown it;
+    std::vector<Finding> findings{*finding(it.state, "REPLICA_LINK_DOWN")};
+    SUBCASE("it is up") {
+        it.world.view("redis-1").link_up = true;
+    }
+    SUBCASE("it is resyncing") {
+        it.world.view("redis-1").awaits_rdb = true;
+        it.world.view("redis-0").replicas.front().state = "wait_bgsave";
+    }
+    it.renew();
+    rules::explain_link_findings(it.state, rules::faulty_links(it.state), findings);
+    CHECK(findings.front().hint.contains("redisctl replication-info"));
+    CHECK_FALSE(findings.front().hint.contains("kubectl logs"));
+}
+
+TEST_CASE("Only a link that has just gone down, or whose replica has just started, may be reconnecting") {
+    LinkDown it;
+    const auto advises_to_wait = [&] { return it.fault().fix.contains("redisctl replication-info"); };
+    it.node("redis-1").view->link_down_seconds.reset();
+    it.node("redis-1").info = {{"uptime_in_seconds", "3600"}};
+    CHECK_FALSE(advises_to_wait());
+    it.node("redis-1").info = {{"uptime_in_seconds", "0"}};
+    CHECK(advises_to_wait());
+    it.node("redis-1").info = {{"uptime_in_seconds", "3600"}};
+    it.node("redis-1").view->link_down_seconds = 1;
+    CHECK(advises_to_wait());
+    it.node("redis-1").view->link_down_seconds = 60;
+    CHECK_FALSE(advises_to_wait());
+}
+
 TEST_CASE("A finding that no fault explains names the log to read") {
     const LinkDown it;
     std::vector<Finding> findings{*finding(it.state, "REPLICA_LINK_DOWN")};

@@ -128,6 +128,15 @@ void add_address_lead(const InspectedLink& at, LinkFault& fault) {
                             set_on(at.hints, target, setting, target.address.host), fault.fix);
 }
 
+// A replica tries to connect once a second (redis src/replication.c replicationCron).
+bool may_be_reconnecting(const InspectedLink& at) {
+    constexpr int64_t reconnect_seconds = 3;
+    const Link& link = at.link;
+    if (!link.is_replication() || link.state != LinkState::down) return false;
+    const std::optional<int64_t> down_for = link.from.redis->view->link_down_seconds;
+    return down_for.value_or(at.from.counter("uptime_in_seconds").value_or(reconnect_seconds)) < reconnect_seconds;
+}
+
 LinkFault unknown_fault(const InspectedLink& at) {
     const Link& link = at.link;
     LinkFault fault{Layer::unknown,
@@ -136,6 +145,8 @@ LinkFault unknown_fault(const InspectedLink& at) {
                     "settings and statistics do not show the cause",
                     at.hints.read_log(*link.from.node, at.from.setting("logfile").value_or(""))};
     if (link.state == LinkState::down) add_address_lead(at, fault);
+    if (may_be_reconnecting(at))
+        fault.fix += "\nlook again in case it is only reconnecting: " + at.hints.command("replication-info");
     // A replica that gets as far as the handshake has passed any firewall.
     const std::string phase = link.is_replication() ? link.from.redis->view->role_state : "";
     const bool cannot_connect = !link.is_replication() || phase == "connect" || phase == "connecting";
