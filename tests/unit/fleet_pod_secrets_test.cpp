@@ -297,6 +297,20 @@ TEST_CASE("Sentinel's TLS is its own") {
     CHECK(instance.sentinels.at(0).address.port == 26380);
 }
 
+TEST_CASE("The Valkey chart's Sentinels use TLS if they mount certificates") {
+    kube::Pod sentinel = pod("valkey-sentinel-0", {}, "10.0.0.1", "valkey/valkey:9");
+    kube::Container& container = sentinel.containers[0];
+    container.name = "sentinel";
+    container.command = {"/sentinel-scripts/sentinel-start.sh"};
+    container.mounts = {{"sentinel-auth", "/sentinel-auth", ""}};
+    const auto tls = [&] { return fleet::tls_of(sentinel, fleet::processes(sentinel).at(0)); };
+    CHECK_FALSE(tls().enabled);
+    container.mounts.push_back({"valkey-tls", "/tls", ""});
+    sentinel.volumes = {secret_volume("valkey-tls", "certificates")};
+    CHECK(tls().enabled);
+    CHECK(tls().secret == "certificates");
+}
+
 TEST_CASE("What is spelled out counts where a chart's Secret is only guessed") {
     auto listed = sb_standalone(1);
     listed.pods[0].containers[0].env = {env("REDIS_PASSWORD", "from-env")};

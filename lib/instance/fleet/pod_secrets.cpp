@@ -110,10 +110,14 @@ std::optional<SecretRef> from_valkey_chart(const kube::Pod& pod) {
     return first_with_others(places);
 }
 
+bool is_valkey_chart_sentinel(const kube::Container& container) {
+    return std::ranges::contains(container.mounts, "sentinel-auth", &kube::VolumeMount::volume);
+}
+
 // From version 1.0 on, that chart's Sentinels have only the user `sentinel`, whose password is one file of a volume.
 // Source: valkey.sentinel.authVolume in valkey/templates/_helpers.tpl.
 std::optional<SecretRef> from_valkey_chart_sentinel(const kube::Pod& pod, const kube::Container& container) {
-    if (std::ranges::count(container.mounts, "sentinel-auth", &kube::VolumeMount::volume) == 0) return std::nullopt;
+    if (!is_valkey_chart_sentinel(container)) return std::nullopt;
     const std::optional<SecretKey> found = behind_file(pod, container, "/sentinel-auth/password");
     if (!found) return std::nullopt;
     return SecretRef{found->name, found->key, "volume sentinel-auth"};
@@ -184,6 +188,10 @@ std::optional<std::string> tls_evidence(const Process& process, const std::vecto
     if (option(list, "--port") == "0") return "arg --port 0";
     for (const auto& probe : container.probes)
         if (std::ranges::contains(script_words(probe.command), "--tls")) return "probe with --tls";
+    // The Valkey chart has its Sentinels' settings and probes in mounted scripts, and mounts /tls only with TLS.
+    if (is_valkey_chart_sentinel(container) &&
+        std::ranges::contains(container.mounts, "/tls", &kube::VolumeMount::path))
+        return "mount /tls";
     return std::nullopt;
 }
 
