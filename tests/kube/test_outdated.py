@@ -61,6 +61,14 @@ class Outdated(Switching):
         self.assertIn(f"redisctl restart {SECOND}", self.hint_while_pending(SECOND))
         self.assertRegex(self.hint_while_pending(FIRST), f"kubectl .*delete pod .*{FIRST}")
 
+    def test_with_a_guard_the_hint_takes_no_lock(self):
+        guard = self.begin("guard")
+        self.addCleanup(guard.finish)
+        self.addCleanup(guard.process.terminate)
+        guard.until_event("watch", "started", seconds=60)
+        self.change_template("RollingUpdate")
+        self.assertRegex(self.hint_while_pending(THIRD), f"kubectl .*delete pod .*{THIRD}")
+
     def test_a_label_that_holds_an_operator_back_hides_nothing(self):
         self.change_template(updated=(FIRST, SECOND, THIRD))
         self.cluster.change("pods", FIRST, lambda pod: pod["metadata"].update(annotations={"redisctl.io/revision": "a"}))
@@ -88,6 +96,8 @@ class Outdated(Switching):
 
     def test_a_rolling_update_is_left_to_kubernetes(self):
         self.change_template("RollingUpdate")
+        finding, = self.status()["findings"]
+        self.assertRegex(finding["hint"], f"kubectl .*rollout status statefulset .*{NAME}")
         error, = self.restart(code=6)["errors"]
         self.assertRegex(error["hint"], r"kubectl .*patch statefulset .*OnDelete")
         self.assertEqual(self.cluster.deleted, [])

@@ -100,8 +100,9 @@ void count_pods(const StatefulSets& sets, Observation& seen) {
     const rules::PodCounts counts(sets, seen.found.inventory.pods->servers);
     for (InstanceState& state : seen.instances) {
         counts.add_to(state);
-        if (sets) rules::explain_removed_master_pod(state, *sets);
-        rules::add_outdated_pods(state);
+        if (!sets) continue;
+        rules::explain_removed_master_pod(state, *sets);
+        rules::add_outdated_pods(state, *sets);
     }
 }
 
@@ -179,12 +180,12 @@ Result<Observation> roles(Context& context, Extras extras, Purpose purpose) {
         recognize_by_mounted_files(context, views, result);
         TRY(specs.add_to(result.instances));
     }
-    if (sets) count_pods(*sets, result);
     auto [locks, guards] = leases.await();
     result.leases = std::move(locks);
     for (InstanceState& state : result.instances)
         if (const auto lease = guards.find(state.full_name()); lease != guards.end())
             state.guard = std::move(lease->second);
+    if (sets) count_pods(*sets, result);
     if (pending_operator) TRY(pending_operator->add_to(result));
     for (InstanceState& state : result.instances) report_patched_scripts(context, state);
     return result;

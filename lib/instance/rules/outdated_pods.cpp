@@ -1,6 +1,8 @@
 #include "rules/outdated_pods.h"
 
 #include "base/text.h"
+#include "fleet/grouping.h"
+#include "kube/rollout.h"
 #include "redis/info_fields.h"
 #include "rules/findings.h"
 
@@ -18,7 +20,12 @@ namespace {
 // cannot start (kubernetes.io, StatefulSets, "Forced rollback").
 std::string replacement_hint(const Findings& out, const InstanceState& state, const NodeState& stuck) {
     const std::string why = fmt::format("Kubernetes does not update {} while it cannot start", stuck.pod);
-    if (state.only_master() != nullptr) return why + ": " + out.command("restart", stuck.pod);
+    if (state.only_master() != nullptr) {
+        // `restart` holds the lock, which the guard needs to move the master as the rollout goes on.
+        const bool is_guarded = state.guard && state.guard->is_held;
+        return why + ": " +
+               (is_guarded ? out.kubectl("delete pod", stuck.pod) : out.command("restart", stuck.pod).text());
+    }
     const auto has_keys = [](const NodeState& node) { return node.view && redis::count_keys(node.info) > 0; };
     const char* risk = std::ranges::any_of(state.nodes, has_keys)
                            ? "if it is the master and keeps no data files, fail over first, or it comes back empty\n"
@@ -26,20 +33,33 @@ std::string replacement_hint(const Findings& out, const InstanceState& state, co
     return fmt::format("{}{}: {}", risk, why, out.kubectl("delete pod", stuck.pod));
 }
 
-std::string hint_for(const Findings& out, const InstanceState& state, const std::string& first_pod) {
+const kube::StatefulSet* rolling_set_of(const kube::Pod* pod, std::span<const kube::StatefulSet> sets) {
+    if (pod == nullptr) return nullptr;
+    const std::string name = fleet::workload(*pod);
+    const auto found = std::ranges::find_if(sets, [&](const kube::StatefulSet& set) {
+        return set.meta.ns == pod->meta.ns && set.meta.name == name && set.update_strategy == "RollingUpdate" &&
+               kube::has_pending_rollout(set);
+    });
+    return found == sets.end() ? nullptr : &*found;
+}
+
+std::string hint_for(const Findings& out, const InstanceState& state, const std::string& first_pod,
+                     std::span<const kube::StatefulSet> sets) {
     for (const NodeState& node : state.nodes)
         if (node.not_running && node.outdated && !node.terminating) return replacement_hint(out, state, node);
     for (const NodeState& node : state.nodes)
         if (node.not_running && !node.terminating)
             return fmt::format("wait for {}, which has the new template; if it does not start, correct that template",
                                node.pod);
+    if (const kube::StatefulSet* set = rolling_set_of(kube::pod_named(state.pods, first_pod), sets))
+        return "wait while Kubernetes replaces them: " + out.kubectl("rollout status statefulset", set->meta.name);
     if (std::ranges::any_of(state.nodes, &NodeState::outdated)) return out.command("restart", "--outdated").text();
     return "replace one Sentinel at a time: " + out.kubectl("delete pod", first_pod);
 }
 
 }  // namespace
 
-void add_outdated_pods(InstanceState& state) {
+void add_outdated_pods(InstanceState& state, std::span<const kube::StatefulSet> sets) {
     if (!state.sets_in_upgrade.empty()) return;
     std::vector<std::string> pods;
     for (const ProcessState* process : state.processes())
@@ -47,7 +67,7 @@ void add_outdated_pods(InstanceState& state) {
     if (pods.empty()) return;
 
     Findings out(state);
-    const std::string hint = hint_for(out, state, pods.front());
+    const std::string hint = hint_for(out, state, pods.front(), sets);
     const char* verb = pods.size() == 1 ? "runs" : "run";
     out.add(Severity::info, "PODS_OUTDATED", "", fmt::format("{} {} an outdated pod template", some_of(pods), verb),
             hint);
