@@ -56,7 +56,7 @@ void DrainWatch::on_poll(const InstanceState& state, const std::string& master, 
     if (may_move)
         report(plan_move(state, *node, *signs, out));
     else if (signs->contains(node->pod) || node->worker.is_not_ready)
-        note_once("after an API outage, the guard waits a minute before it moves the master",
+        note_once("after an API outage, the guard waits a minute before it moves a running master",
                   {ErrorCode::timeout, "kube-proxy may not have reconnected", {}, {}, {}});
 }
 
