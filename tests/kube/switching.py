@@ -3,14 +3,17 @@ port-forwards, and what must be true afterwards."""
 from changing import PASSWORD, Change, Changing, Running
 from cluster import NAME, POD_NAME, SERVICES, Cluster
 from servers import Server, eventually
+from versions import INSTALLED
 
 FIRST, SECOND, THIRD = (f"{NAME}-{i}" for i in range(3))
 
 
 class Switching(Changing):
+    server_version = INSTALLED
+
     def setUp(self):
         super().setUp()
-        self.servers = self.system(f"masterauth {PASSWORD}", password=PASSWORD)
+        self.servers = self.system(f"masterauth {PASSWORD}", password=PASSWORD, version=self.server_version)
         self.cluster = self.enterContext(Cluster(self.servers, self.authority()))
         self.config = self.cluster.kubeconfig()
         self.writer, self.left = None, []

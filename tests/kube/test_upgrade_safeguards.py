@@ -28,6 +28,8 @@ class Registry(Workloads):
 
 
 class Safeguards(Switching):
+    server_version = "7.0"  # the images below are newer or older than this
+
     def setUp(self):
         super().setUp()
         self.cluster = self.enterContext(Registry(self.servers))

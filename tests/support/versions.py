@@ -22,14 +22,17 @@ from testbed.places import Broken, CannotRun  # noqa: E402
 # version → Debian's suite and the program in it
 FROM_DEBIAN = {
     "6.0": ("bullseye", "redis-server"),
+    "7.0": ("bookworm", "redis-server"),
     "8.0": ("trixie", "redis-server"),
     "valkey-8.1": ("trixie", "valkey-server"),
     "valkey-9": ("forky", "valkey-server"),
 }
-PACKAGES = {"bullseye": "redis-server", "trixie": "redis-server,valkey-server", "forky": "valkey-server"}
+PACKAGES = {"bullseye": "redis-server", "bookworm": "redis-server", "trixie": "redis-server,valkey-server",
+            "forky": "valkey-server"}
 # version → conda-forge's redis-server. Debian has none of these.
 FROM_CONDA_FORGE = {"6.2": "6.2.6", "7.4": "7.4.7", "8.6": "8.6.2", "8.8": "8.8.0"}
-VERSIONS = (*FROM_DEBIAN, *FROM_CONDA_FORGE)
+# Those that tests cover beside the installed one, which is 7.0 on Debian 12.
+VERSIONS = tuple(version for version in (*FROM_DEBIAN, *FROM_CONDA_FORGE) if version != "7.0")
 INSTALLED = "installed"
 
 
