@@ -88,8 +88,8 @@ std::vector<std::string> deployment_notes(const InstanceState& state, const Rele
             "`kustomize.toolkit.fluxcd.io/substitute: disabled`.");
     if (lacks_argo_cd_route(release))
         notes.push_back(
-            "With these values, Argo CD skips the master's Service: it neither updates it, nor creates it for a new "
-            "Application. For values without that limit: " +
+            "Without --deployed-by, the values make Argo CD skip the master's Service: it neither updates it, nor "
+            "creates it for a new Application. To avoid that: " +
             Hint("harden", "--deployed-by", model::argo_cd_route));
     if (model::is_hardened(state)) return notes;
     if (release.deployed_by == DeployedBy::helm)
