@@ -144,7 +144,8 @@ def redis_ha(system: System, haproxy: bool) -> contextlib.AbstractContextManager
     probes = {"readinessProbe": {"initialDelaySeconds": 2, "periodSeconds": 5, "successThreshold": 1}, "startupProbe": {"initialDelaySeconds": 2}}
     return helm_release(system, "redis-ha", {
         "image": local_image("redis", False), "auth": True, "redisPassword": PASSWORD, "hardAntiAffinity": False, "redis": probes, "sentinel": probes,
-        "splitBrainDetection": probes, "persistentVolume": {"storageClass": volumes.CLASS, "size": "100Mi"},
+        "splitBrainDetection": {"readinessProbe": probes["readinessProbe"]},
+        "persistentVolume": {"storageClass": volumes.CLASS, "size": "100Mi"},
         "haproxy": {"enabled": haproxy, "replicas": 1, "image": local_image("haproxy", False)}})
 
 
