@@ -46,7 +46,9 @@ def install_libraries():
     source = BUILD / "yaml-cpp"
     source.mkdir()
     subprocess.run(["tar", "-xJ", "--strip-components=1"], input=archive, cwd=source, check=True)
-    build(source, source / "build", prefix, "-DYAML_CPP_BUILD_TOOLS=OFF", f"-DCMAKE_INSTALL_PREFIX={prefix}", flags="-include cstdint")
+    # yaml-cpp 0.8 asks for the policies of CMake 3.4, which CMake 4 no longer has.
+    build(source, source / "build", prefix, "-DYAML_CPP_BUILD_TOOLS=OFF", f"-DCMAKE_INSTALL_PREFIX={prefix}",
+          "-DCMAKE_POLICY_VERSION_MINIMUM=3.5", flags="-include cstdint")
     tool("cmake", "--install", "build", cwd=source)
     # conda-forge has no wslay, which is plain C.
     (prefix / "include/wslay").symlink_to("/usr/include/wslay")
