@@ -37,7 +37,9 @@ def kubeconfig() -> dict:
 
 
 def authority(folder: Path, name: str) -> None:
-    openssl("req", "-x509", *CURVE, "-days", "365", "-subj", f"/CN={name}", "-keyout", folder / "ca.key", "-out", folder / "ca.crt")
+    # From 3.13 on, Python's default TLS context refuses a CA without a key usage.
+    openssl("req", "-x509", *CURVE, "-days", "365", "-subj", f"/CN={name}", "-addext", "keyUsage=critical,keyCertSign",
+            "-keyout", folder / "ca.key", "-out", folder / "ca.crt")
 
 
 def certificate(folder: Path, name: str, subject: str, extensions: str, days: int = 365) -> None:
