@@ -78,7 +78,9 @@ class Keeping(Switching):
         found = {kind: {each["metadata"]["name"] for each in get(kind, "-n", self.redis.namespace)["items"]} for kind in TEMPORARY}
         found["began"] = {(name, pod["metadata"]["uid"], *(each["restartCount"] for each in pod["status"]["containerStatuses"]))
                           for name, pod in pods(self.redis.namespace).items() if name in self.redis.names}
-        found["volumes"] = {each.name for each in (VOLUMES / "volumes").iterdir()}
+        # Other modules create and delete volumes at the same time. A PV is deleted only after its directory.
+        found["volumes"] = {each["metadata"]["name"] for each in get("persistentvolumes")["items"]
+                            if each["spec"].get("claimRef", {}).get("namespace") == self.redis.namespace}
         return found
 
     def nothing_left(self) -> None:
