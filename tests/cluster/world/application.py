@@ -26,7 +26,6 @@ def connect_to_server(host: str, ca_file: str | None, timeout: float) -> Client:
         return Client(connection)
     context = ssl.create_default_context(cafile=ca_file)
     context.check_hostname = False
-    context.verify_flags &= ~ssl.VERIFY_X509_STRICT  # the tests' CA has no key usage
     return Client(context.wrap_socket(connection))
 
 
