@@ -9,7 +9,7 @@ import subprocess
 import tempfile
 
 from testbed.extras import DRIVER
-from testbed.places import ROOT, VOLUMES
+from testbed.places import ROOT
 from world import people, systems, volumes
 from world.charts import Switching, leading_to
 from world.kubectl import KUBECONFIG, eventually, get, kubectl, pods, ready
@@ -246,10 +246,8 @@ class Restoring(Keeping):
 
     def test_its_volume_cannot_be_made(self):
         """In the provisioner's words: the storage has lost what the snapshot stands for."""
-        before = volumes.snapshot_folders()
         made = self.create()
-        lost, = volumes.snapshot_folders() - before
-        shutil.rmtree(VOLUMES / "snapshots" / lost)
+        shutil.rmtree(volumes.folder_of_snapshot(made["snapshot"], self.redis.namespace))
         failed = self.restore(made["snapshot"], "--replace-all", "--load-wait", "3s")
         self.check_error(failed, 4, "NOT_STARTED")
         self.assertIn("NotFound", failed.result["errors"][0]["cause"], failed)

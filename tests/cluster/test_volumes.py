@@ -3,7 +3,6 @@ import json
 import shutil
 import unittest
 
-from testbed.places import VOLUMES
 from world import systems, volumes
 from world.kubectl import eventually, get, kubectl, pods
 
@@ -69,12 +68,12 @@ class Layer(unittest.TestCase):
         eventually("its volume is gone", lambda: not handle.exists(), 30)
 
     def test_it_goes_with_its_object(self):
-        before = volumes.snapshot_folders()
         apply(volumes.snapshot("short", NAMESPACE, "first"))
         eventually("it is ready", lambda: status_of("short").get("readyToUse"), 30)
-        self.assertEqual(len(volumes.snapshot_folders() - before), 1)
+        folder = volumes.folder_of_snapshot("short", NAMESPACE)
+        self.assertTrue(folder.is_dir())
         kubectl("delete", "volumesnapshot", "short", "-n", NAMESPACE)
-        eventually("its folder is gone", lambda: volumes.snapshot_folders() <= before, 30)
+        eventually("its folder is gone", lambda: not folder.exists(), 30)
 
     def test_ready_after_a_while(self):
         apply(volumes.snapshot("slow", NAMESPACE, "first", volumes.SLOW))
@@ -83,11 +82,9 @@ class Layer(unittest.TestCase):
         eventually("it is ready", lambda: status_of("slow").get("readyToUse"), 30)
 
     def test_a_volume_that_cannot_be_made(self):
-        before = volumes.snapshot_folders()
         apply(volumes.snapshot("lost", NAMESPACE, "first"))
         eventually("it is ready", lambda: status_of("lost").get("readyToUse"), 30)
-        made, = volumes.snapshot_folders() - before
-        shutil.rmtree(VOLUMES / "snapshots" / made)
+        shutil.rmtree(volumes.folder_of_snapshot("lost", NAMESPACE))
         apply(volumes.claim("from-lost", NAMESPACE, "lost"), pod("waits", "from-lost", "true"))
 
         def told() -> str:

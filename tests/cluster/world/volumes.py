@@ -50,5 +50,6 @@ def folder_of(claim_name: str, namespace: str):
     return VOLUMES / "volumes" / get("pvc", claim_name, "-n", namespace)["spec"]["volumeName"] / "data"
 
 
-def snapshot_folders() -> set:
-    return {each.name for each in (VOLUMES / "snapshots").iterdir()}
+def folder_of_snapshot(name: str, namespace: str):
+    content = get("volumesnapshot", name, "-n", namespace)["status"]["boundVolumeSnapshotContentName"]
+    return VOLUMES / "snapshots" / get("volumesnapshotcontent", content)["status"]["snapshotHandle"]
