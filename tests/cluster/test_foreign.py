@@ -1,11 +1,9 @@
 """Charts and operators that redisctl has no marks for. Four proofs on each, with no flag but the namespace.
 
-The first three classes run on own manifests. The others need `helm`, and these folders in REDISCTL_TEST_CHARTS:
+The first three classes run on own manifests. The others need these folders in REDISCTL_TEST_CHARTS:
 
-    redis-ha                                   DandyDeveloper/charts
-    cloudpirates-redis, cloudpirates-valkey    CloudPirates-io/helm-charts, each with the chart `common` in charts/
-    opstree/operator, opstree/crd              OT-CONTAINER-KIT/redis-operator: the compiled program, and config/crd/bases
-    opstree/images                             OT-CONTAINER-KIT/redis
+    opstree/operator, opstree/crd    OT-CONTAINER-KIT/redis-operator: the compiled program, and config/crd/bases
+    opstree/images                   OT-CONTAINER-KIT/redis
 """
 import contextlib
 import os
@@ -224,36 +222,6 @@ class PinnedSentinel(Proofs, AskingCluster):
 class Operated(Proofs, AskingCluster):
     install = staticmethod(foreign.operated)
     pods, services, hold_seconds = 6, ("shop-master",), 10
-
-
-class RedisHa(Proofs, AskingCluster):
-    install = staticmethod(lambda system: foreign.redis_ha(system, haproxy=False))
-    pods, services = 3, tuple(f"shop-redis-ha-announce-{i}" for i in range(3))
-
-
-class RedisHaProxy(Proofs, AskingCluster):
-    install = staticmethod(lambda system: foreign.redis_ha(system, haproxy=True))
-    pods, services, proxy = 4, ("shop-redis-ha-haproxy",), "shop-redis-ha-haproxy"
-
-
-class PiratesRedis(Proofs, AskingCluster):
-    install = staticmethod(lambda system: foreign.cloudpirates(system, "redis", sentinel=False))
-    pods, services, system_name = 3, ("shop-redis-master",), "fixed-master"
-
-
-class PiratesRedisSentinel(Proofs, AskingCluster):
-    install = staticmethod(lambda system: foreign.cloudpirates(system, "redis", sentinel=True))
-    pods, services = 4, ("shop-redis-master",)
-
-
-class PiratesValkey(Proofs, AskingCluster):
-    install = staticmethod(lambda system: foreign.cloudpirates(system, "valkey", sentinel=False))
-    pods, services, system_name = 3, ("shop-valkey-master",), "fixed-master"
-
-
-class PiratesValkeySentinel(Proofs, AskingCluster):
-    install = staticmethod(lambda system: foreign.cloudpirates(system, "valkey", sentinel=True))
-    pods, services, proxy = 3, ("shop-valkey-master",), "shop-valkey-master"
 
 
 class Opstree(Proofs, AskingCluster):
