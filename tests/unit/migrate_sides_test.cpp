@@ -81,6 +81,27 @@ TEST_CASE("In Kubernetes each system's own nodes tell which one is its top") {
     CHECK(sides_in_kubernetes({{1, ""}, {2, ""}, {3, ""}, {4, "db:3"}}) == "SPLIT_BRAIN");
 }
 
+TEST_CASE("The stage is unknown while a node that could be an instance's root does not answer") {
+    const auto sides_without = [](size_t silent, InstanceState state, const migrate::Places& places = {}) {
+        state.nodes[silent].view = fail(Error{ErrorCode::timeout, "no answer", "", "", "NO_ANSWER"});
+        const auto found = migrate::sides_of(state, places);
+        return found ? found->source + " " + found->target : found.error().reason;
+    };
+    const InstanceState moved = in_kubernetes({{1, "db:3"}, {2, "db:1"}, {3, ""}, {4, "db:3"}});
+    CHECK(sides_without(0, moved) == "NO_ANSWER");
+    CHECK(sides_without(1, moved) == "db:1 db:3");
+    CHECK(sides_without(2, moved) == "NO_ANSWER");
+    CHECK(sides_without(3, moved) == "db:1 db:3");
+    CHECK(sides_without(2, moved, {net::HostPort{"db", 1}, net::HostPort{"db", 4}, {}}) == "NO_ANSWER");
+
+    InstanceState through_service = moved;
+    through_service.nodes[3].master_node.clear();
+    CHECK(sides_without(2, through_service) == "NO_ANSWER");
+
+    // The old instance has failed over, so the migration can be cancelled without its first master.
+    CHECK(sides_without(0, in_kubernetes({{1, ""}, {2, ""}, {3, "db:1"}, {4, "db:3"}})) == "db:2 db:3");
+}
+
 TEST_CASE("The lines to paste name both systems") {
     CHECK(migrate::Sides{"db:1", "db:3", Stage::apart, true, {}}.line("start").text() ==
           "redisctl migrate start --host db:1 --to-host db:3");

@@ -21,7 +21,6 @@ Result<std::string> named_node(const InstanceState& state, const net::HostPort& 
         // Prefer the error of the first, short probe. A server just closes an unauthenticated connection that sends
         // many requests.
         if (node.error()) return fail(*node.error());
-        if (!node.view) return fail(node.view.error());
         return node.name;
     }
     return fail(ErrorCode::not_found, fmt::format("{} was not found", net::to_string(address)));
@@ -38,12 +37,26 @@ std::vector<std::string> chain_from(const InstanceState& state, const std::strin
     }
 }
 
+Error stage_unknown_without(const NodeState& node) {
+    Error error = *node.error();
+    error.cause = error.cause.empty() ? error.message : fmt::format("{}: {}", error.message, error.cause);
+    error.message = fmt::format("the migration's stage is unknown, because {} cannot be read", node.name);
+    return error;
+}
+
+bool follows_other_instance(const InstanceState& state, const std::string& name) {
+    const NodeState& node = *state.node(name);
+    if (const NodeState* master = state.node(node.master_node)) return master->of_other_system != node.of_other_system;
+    return fleet::is_relay_port(node.view->master_port.value_or(0));
+}
+
 // The replication root of one instance: its master, or the node that replicates from the other instance. After a
 // Sentinel failover all its nodes may do so; then one whose link is up is preferred. A replica that follows a Service
-// has no known master here, so it comes after those that have one.
+// has no known master here, so it comes after those that have one. If no node that answers is evidently the root, one
+// that does not answer may be.
 Result<std::string> top_of(const InstanceState& state, bool other_system) {
     std::vector<std::string> masters, followers, cut_off;
-    const Error* silent = nullptr;
+    const NodeState* silent = nullptr;
     const auto is_ours = [&](const std::string& node) {
         return state.nodes[*state.index_of(node)].of_other_system == other_system;
     };
@@ -52,7 +65,7 @@ Result<std::string> top_of(const InstanceState& state, bool other_system) {
         if (!is_ours(name)) continue;
         const auto& view = state.nodes[i].view;
         if (!view) {
-            silent = &view.error();
+            silent = &state.nodes[i];
             continue;
         }
         const std::vector<std::string> chain = chain_from(state, name);
@@ -63,11 +76,12 @@ Result<std::string> top_of(const InstanceState& state, bool other_system) {
             (view->link_up == true ? followers : cut_off).push_back(name);
     }
     followers.insert(followers.end(), cut_off.begin(), cut_off.end());
+    if (silent) std::erase_if(followers, [&](const std::string& name) { return !follows_other_instance(state, name); });
     std::ranges::stable_partition(followers,
                                   [&](const std::string& name) { return chain_from(state, name).size() > 1; });
     if (masters.size() == 1) return masters.front();
     if (masters.empty() && !followers.empty()) return followers.front();
-    if (masters.empty() && silent) return fail(*silent);
+    if (masters.empty() && silent) return fail(stage_unknown_without(*silent));
     return fail(Error{
         ErrorCode::refused,
         other_system ? "the new instance has no single master" : "the old instance has no single master",
@@ -133,6 +147,10 @@ Result<Sides> sides_of(const InstanceState& state, const Places& places) {
     Sides sides{from, to, Stage::apart, places.source.has_value(), places.to_instance};
     const std::vector<std::string> up = chain_from(state, from), to_up = chain_from(state, to);
     if (up.back() != to_up.back()) {
+        // They are linked through a master that does not answer, and that may belong to either instance.
+        const NodeState* master = state.node(state.node(up.back())->master_node);
+        if (master != nullptr && master->error() && master->name == state.node(to_up.back())->master_node)
+            return fail(stage_unknown_without(*master));
         sides.source = up.back(), sides.target = to_up.back();
         return sides;
     }
