@@ -43,7 +43,7 @@ const kube::StatefulSet* rolling_set_of(const kube::Pod* pod, std::span<const ku
     return found == sets.end() ? nullptr : &*found;
 }
 
-std::string hint_for(const Findings& out, const InstanceState& state, const std::string& first_pod,
+std::string hint_for(const Findings& out, const InstanceState& state, const std::vector<std::string>& pods,
                      std::span<const kube::StatefulSet> sets) {
     for (const NodeState& node : state.nodes)
         if (node.not_running && node.outdated && !node.terminating) return replacement_hint(out, state, node);
@@ -51,10 +51,11 @@ std::string hint_for(const Findings& out, const InstanceState& state, const std:
         if (node.not_running && !node.terminating)
             return fmt::format("wait for {}, which has the new template; if it does not start, correct that template",
                                node.pod);
-    if (const kube::StatefulSet* set = rolling_set_of(kube::pod_named(state.pods, first_pod), sets))
-        return "wait while Kubernetes replaces them: " + out.kubectl("rollout status statefulset", set->meta.name);
+    for (const std::string& pod : pods)
+        if (const kube::StatefulSet* set = rolling_set_of(kube::pod_named(state.pods, pod), sets))
+            return "wait while Kubernetes replaces them: " + out.kubectl("rollout status statefulset", set->meta.name);
     if (std::ranges::any_of(state.nodes, &NodeState::outdated)) return out.command("restart", "--outdated").text();
-    return "replace one Sentinel at a time: " + out.kubectl("delete pod", first_pod);
+    return "replace one Sentinel at a time: " + out.kubectl("delete pod", pods.front());
 }
 
 }  // namespace
@@ -67,7 +68,7 @@ void add_outdated_pods(InstanceState& state, std::span<const kube::StatefulSet> 
     if (pods.empty()) return;
 
     Findings out(state);
-    const std::string hint = hint_for(out, state, pods.front(), sets);
+    const std::string hint = hint_for(out, state, pods, sets);
     const char* verb = pods.size() == 1 ? "runs" : "run";
     out.add(Severity::info, "PODS_OUTDATED", "", fmt::format("{} {} an outdated pod template", some_of(pods), verb),
             hint);

@@ -49,7 +49,8 @@ std::vector<FindingCode> instance_finding_codes() {
          info,
          "pods run an older template than their StatefulSet has, as after a `helm upgrade` with the update strategy "
          "`OnDelete`",
-         "replace them with the master last; Sentinels in pods of their own are replaced by deleting one at a time",
+         "wait if a rolling update is in progress, or else replace them with the master last; Sentinels in pods of "
+         "their own are replaced by deleting one at a time",
          {"redisctl restart --outdated"}},
         {"POD_COUNT_UNKNOWN",
          info,
