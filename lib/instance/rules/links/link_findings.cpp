@@ -60,11 +60,13 @@ bool explain_unbound_address(const std::vector<FaultyLink>& faulty, Finding& fin
 }
 
 // The links were read after the finding was made, and a replica connects within milliseconds.
-bool explain_reconnection(const InstanceState& state, const std::vector<Link>& links, Finding& finding) {
+bool explain_reconnection(const InstanceState& state, Finding& finding) {
+    if (finding.code != "REPLICA_LINK_DOWN") return false;
+    const std::vector<Link> links = links_of(state);
     const auto link = std::ranges::find_if(links, [&](const Link& one) {
         return one.is_replication() && one.state != LinkState::standby && one.from.name() == finding.node;
     });
-    if (finding.code != "REPLICA_LINK_DOWN" || link == links.end() || link->is_broken()) return false;
+    if (link == links.end() || link->is_broken()) return false;
     finding.message += link->state == LinkState::up ? ": it has reconnected since" : ": a full resync has begun since";
     finding.hint = "wait until it has caught up: " + Findings(state).command("replication-info");
     finding.hint_command.clear();
@@ -106,7 +108,6 @@ std::string code_of(const FaultyLink& one) {
 void explain_link_findings(const InstanceState& state, const std::vector<FaultyLink>& faulty,
                            std::vector<Finding>& findings) {
     const std::vector<LinkFault> locked_out = lockouts(state);
-    const std::vector<Link> links = links_of(state);
     for (Finding& finding : findings) {
         if (explain_unbound_address(faulty, finding) || explain_lockout(state, locked_out, finding)) continue;
         const bool own = is_about_own_link(finding), of_sentinels = follows_from_sentinel_links(finding);
@@ -131,7 +132,7 @@ void explain_link_findings(const InstanceState& state, const std::vector<FaultyL
             fixes.push_back(fault.fix);
             if (!fault.fix_command.empty()) fix_command = fault.fix_command;
         }
-        if (fixes.empty() && (!asks_for_diagnosis || explain_reconnection(state, links, finding))) continue;
+        if (fixes.empty() && (!asks_for_diagnosis || explain_reconnection(state, finding))) continue;
         if (!causes.empty() && (own || asks_for_diagnosis)) add_causes(finding, ": ", causes);
         finding.hint = fixes.empty() ? log_to_read(state, finding) : fmt::format("{}", fmt::join(fixes, "\n"));
         finding.hint_command = fix_command;
