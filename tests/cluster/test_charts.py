@@ -1,6 +1,6 @@
 """The charts as their authors publish them: installed, found healthy without a warning, switched under a writer without a loss, and restored.
 
-Where REDISCTL_TEST_CHARTS names a folder that has each chart in a folder of its own, its subcharts in charts/; and `helm` is on the PATH.
+Needs `helm` on the PATH, and the directories bitnami-redis* and sb-redis* in REDISCTL_TEST_CHARTS, with their subcharts in charts/.
 """
 import base64
 import contextlib
@@ -27,14 +27,13 @@ MASTER_SERVICE = {"sentinel.masterService.enabled": "true", "rbac.create": "true
 
 def ways(chart: Path) -> dict[str, dict[str, str]]:
     """How this chart is installed: a name for each way, and its values."""
-    about, values = (chart / "Chart.yaml").read_text(), (chart / "values.yaml").read_text()
-    if not re.search(r"^name: redis$", about, re.M):
-        return {}
-    if "bitnami" not in about:
+    if chart.name.startswith("sb-redis"):
         return {"replica": SB}
+    if not chart.name.startswith("bitnami-redis"):
+        return {}
     found = {"replication": BITNAMI | TWO_REPLICAS, "replication-tls": BITNAMI | TWO_REPLICAS | TLS,
              "sentinel": BITNAMI | WITH_SENTINEL, "sentinel-tls": BITNAMI | WITH_SENTINEL | TLS}
-    if "masterService:" in values:
+    if "masterService:" in (chart / "values.yaml").read_text():
         found["master-service"] = BITNAMI | WITH_SENTINEL | MASTER_SERVICE
     return found
 
