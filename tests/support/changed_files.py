@@ -9,7 +9,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 # Every file of this commit has passed the linters. Move it with each release, and when linting the files since then gets slow.
-LAST_LINTED = "04ebbb050371807caf46c2faa653f270d391ec78"
+LAST_LINTED = "4c0e3ca84faf3e7baafc1d93da1307c9548a5fa9"
 LINT_SETTINGS = {".clang-format", ".clang-tidy", "tests/ruff.toml"}
 
 
