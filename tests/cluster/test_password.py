@@ -3,7 +3,7 @@ import base64
 import json
 
 from world import systems
-from world.kubectl import eventually, get, kubectl, pods
+from world.kubectl import delete_pods, eventually, get, kubectl, pods
 from world.program import AskingCluster
 from world.switching import ReplyError, Switched, change_of, state_folder
 
@@ -73,7 +73,7 @@ class Rotated(AskingCluster):
         self.change(redis, "password", "rotate", "--finish", "--override", "pods-restarted")
         self.assertEqual((self.lets_in(redis, OLD), self.lets_in(redis, new)), ([], redis.names))
         master = next(name for name, role in redis.roles().items() if role == "master")
-        kubectl("delete", "pod", master, "-n", redis.namespace, "--grace-period=1")
+        delete_pods(redis.namespace, master, flags=("--grace-period=1",))
         redis.addresses.clear()
         eventually("the Sentinels promote another one",
                    lambda: any(role == "master" for name, role in redis.roles().items() if name != master) and len(pods(redis.namespace)) == 3, 90)

@@ -9,7 +9,7 @@ import speed
 
 from . import placed, workers
 from .charts import Switching
-from .kubectl import eventually, kubectl, pods
+from .kubectl import delete_pods, eventually, pods
 from .releases import Release
 from .writers import Writers
 
@@ -68,7 +68,7 @@ class Hardened(Switching):
         self.assertEqual(self.findings("doctor") & {"HARDENING_INCOMPLETE", "HOME_DRIFT", "PROBE_DEPENDS_ON_POD", "FAILOVER_REFUSED"}, set())
 
     def delete(self, *names: str) -> None:
-        kubectl("delete", "pod", *names, "-n", self.redis.namespace)
+        delete_pods(self.redis.namespace, *names)
 
     def delete_new_master(self) -> None:
         with self.unharmed_by("delete the new master", pause_limit=LONGEST_PAUSE_SECONDS):

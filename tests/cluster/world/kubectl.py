@@ -58,6 +58,16 @@ def ready(pod: dict) -> bool:
     return any(c["type"] == "Ready" and c["status"] == "True" for c in pod["status"].get("conditions", []))
 
 
+def delete_pods(namespace: str, *names: str, flags: tuple[str, ...] = ()) -> None:
+    """Waits itself, because kubectl can wait forever for a StatefulSet's next pod (kubernetes/kubernetes#135562)."""
+    def uids() -> set[str]:
+        return {pod["metadata"]["uid"] for name, pod in pods(namespace).items() if name in names}
+
+    deleted = uids()
+    kubectl("delete", "pod", *names, "-n", namespace, "--wait=false", *flags)
+    eventually(f"the pods {', '.join(names)} are gone", lambda: not deleted & uids(), 120)
+
+
 def delete_namespaces(*names: str, wait: bool = False) -> None:
     """Skips the pods' grace periods, in which a preStop hook would wait for a failover that cannot happen."""
     kubectl("delete", "namespace", "--wait=false", "--ignore-not-found", *names, check=False)

@@ -15,7 +15,7 @@ from running import Change, RunningProcess
 from writer import Writer
 
 from . import api
-from .kubectl import KUBECONFIG, eventually, get, kubectl, pods, ready
+from .kubectl import KUBECONFIG, delete_pods, eventually, get, kubectl, pods, ready
 from .program import Answer, redisctl, start
 from .systems import FOLDER, System
 
@@ -236,7 +236,7 @@ class Switched:
     def delete_pod(self, pod: str) -> None:
         """Until another one of its name is ready. What is left of the old one may still answer at its address for a moment."""
         uid = get("pod", pod, "-n", self.namespace)["metadata"]["uid"]
-        kubectl("delete", "pod", pod, "-n", self.namespace)
+        delete_pods(self.namespace, pod)
 
         def another() -> bool:
             found = pods(self.namespace).get(pod)
