@@ -190,7 +190,8 @@ TEST_CASE("A link that recovers before its diagnosis is not blamed on a fault in
     }
     it.renew();
     rules::explain_link_findings(it.state, rules::faulty_links(it.state), findings);
-    CHECK(findings.front().hint.contains("redisctl replication-info"));
+    CHECK(rules::has_reconnected(rules::links_of(it.state), findings.front()));
+    CHECK(findings.front().hint.contains("\nredisctl replication-info"));
     CHECK_FALSE(findings.front().hint.contains("kubectl logs"));
 }
 

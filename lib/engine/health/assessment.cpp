@@ -45,19 +45,32 @@ void add_recent_trouble(Context& context, Observation& seen) {
     }
 }
 
+// Starts again, once, if the diagnosis shows that a link has come up meanwhile.
+Result<Observation> observe_and_diagnose(Context& context, Depth depth, const observe::Options& options,
+                                         const Examination& examine) {
+    for (bool is_repeated = false;; is_repeated = true) {
+        TRY_ASSIGN(Observation seen, observe::observe(context, options));
+        observe::read_operations(context, seen, leftovers_at(depth));
+        if (depth >= Depth::health) std::ranges::for_each(seen.instances, rules::add_upgrade_findings);
+        bool is_outdated = false;
+        if (examine) {
+            TRY(examine(seen));
+        } else if (depth >= Depth::causes) {
+            for (InstanceState& state : seen.instances) {
+                TRY_ASSIGN(const FirstFindings findings, diagnose_trouble(context, state));
+                if (findings == FirstFindings::outdated) is_outdated = true;
+            }
+        }
+        if (!is_outdated || is_repeated) return seen;
+    }
+}
+
 }  // namespace
 
 Result<Observation> assess(Context& context, Depth depth, observe::Options options, const Examination& examine) {
     options.purpose = std::max(options.purpose, purpose_at(depth));
     context.reads_stalls = depth == Depth::trends;
-    TRY_ASSIGN(Observation seen, observe::observe(context, options));
-    observe::read_operations(context, seen, leftovers_at(depth));
-    if (depth >= Depth::health) std::ranges::for_each(seen.instances, rules::add_upgrade_findings);
-    if (examine) {
-        TRY(examine(seen));
-    } else if (depth >= Depth::causes) {
-        for (InstanceState& state : seen.instances) TRY(diagnose_trouble(context, state));
-    }
+    TRY_ASSIGN(Observation seen, observe_and_diagnose(context, depth, options, examine));
     if (depth >= Depth::causes) diagnose_hardening(context, seen.instances);
     if (depth >= Depth::health)
         for (InstanceState& state : seen.instances) check_saved_files(context, state);

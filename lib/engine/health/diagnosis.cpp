@@ -27,8 +27,8 @@ bool has_trouble_to_diagnose(const InstanceState& state) {
 
 }  // namespace
 
-Result<void> diagnose_trouble(Context& context, InstanceState& state) {
-    if (!has_trouble_to_diagnose(state)) return {};
+Result<FirstFindings> diagnose_trouble(Context& context, InstanceState& state) {
+    if (!has_trouble_to_diagnose(state)) return FirstFindings::current;
     // The report keeps the first readings, which all nodes gave at the same time.
     InstanceState detailed = state;
     TRY(observe::add_details(context, detailed));
@@ -40,7 +40,9 @@ Result<void> diagnose_trouble(Context& context, InstanceState& state) {
     rules::explain_link_findings(detailed, faulty, state.findings);
     critical_first(state.findings);
     rules::judge(state);
-    return {};
+    const std::vector<rules::Link> links = rules::links_of(detailed);
+    const auto is_outdated = [&](const Finding& finding) { return rules::has_reconnected(links, finding); };
+    return std::ranges::any_of(state.findings, is_outdated) ? FirstFindings::outdated : FirstFindings::current;
 }
 
 void add_new(std::vector<Finding>& all, std::vector<Finding> more) {

@@ -6,13 +6,17 @@
 #include "model/instance_state.h"
 #include "session/context.h"
 
+#include <cstdint>
 #include <vector>
 
 namespace redisctl::health {
 
+// Outdated: a replica has reconnected since they were made.
+enum class FirstFindings : uint8_t { current, outdated };
+
 // Finds the cause of each link in trouble, and checks doubtful key counts again. A healthy instance is asked nothing.
 // Errors: interrupted.
-Result<void> diagnose_trouble(Context& context, InstanceState& state);
+Result<FirstFindings> diagnose_trouble(Context& context, InstanceState& state);
 
 // Several rules may report the same finding.
 void add_new(std::vector<Finding>& all, std::vector<Finding> more);

@@ -61,14 +61,9 @@ bool explain_unbound_address(const std::vector<FaultyLink>& faulty, Finding& fin
 
 // The links were read after the finding was made, and a replica connects within milliseconds.
 bool explain_reconnection(const InstanceState& state, Finding& finding) {
-    if (finding.code != "REPLICA_LINK_DOWN") return false;
-    const std::vector<Link> links = links_of(state);
-    const auto link = std::ranges::find_if(links, [&](const Link& one) {
-        return one.is_replication() && one.state != LinkState::standby && one.from.name() == finding.node;
-    });
-    if (link == links.end() || link->is_broken()) return false;
-    finding.message += link->state == LinkState::up ? ": it has reconnected since" : ": a full resync has begun since";
-    finding.hint = "wait until it has caught up: " + Findings(state).command("replication-info");
+    if (!has_reconnected(links_of(state), finding)) return false;
+    finding.message += ": it has reconnected since";
+    finding.hint = "wait until it has caught up\n" + Findings(state).command("replication-info");
     finding.hint_command.clear();
     finding.needs_diagnosis = false;
     return true;
@@ -104,6 +99,14 @@ std::string code_of(const FaultyLink& one) {
 }
 
 }  // namespace
+
+bool has_reconnected(const std::vector<Link>& links, const Finding& finding) {
+    if (finding.code != "REPLICA_LINK_DOWN") return false;
+    return std::ranges::any_of(links, [&](const Link& link) {
+        return link.is_replication() && link.state != LinkState::standby && link.from.name() == finding.node &&
+               !link.is_broken();
+    });
+}
 
 void explain_link_findings(const InstanceState& state, const std::vector<FaultyLink>& faulty,
                            std::vector<Finding>& findings) {

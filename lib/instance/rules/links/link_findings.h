@@ -13,6 +13,9 @@ namespace redisctl::rules {
 void explain_link_findings(const InstanceState& state, const std::vector<FaultyLink>& faulty,
                            std::vector<Finding>& findings);
 
+// Whether `links` has a working link, or a resync, for a replica that an earlier reading found disconnected.
+bool has_reconnected(const std::vector<Link>& links, const Finding& finding);
+
 // One finding for each wrong setting that `explained` does not name yet, also where the link still works.
 std::vector<Finding> find_link_faults(const InstanceState& state, const std::vector<FaultyLink>& faulty,
                                       const std::vector<Finding>& explained);
