@@ -209,8 +209,11 @@ class Monitor(Asking):
         self.addCleanup(process.kill)
         eventually("it is monitored", lambda: is_monitored(self.master))
         with self.master.client() as client:
+            # Pipelined, because a thousand round trips can outlast the monitor's duration on a busy machine.
             for number in range(1000):
-                client.command("GET", f"key:{number}")
+                client.send("GET", f"key:{number}")
+            for _ in range(1000):
+                client.reply()
         return process
 
     def test_whoever_reads_slowly_holds_up_no_server(self):
