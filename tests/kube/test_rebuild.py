@@ -1,5 +1,7 @@
 """`rebuild`, and what `status` says about a crash loop, with real servers that fail on really damaged files."""
+import copy
 import shutil
+import threading
 
 from changing import PASSWORD, Changing
 from cluster import NAME
@@ -149,6 +151,23 @@ class Rebuild(Changing):
         refused = self.rebuild(THIRD, code=6, outcome="refused")
         self.assert_says(refused, "FILES_FAILED", THIRD, "executable file not found", hint="--image busybox")
         self.rebuild(THIRD, "--image", "busybox")
+
+    def test_a_crashing_pod_that_is_ready_for_a_moment(self):
+        def report_ready(pod):
+            pod["status"]["conditions"][0]["status"] = "True"
+            pod["status"]["containerStatuses"][0].update(ready=True, state={"running": {}})
+
+        self.make(*WITH_AOF)
+        self.cluster.damage(THIRD, AOF)
+        crashed = copy.deepcopy(self.cluster.get("pods", THIRD)["status"])
+        self.cluster.change("pods", THIRD, report_ready)
+        self.assert_says(self.rebuild(THIRD, code=6, outcome="refused"), "NOT_CRASHING", THIRD)
+
+        kubelet = threading.Timer(2, self.cluster.change, ("pods", THIRD, lambda pod: pod.update(status=crashed)))
+        kubelet.start()
+        self.addCleanup(kubelet.join)
+        self.rebuild(THIRD)
+        self.assertEqual(self.servers[2].command("DBSIZE"), KEYS)
 
     def test_a_running_pod_is_left_alone(self):
         self.make()

@@ -41,6 +41,8 @@ constexpr Millis rebuild_request_timeout{10'000};
 constexpr Millis rebuild_idle_timeout{600'000};  // the kubelet pauses up to 5 minutes between restarts
 constexpr int64_t rebuilt_max_lag_bytes = 1 << 20;
 constexpr Millis link_diagnosis_interval{2'000};
+constexpr Millis pod_status_delay{5'000};  // the kubelet looks for ended containers once a second
+constexpr Millis pod_status_interval{500};
 constexpr int64_t command_not_found = 127;  // the exit code of sh
 constexpr const char* files_failed = "FILES_FAILED";
 
@@ -53,6 +55,17 @@ bool is_overridden(const RebuildOptions& options, std::string_view check) {
     return std::ranges::count(options.overrides, check) > 0;
 }
 
+// Redis listens before it loads its files, so a crashing container can be Ready until the kubelet notices its next
+// exit.
+bool may_have_crashed_again(const InstanceState& state, const std::string& name) {
+    const NodeState* node = state.node(name);
+    if (node == nullptr || node->view) return false;
+    const kube::Pod* pod = kube::pod_named(state.pods, node->pod);
+    return pod != nullptr && std::ranges::any_of(pod->statuses, [&](const kube::ContainerStatus& status) {
+               return status.name == fleet::container_of(*pod, *node) && status.ready && status.restarts > 0;
+           });
+}
+
 class Rebuild {
   public:
     Rebuild(Context& context, const RebuildOptions& options, changes::ChangeObserver& observer)
@@ -62,7 +75,7 @@ class Rebuild {
           change_(context, "rebuild", observer) {}
 
     Result<changes::Ended> run() {
-        TRY_ASSIGN(state_, observe::for_change(context_, std::bind_front(&Rebuild::access_needed, this)));
+        TRY(observe_instance());
         const std::optional<size_t> index = state().index_of(options_.node);
         if (!index) return fail(unknown_node(options_.node, state().names()));
         change_.examined(state());
@@ -98,6 +111,15 @@ class Rebuild {
         return {kube::ephemeral_container_access(ns, options_.node),
                 kube::access_to("delete", kube::resource::pods, ns, options_.node),
                 kube::access_to("update", kube::resource::leases, ns, changes::LeaseLock::lease_name(seen.name))};
+    }
+
+    Result<void> observe_instance() {
+        const Deadline deadline = Deadline::after(pod_status_delay);
+        for (;;) {
+            TRY_ASSIGN(state_, observe::for_change(context_, std::bind_front(&Rebuild::access_needed, this)));
+            if (deadline.passed() || !may_have_crashed_again(state_, options_.node)) return {};
+            TRY(context_.loop().pause(Deadline::after(pod_status_interval)));
+        }
     }
 
     std::optional<Error> why_not_rebuildable(size_t index) const {
