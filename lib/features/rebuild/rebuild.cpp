@@ -55,17 +55,6 @@ bool is_overridden(const RebuildOptions& options, std::string_view check) {
     return std::ranges::count(options.overrides, check) > 0;
 }
 
-// Redis listens before it loads its files, so a crashing container can be Ready until the kubelet notices its next
-// exit.
-bool may_have_crashed_again(const InstanceState& state, const std::string& name) {
-    const NodeState* node = state.node(name);
-    if (node == nullptr || node->view) return false;
-    const kube::Pod* pod = kube::pod_named(state.pods, node->pod);
-    return pod != nullptr && std::ranges::any_of(pod->statuses, [&](const kube::ContainerStatus& status) {
-               return status.name == fleet::container_of(*pod, *node) && status.ready && status.restarts > 0;
-           });
-}
-
 class Rebuild {
   public:
     Rebuild(Context& context, const RebuildOptions& options, changes::ChangeObserver& observer)
@@ -117,7 +106,8 @@ class Rebuild {
         const Deadline deadline = Deadline::after(pod_status_delay);
         for (;;) {
             TRY_ASSIGN(state_, observe::for_change(context_, std::bind_front(&Rebuild::access_needed, this)));
-            if (deadline.passed() || !may_have_crashed_again(state_, options_.node)) return {};
+            const NodeState* node = state_.node(options_.node);
+            if (deadline.passed() || node == nullptr || !rules::may_have_crashed_again(state_, *node)) return {};
             TRY(context_.loop().pause(Deadline::after(pod_status_interval)));
         }
     }

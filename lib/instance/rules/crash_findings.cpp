@@ -20,15 +20,27 @@ bool has_lost_probed_pod(const InstanceState& state) {
            model::initial_master_pod(state, state.system).empty() && std::ranges::none_of(state.nodes, responds);
 }
 
+const kube::ContainerStatus* container_status(const kube::Pod& pod, const fleet::Node& node) {
+    const auto status = std::ranges::find(pod.statuses, fleet::container_of(pod, node), &kube::ContainerStatus::name);
+    return status == pod.statuses.end() ? nullptr : &*status;
+}
+
 }  // namespace
 
 bool is_crashing(const InstanceState& state, const fleet::Node& node) {
     const kube::Pod* pod = kube::pod_named(state.pods, node.pod);
     if (pod == nullptr || node.terminating || pod->phase != "Running") return false;
-    const auto status = std::ranges::find(pod->statuses, fleet::container_of(*pod, node), &kube::ContainerStatus::name);
-    if (status == pod->statuses.end() || status->ready) return false;
+    const kube::ContainerStatus* status = container_status(*pod, node);
+    if (status == nullptr || status->ready) return false;
     const bool has_exited = !status->running && status->waiting_reason.empty();
     return status->restarts > 0 || has_exited || status->waiting_reason == "CrashLoopBackOff";
+}
+
+bool may_have_crashed_again(const InstanceState& state, const NodeState& node) {
+    const kube::Pod* pod = kube::pod_named(state.pods, node.pod);
+    if (pod == nullptr || node.view) return false;
+    const kube::ContainerStatus* status = container_status(*pod, node);
+    return status != nullptr && status->ready && status->restarts > 0;
 }
 
 void advise_about_crash_loop(InstanceState& state, const fleet::Node& node, std::span<const std::string> log) {
