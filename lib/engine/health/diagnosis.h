@@ -11,7 +11,7 @@
 
 namespace redisctl::health {
 
-// Outdated: a replica has reconnected since they were made.
+// The findings of the first observation are outdated if a disconnected replica has reconnected since.
 enum class FirstFindings : uint8_t { current, outdated };
 
 // Finds the cause of each link in trouble, and checks doubtful key counts again. A healthy instance is asked nothing.

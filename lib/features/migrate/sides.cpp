@@ -18,8 +18,6 @@ namespace {
 Result<std::string> named_node(const InstanceState& state, const net::HostPort& address) {
     for (const NodeState& node : state.nodes) {
         if (!observe::known_as(node, address)) continue;
-        // Prefer the error of the first, short probe. A server just closes an unauthenticated connection that sends
-        // many requests.
         if (node.error()) return fail(*node.error());
         return node.name;
     }
@@ -147,7 +145,7 @@ Result<Sides> sides_of(const InstanceState& state, const Places& places) {
     Sides sides{from, to, Stage::apart, places.source.has_value(), places.to_instance};
     const std::vector<std::string> up = chain_from(state, from), to_up = chain_from(state, to);
     if (up.back() != to_up.back()) {
-        // They are linked through a master that does not answer, and that may belong to either instance.
+        // If both replicate from one master that does not answer, it is unknown which instance leads.
         const NodeState* master = state.node(state.node(up.back())->master_node);
         if (master != nullptr && master->error() && master->name == state.node(to_up.back())->master_node)
             return fail(stage_unknown_without(*master));
