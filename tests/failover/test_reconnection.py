@@ -1,11 +1,8 @@
 """`status` on a replica that reconnects while it is being read."""
 from changing import Changing
+from healing import await_link
 from links import Relay
-from servers import Server, eventually
-
-
-def await_link_status(replica: Server, status: str) -> None:
-    eventually(f"the link is {status}", lambda: replica.info()["master_link_status"] == status)
+from servers import Server
 
 
 class RepairingRelay(Relay):
@@ -18,7 +15,7 @@ class RepairingRelay(Relay):
     def rewrite(self, data: bytes) -> bytes:
         if b"master_link_status:down" in data:
             self.replica.command("CONFIG", "SET", "masterauth", "")
-            await_link_status(self.replica, "up")
+            await_link(self.replica, "up")
             self.has_repaired = True
         return data
 
@@ -30,7 +27,7 @@ class Reconnection(Changing):
         replica.command("CONFIG", "SET", "replica-announce-port", relay.port)
         replica.command("CONFIG", "SET", "masterauth", "wrong")
         replica.command("CLIENT", "KILL", "TYPE", "master")
-        await_link_status(replica, "down")
+        await_link(replica, "down")
 
         answer = self.start("status", "--host", master.address, "--host", relay.address, "--timeout", "20s").finish()
         self.assertTrue(relay.has_repaired, answer)
