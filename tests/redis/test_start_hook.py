@@ -1,4 +1,5 @@
 """The start hook of `redisctl harden`, on real servers."""
+import itertools
 import os
 import shutil
 import signal
@@ -661,16 +662,16 @@ class StaleService(Hooked):
         self.first.command("REPLICAOF", "127.0.0.1", 1)
         self.second.freeze()
 
-        def reads() -> str:
-            return self.first.info("commandstats")["cmdstat_info"].split(",")[0].removeprefix("calls=")
+        own_reads = itertools.count()
 
-        def is_read_by_the_hook() -> bool:
-            before = int(reads())
-            time.sleep(0.1)
-            return int(reads()) > before + 1
+        def other_reads() -> int:
+            calls = self.first.info("commandstats")["cmdstat_info"].split(",")[0].removeprefix("calls=")
+            return int(calls) - next(own_reads)
 
+        # Counted from before the start, or the hook's last check before its promotion could pass for its first read.
+        before = other_reads()
         self.master.run(timeout=0)
-        eventually("the hook has read the detached peer", is_read_by_the_hook, 30, 0)
+        eventually("the hook has read the detached peer", lambda: other_reads() > before, 30)
         self.first.command("REPLICAOF", "NO", "ONE")
         self.master.wait_for_log("is the master; run")
         self.assertFalse(self.master.is_master(), self.master.hook_log())
