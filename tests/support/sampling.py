@@ -5,7 +5,7 @@ from dataclasses import dataclass
 # In seconds of the modules' own durations. Modules with one worker run three at a time, and those with three workers one at a time.
 # Another build of the whole program would take a tenth of the run's processor time, so none fits.
 # Those that need the real charts have budgets of their own, because a run without the charts skips them.
-BUDGETS = {"one-worker": 2100, "three-workers": 600, "charts": 1800, "charts-workers": 800, "builds": 0}
+BUDGETS = {"one-worker": 1200, "three-workers": 350, "charts": 1200, "charts-workers": 800, "builds": 0}
 UNKNOWN_SECONDS = 600
 
 
