@@ -310,12 +310,6 @@ class Examination {
 
 }  // namespace
 
-std::optional<bool> persists(const NodeState& node) {
-    const std::string *aof = node.find_setting("appendonly"), *save = node.find_setting("save");
-    if (aof == nullptr || save == nullptr) return std::nullopt;
-    return *aof == "yes" || !save->empty();
-}
-
 std::vector<Finding> find_about_condition(const InstanceState& state, const Surroundings& surroundings) {
     return Examination(state, surroundings).run();
 }

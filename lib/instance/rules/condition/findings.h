@@ -8,6 +8,7 @@
 #include "kube/network_policy.h"
 #include "kube/pod_condition.h"
 #include "model/instance_state.h"
+#include "model/persistence.h"
 #include "rules/findings.h"
 #include "rules/links/links.h"
 
@@ -44,8 +45,7 @@ void find_about_wishes(Findings& out, const InstanceState& state, const kube::Fa
 // A part of it: what can be lost although nothing is wrong.
 void find_about_risks(Findings& out, const InstanceState& state, const Surroundings& surroundings);
 
-// Does it save or write an AOF? nullopt: it does not tell.
-std::optional<bool> persists(const NodeState& node);
+using model::persists;
 
 }  // namespace redisctl::rules
 
