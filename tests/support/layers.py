@@ -85,7 +85,7 @@ LAYERS = {
     "packages": Layer(TESTS / "packages", ("redis", "kube", "cluster"), whole_modules=True, limit_seconds=5400),
     # With more modules at once, probes time out, and port-forwards get too slow for a hand-over.
     "cluster": Layer(TESTS / "cluster", whole_modules=True, wrapper=IN_CLUSTER, pool=Pool("cluster", 3), limit_seconds=1800,
-                     only_when_named=("test_worker_matrix", "test_unattended_run")),
+                     only_when_named=("test_worker_matrix", "test_unattended_run", "test_after_failover_all")),
 }
 # They all configure build/lint.
 LINTERS = Pool("linters", 1)
