@@ -6,6 +6,7 @@
 #include "guard/chart_values.h"
 #include "guard/job_process.h"
 #include "guard/loop.h"
+#include "output/instruction.h"
 #include "output/json_text.h"
 #include "report/console.h"
 #include "report/fields.h"
@@ -16,6 +17,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 namespace redisctl {
 
@@ -81,7 +83,23 @@ Result<ExitCode> guard_listed_instances(Context& context, const std::string& fil
 void guard_values_fields(Fields& out, const guard::ChartValues& chart) {
     out.texts("instances", chart.instances, "NAMESPACE/NAME");
     out.custom("values", chart.values, {{"type", "object"}});
-    out.texts("notes", chart.notes);
+    out.texts("notes", output::sentences_of(chart.notes));
+}
+
+// A terminal gets the step that saves the values, and that step prints the next one.
+std::vector<output::Instruction> next_guard_steps(const guard::ChartValues& chart, const guard::GuardOptions& options,
+                                                  const output::Settings& settings) {
+    if (settings.out.tty)
+        return {
+            {"Save the values, which also prints how to deploy them", Hint::again() + std::string(" > guard.yaml")}};
+    const Hint::Words place =
+        chart.ns.empty() ? Hint::Words{"-n", "redisctl", "--create-namespace"} : Hint::Words{"-n", chart.ns};
+    std::vector<output::Instruction> steps;
+    steps.push_back({"With these values in guard.yaml, deploy the guard",
+                     Hint::helm("upgrade", "--install", "redisctl", "/usr/share/redisctl/chart", place,
+                                "--reuse-values", "-f", "guard.yaml", "--set", "image=IMAGE")});
+    if (!options.ignores_drains) steps.push_back({"Without a cluster administrator, add: --set rbac.cluster=false"});
+    return steps;
 }
 
 Result<ExitCode> print_guard_values(Context& context, const GuardFlags& flags, const guard::GuardOptions& options) {
@@ -102,13 +120,8 @@ Result<ExitCode> print_guard_values(Context& context, const GuardFlags& flags, c
     TRY(output.print(document));
     if (output::is_document(output.settings().format)) return ExitCode::ok;
 
-    for (const std::string& note : chart.notes) output.note(note);
-    const Hint::Words place =
-        chart.ns.empty() ? Hint::Words{"-n", "redisctl", "--create-namespace"} : Hint::Words{"-n", chart.ns};
-    output.note("Save the values as guard.yaml, and deploy them: " +
-                Hint::helm("upgrade", "--install", "redisctl", "/usr/share/redisctl/chart", place, "--reuse-values",
-                           "-f", "guard.yaml", "--set", "image=IMAGE"));
-    if (!options.ignores_drains) output.note("Without a cluster administrator, add: --set rbac.cluster=false");
+    output::print_notes(output, chart.notes);
+    output::print_notes(output, next_guard_steps(chart, options, output.settings()));
     return ExitCode::ok;
 }
 

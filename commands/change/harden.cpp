@@ -15,13 +15,12 @@
 #include "kube/login/local_file.h"
 #include "model/services.h"
 #include "observe/observe.h"
+#include "output/instruction.h"
 #include "output/json_text.h"
-#include "redis/password_places.h"
 #include "report/console.h"
 #include "report/fields.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <memory>
@@ -56,7 +55,7 @@ struct HardenOutput {
     bool ignores_selectors = false;
     Json values = nullptr, kustomization = nullptr;
     std::string text = {};
-    std::vector<std::string> steps = {}, notes = {};
+    std::vector<output::Instruction> steps = {}, notes = {};
 };
 
 void hardening_fields(Fields& out, const InstanceState& state, const HardenOutput& result) {
@@ -68,8 +67,8 @@ void hardening_fields(Fields& out, const InstanceState& state, const HardenOutpu
     out.custom("values", result.values, object_or_null);
     out.custom("kustomization", result.kustomization, object_or_null);
     out.add("text", result.text, "the file that is printed without --json");
-    out.texts("steps", result.steps, "what to do, in order");
-    out.texts("notes", result.notes);
+    out.texts("steps", output::sentences_of(result.steps), "what to do, in order");
+    out.texts("notes", output::sentences_of(result.notes));
 }
 
 void hook_script_fields(Fields& out, const model::HookScript& script) {
@@ -98,35 +97,58 @@ Result<ExitCode> verify_values_file(Context& context, const HardenOptions& optio
     return ExitCode::ok;
 }
 
-Result<ExitCode> print_hardening(Context& context, const InstanceState& state, const HardenOutput& result) {
-    output::Output& output = context.output();
+// Returns whether a person reads the output, and so needs the steps and notes as text.
+Result<bool> print_hardening(Context& context, const InstanceState& state, const HardenOutput& result) {
     output::Document document("Hardening", context.kube_context());
     document.add_item(fields_of(hardening_fields, state, result).json);
     document.add_name(state.name);
     document.set_text(result.text);
-    TRY(output.print(document));
-    if (output::is_document(output.settings().format)) return ExitCode::ok;
-    for (size_t i = 0; i < result.steps.size(); i++) output.note(fmt::format("{}. {}", i + 1, result.steps[i]));
-    for (const std::string& note : result.notes) output.note(note);
+    TRY(context.output().print(document));
+    return !output::is_document(context.output().settings().format);
+}
+
+// The fence is part of the values, so adding it later replaces every pod again.
+std::vector<output::Instruction> fence_advice(const InstanceState& state, const HardenOptions& options) {
+    if (options.self_fence || harden::has_self_fence(state)) return {};
+    const std::string need = "A later guard needs --self-fence to replace a master whose machine dies. ";
+    if (harden::why_no_self_fence(state))
+        return {{need + "The fence needs two replicas. To avoid a second rollout, add the replica first."}};
+    return {{need + "To avoid a second rollout, start with", Hint("harden", options.flags(), "--self-fence")}};
+}
+
+// A user who follows the steps runs `harden` several times. The terminal gets the steps, and the step that saves the
+// values gets the notes about them. A pipe gets both.
+Result<ExitCode> print_adoption(Context& context, const InstanceState& state, const harden::Release& release,
+                                const HardenOptions& options, HardenOutput result) {
+    output::Output& output = context.output();
+    HardenOptions repeated = options;
+    if (options.kustomize) repeated.deployed_by = "manifests";
+    const std::vector<output::Instruction> advice = fence_advice(state, repeated);
+    const output::Instruction check{"When all pods are ready, check the result", Hint("doctor")};
+    std::vector<output::Instruction> about_values = harden::deployment_notes(state, release);
+    if (options.self_fence) about_values.push_back({harden::self_fence_explanation()});
+    result.steps = harden::adoption_steps(state, release, repeated.flags());
+    result.notes = {check};
+    result.notes.append_range(about_values);
+    result.notes.append_range(advice);
+
+    // Hundreds of lines would push the steps off the screen.
+    const output::Settings& settings = output.settings();
+    const bool hides_values = settings.out.tty && !options.kustomize && !output::is_document(settings.format);
+    if (hides_values) result.text.clear();
+    TRY_ASSIGN(const bool is_text, print_hardening(context, state, result));
+    const bool is_saved = output::is_saved_to_file(settings);
+    if (!is_text || (is_saved && options.kustomize)) return ExitCode::ok;
+    if (is_saved) {
+        if (!advice.empty()) about_values.push_back({"These values lack --self-fence, which a later guard needs."});
+        about_values.push_back({"For the remaining steps, run this command without the redirection."});
+    } else {
+        output::print_notes(output, advice);
+        output::print_steps(output, result.steps);
+        output::print_notes(output, {check});
+    }
+    if (!hides_values) output::print_notes(output, about_values);
     return ExitCode::ok;
-}
-
-void add_self_fence_note(const InstanceState& state, const HardenOptions& options, HardenOutput& result) {
-    if (options.self_fence) return result.notes.push_back(harden::self_fence_explanation());
-    if (harden::why_no_self_fence(state) || harden::has_self_fence(state)) return;
-    result.notes.push_back(fmt::format("Optional: a self-fence. {} To add it: {}", harden::self_fence_explanation(),
-                                       Hint("harden", options.flags(), "--self-fence")));
-}
-
-// Helm replaces lists, so the values must repeat the user's flags, and cannot leave a password out.
-void add_password_note(const harden::Release& release, HardenOutput& result) {
-    const auto has_password = [](const harden::Workload& workload) {
-        return first_password(fmt::to_string(fmt::join(workload.flags, " "))).has_value();
-    };
-    if (std::ranges::none_of(release.workloads, has_password)) return;
-    result.notes.emplace_back(
-        "The values repeat a password from the server's flags. Do not commit them unencrypted, or first move the "
-        "password to a Secret.");
 }
 
 // With Sentinels, or where the design does not fit.
@@ -135,15 +157,22 @@ Result<ExitCode> print_self_fence_only(Context& context, const InstanceState& st
     if (options.apply || options.kustomize)
         return fail(Error{ErrorCode::refused, fmt::format("{} has no Service to prepare", state.full_name()), why,
                           Hint("harden", options.flags()), "NOT_SUITABLE"});
-    HardenOutput result{.notes = {fmt::format("{} gets no start hook, because {}.", state.full_name(), why)}};
+    HardenOutput result{.notes = {{fmt::format("{} gets no start hook, because {}.", state.full_name(), why)}}};
     if (options.self_fence) {
         TRY_ASSIGN(harden::FenceFile file, harden::self_fence_file(context.client(), state));
         result.values = std::move(file.values);
         result.text = std::move(file.text);
-        result.steps = {fmt::format("Add these settings to {}, and deploy them.", file.destination)};
+        result.steps = {{fmt::format("Add these settings to {}, and deploy them.", file.destination)}};
+        result.notes.push_back({harden::self_fence_explanation()});
+    } else if (!harden::why_no_self_fence(state) && !harden::has_self_fence(state)) {
+        result.notes.push_back({fmt::format("Optional: a self-fence. {} To add it", harden::self_fence_explanation()),
+                                Hint("harden", options.flags(), "--self-fence")});
     }
-    add_self_fence_note(state, options, result);
-    return print_hardening(context, state, result);
+    TRY_ASSIGN(const bool is_text, print_hardening(context, state, result));
+    if (!is_text) return ExitCode::ok;
+    output::print_steps(context.output(), result.steps);
+    output::print_notes(context.output(), result.notes);
+    return ExitCode::ok;
 }
 
 // There, the hooks run already or clients have no master, and `harden` is the repair.
@@ -207,9 +236,7 @@ Result<ExitCode> prepare_services(Context& context, Console& console, changes::C
     proposal.describe = [&](changes::OperationResult& result) {
         if (result.report.outcome != changes::Outcome::done) return;
         result.achieved = {"the Services are prepared"};
-        if (model::is_hardened(state)) return;
-        result.achieved.push_back(harden::deployment_step(state, release));
-        for (const std::string& note : harden::deployment_notes(state, release)) result.achieved.push_back(note);
+        if (!model::is_hardened(state)) result.achieved.emplace_back("failovers last once harden.yaml is deployed");
     };
     return console.ended(change.run(std::move(plan), proposal, tasks));
 }
@@ -252,21 +279,7 @@ Result<ExitCode> run(Context& context, const HardenOptions& options) {
     if (result.deployed_by == "manifests") result.kustomization = harden::kustomization(release);
     result.text =
         options.kustomize ? output::yaml_text(result.kustomization) : harden::values_text(release, result.values);
-    HardenOptions repeated = options;
-    if (options.kustomize) repeated.deployed_by = "manifests";
-    result.steps = harden::adoption_steps(state, release, repeated.flags());
-    result.notes = harden::deployment_notes(state, release);
-    result.notes.insert(result.notes.begin(), "When all pods are ready, check the result: " + Hint("doctor"));
-    // Hundreds of lines would push the steps off the screen.
-    const output::Settings& shown = context.output().settings();
-    if (shown.out.tty && !options.kustomize && !output::is_document(shown.format)) {
-        result.text.clear();
-        result.notes.clear();  // the first step prints them
-        return print_hardening(context, state, result);
-    }
-    add_self_fence_note(state, repeated, result);
-    add_password_note(release, result);
-    return print_hardening(context, state, result);
+    return print_adoption(context, state, release, options, std::move(result));
 }
 
 }  // namespace

@@ -126,6 +126,8 @@ class Golden(ScreenTest):
 
     def test_the_values_of_a_guard(self) -> None:
         self.install("sb")
+        for server in self.instance.servers:
+            server.command("CONFIG", "SET", "min-replicas-to-write", "1")
         self.check("guard-values", "guard --print-values --failover-after 10s")
 
     def test_the_steps_of_harden(self) -> None:

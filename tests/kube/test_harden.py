@@ -84,7 +84,7 @@ class Values(Harden):
         self.addCleanup(os.close, terminal)
         answer = redisctl("harden", "--kubeconfig", self.config, "--via", "port-forward", env=self.environment({}), stdout=terminal)
         self.assertEqual((answer.code, select.select([screen], [], [], 0)[0]), (0, []), answer)
-        steps = re.findall(r"(?m)^redisctl: \d\. (.*)", answer.err)
+        steps = re.findall(r"(?m)^redisctl: \d\. .*\n +(.*)", answer.err)
         self.assertEqual(len(steps), 3, answer)
         self.assertRegex(steps[0], r"redisctl harden .*> harden\.yaml$")
 

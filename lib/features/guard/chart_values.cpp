@@ -6,10 +6,13 @@
 #include "guard/startup.h"
 #include "kube/managed_by.h"
 #include "observe/observe.h"
+#include "rules/findings.h"
 #include "rules/guard_findings.h"
+#include "rules/hardening_findings.h"
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -29,6 +32,15 @@ Result<Json> shared_guard_values(const GuardOptions& options) {
         guard["extraArgs"].push_back("--interval=" + exact_duration(options.interval));
     for (const std::string& check : options.overrides) guard["extraArgs"].push_back("--override=" + check);
     return guard;
+}
+
+// Only a setting that was read counts. A running guard may have suspended the master's fence.
+bool lacks_self_fence(const InstanceState& state) {
+    const bool has_guard = state.guard && state.guard->is_held;
+    return std::ranges::any_of(state.nodes, [&](const NodeState& node) {
+        if (has_guard && !node.is_replica()) return false;
+        return node.number("min-replicas-to-write") == 0 || node.number("min-replicas-max-lag") == 0;
+    });
 }
 
 class ValuesBuilder {
@@ -86,13 +98,29 @@ class ValuesBuilder {
 
     void add_notes(const InstanceState& state, const GuardOptions& own, const GuardedObjects& objects) {
         if (objects.pods.empty())
-            result.notes.push_back(fmt::format(
+            result.notes.push_back({fmt::format(
                 "The pods of {} have no stable names, so its guard may change every pod and Service of the namespace.",
-                state.full_name()));
-        if (!own.failover_after && mode_for(state) == GuardMode::repairs_roles)
-            result.notes.push_back(fmt::format("This guard does not replace a dead master of {}. To change that: {}",
-                                               state.full_name(), Hint::again("--failover-after", "10s")));
+                state.full_name())});
+        const bool can_fail_over = mode_for(state) == GuardMode::repairs_roles;
+        if (can_fail_over && !own.failover_after)
+            result.notes.push_back(
+                {fmt::format("This guard does not replace a dead master of {}. To change that", state.full_name()),
+                 Hint::again("--failover-after", "10s")});
+        if (can_fail_over && lacks_self_fence(state)) add_fence_notes(state);
         if (!is_list_) add_gitops_note(state);
+    }
+
+    void add_fence_notes(const InstanceState& state) {
+        const rules::Findings target(state);
+        const std::string problem = fmt::format(
+            "{} has no self-fence, so a guard cannot replace a master whose machine dies.", state.full_name());
+        const Hint harden = target.command("harden", "--self-fence");
+        if (const std::optional<Hint> scale = rules::scale_for_self_fence(state)) {
+            result.notes.push_back({problem + " The fence needs two replicas", *scale});
+            result.notes.push_back({"Then add the fence", harden});
+        } else {
+            result.notes.push_back({problem + " To add it", harden});
+        }
     }
 
     void add_gitops_note(const InstanceState& state) {
@@ -100,9 +128,9 @@ class ValuesBuilder {
             const std::string owner = kube::managed_by(service.meta);
             if (owner.empty()) continue;
             result.notes.push_back(
-                fmt::format("{} deploys {}. To deploy the guard that way too, commit these values with a copy of "
-                            "/usr/share/redisctl/chart, in place of the helm command.",
-                            printable(owner), state.full_name()));
+                {fmt::format("{} deploys {}. To deploy the guard that way too, commit these values with a copy of "
+                             "/usr/share/redisctl/chart, in place of the helm command.",
+                             printable(owner), state.full_name())});
             return;
         }
     }
@@ -131,7 +159,7 @@ Result<ChartValues> chart_values(Context& context, const GuardOptions& options) 
         // Anything else would drop an instance that has a guard from the list, and so remove its protection.
         if (!is_list || added.error().reason != "NO_HOME") return fail(added.error());
         refusal = added.error();
-        builder.result.notes.push_back(fmt::format("{} is left out: {}.", state.full_name(), refusal->cause));
+        builder.result.notes.push_back({fmt::format("{} is left out: {}.", state.full_name(), refusal->cause)});
     }
     if (builder.result.instances.empty())
         return fail(refusal.value_or(Error{ErrorCode::not_found, "found no instance", {}, Hint("status"), {}}));

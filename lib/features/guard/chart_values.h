@@ -4,6 +4,7 @@
 #include "base/json_values.h"
 #include "base/result.h"
 #include "guard/options.h"
+#include "output/instruction.h"
 #include "session/context.h"
 
 #include <string>
@@ -15,7 +16,7 @@ struct ChartValues {
     Json values = Json::object();
     std::vector<std::string> instances;  // their full names
     std::string ns;  // the release must be in this namespace; empty if the values have a list of instances
-    std::vector<std::string> notes;
+    std::vector<output::Instruction> notes;
 };
 
 // Changes nothing. Without --failover-after, the last guard's delay is kept. Errors: those of the observation; refused

@@ -4,6 +4,7 @@
 #include "model/guard_timing.h"
 #include "model/self_fence.h"
 #include "rules/findings.h"
+#include "rules/hardening_findings.h"
 
 #include <fmt/core.h>
 
@@ -57,10 +58,8 @@ Finding fencing_forecast(const InstanceState& state, const NodeState& master) {
     const bool has_silent_replica = std::ranges::any_of(state.nodes, &NodeState::error);
     if (has_silent_replica) hint = "bring back the replica that does not respond: " + out.command("status");
     if (fence.min_replicas == 0) hint = out.command("harden", "--self-fence");
-    // `scale replicas` counts the pods of one StatefulSet, and Bitnami's initial master has its own.
-    const int pods = state.traits().home == model::Home::master_component ? 2 : 3;
-    if (fence.min_replicas == 0 && std::ssize(state.nodes) + state.missing_pods < 3)
-        hint = fmt::format("a self-fence needs two replicas: {}\nthen: {}", out.command("scale replicas", pods), hint);
+    if (const std::optional<Hint> scale = scale_for_self_fence(state); scale && fence.min_replicas == 0)
+        hint = fmt::format("a self-fence needs two replicas: {}\nthen: {}", *scale, hint);
     out.add(Severity::warning, "GUARD_CANNOT_FENCE", "",
             "if the master's Kubernetes node fails, the guard only raises an alarm: " + why_not, hint);
     return out.take().front();

@@ -94,7 +94,7 @@ void find_about_hooked_pods(Findings& out, const InstanceState& state) {
         add_incomplete_hardening(
             out, Severity::warning,
             some_of(without_hook) + ": no start hook, so a restart can undo a failover or leave no master",
-            deploy_values_hint(out));
+            "unless a rollout is under way, " + deploy_values_hint(out));
     if (!outdated.empty())
         add_incomplete_hardening(out, Severity::info, some_of(outdated) + ": the start hook is from an older redisctl",
                                  "print and deploy the values again: " + out.command("harden"));
@@ -149,6 +149,16 @@ void find_prepared_services(Findings& out, const InstanceState& state) {
         fmt::format("{}\nin a subchart, they belong under the name of that dependency\n"
                     "if you have removed them on purpose: {}",
                     deploy_values_hint(out), cleanup));
+}
+
+// Until the first new pod exists, only the prepared Services tell this rollout from any other.
+bool is_hardening_rolling_out(const InstanceState& state) {
+    if (model::first_start_hook(state)) return !model::is_hardened(state);
+    const auto is_prepared = [](const kube::Service& service) {
+        return service.meta.annotations.contains(model::prepared_annotation);
+    };
+    const bool is_replacing_pod = state.missing_pods > 0 || std::ranges::any_of(state.nodes, &NodeState::terminating);
+    return is_replacing_pod && std::ranges::any_of(state.services, is_prepared);
 }
 
 // Empty if there is a master, or if the best data is unknown.
@@ -235,6 +245,15 @@ void advise_about_start_hook(InstanceState& state) {
         replace_role_hints(state, out.command("heal", "--keep", best, "--apply"), "heal");
 }
 
+void advise_about_hardening_rollout(InstanceState& state) {
+    const auto drift = std::ranges::find(state.findings, "HOME_DRIFT", &Finding::code);
+    if (drift == state.findings.end() || !drift->hint.contains(" harden") || !is_hardening_rolling_out(state)) return;
+    const Findings out(state);
+    drift->hint = fmt::format("the hardening is being deployed; wait: {}\nif it does not finish: {}",
+                              out.command("wait", "--for", "healthy", "--timeout", "5m"), out.command("doctor"));
+    drift->hint_command.clear();
+}
+
 void explain_removed_master_pod(InstanceState& state, const std::vector<kube::StatefulSet>& sets) {
     const std::string master = absent_master_pod(state);
     const auto finding = std::ranges::find(state.findings, "NO_MASTER", &Finding::code);
@@ -314,6 +333,12 @@ Hint hardening_upgrade(const InstanceState& state) {
     const std::string release = kube::label(state.pods.front()->meta, "app.kubernetes.io/instance");
     return Hint::helm("upgrade", release, "CHART", "--version", "VERSION", "-n", state.ns, "--reuse-values", "-f",
                       "harden.yaml");
+}
+
+std::optional<Hint> scale_for_self_fence(const InstanceState& state) {
+    if (std::ssize(state.nodes) + state.missing_pods >= 3) return std::nullopt;
+    // `scale replicas` counts the pods of one StatefulSet, and Bitnami's initial master has its own.
+    return Findings(state).command("scale replicas", state.traits().home == model::Home::master_component ? 2 : 3);
 }
 
 }  // namespace redisctl::rules

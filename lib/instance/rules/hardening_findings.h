@@ -4,6 +4,7 @@
 #include "model/instance_state.h"
 #include "rules/findings.h"
 
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -20,6 +21,9 @@ void find_missing_master_service(Findings& out, const InstanceState& state);
 // work, and otherwise to the one command that keeps the best data.
 void advise_about_start_hook(InstanceState& state);
 
+// Rewrites the `harden` hint of HOME_DRIFT to waiting, while a rollout replaces the pods for the hardening.
+void advise_about_hardening_rollout(InstanceState& state);
+
 // Adds to NO_MASTER that the master Service selects a pod beyond the size of its StatefulSet, if it does.
 void explain_removed_master_pod(InstanceState& state, const std::vector<kube::StatefulSet>& sets);
 
@@ -33,5 +37,8 @@ void add_failed_helm_release(InstanceState& state, const std::set<std::string>& 
 
 // The Helm command that deploys harden.yaml.
 Hint hardening_upgrade(const InstanceState& state);
+
+// The command that adds the second replica, which the self-fence needs; nullopt if there is one.
+std::optional<Hint> scale_for_self_fence(const InstanceState& state);
 
 }  // namespace redisctl::rules
