@@ -133,8 +133,7 @@ class RestoreAll {
                 show = show.with("--passphrase-file",
                                  restore_.passphrase_file.empty() ? "FILE" : restore_.passphrase_file);
             // Applied as it is, a redacted object would make (hidden) the password.
-            const std::vector<std::string> redacted =
-                redacted_objects(backup::text_of_part(named, *part).value_or(""));
+            const std::vector<std::string> redacted = redacted_objects(backup::text_of_part(named, *part).value_or(""));
             if (redacted.empty())
                 lines.push_back(show + " | " + Hint::kubectl("apply", "-f", "-"));
             else
@@ -151,8 +150,8 @@ class RestoreAll {
         if (!lines.empty()) text += "  objects   apply these yourself if they are missing or differ:\n";
         for (const std::string& line : lines) text += "            " + line + '\n';
         for (const backup::Missing& missing : manifest().missing)
-            text += fmt::format("  missing   {} {}: {}\n", missing.kind, printable(missing.name),
-                                printable(missing.why));
+            text +=
+                fmt::format("  missing   {} {}: {}\n", missing.kind, printable(missing.name), printable(missing.why));
         return text;
     }
 
@@ -221,7 +220,8 @@ void bind_restore_all(Spec& spec) {
     spec.options = restore_options(options->restore);
     spec.options.push_back(resume_option(options->restore));
     spec.options.push_back({"--rewrite", "",
-                            "Also write the settings to the servers' configuration files (CONFIG REWRITE)",
+                            "Also write the settings to the servers' configuration files (CONFIG REWRITE); the default "
+                            "when they turn persistence on",
                             &options->rewrite});
     spec.positionals = {
         {"BACKUP", "ID or manifest of a backup created by `backup all`, or 'latest'", &options->what, true}};

@@ -6,8 +6,8 @@
 #include "commands/command.h"
 #include "commands/flags.h"
 #include "config/change.h"
+#include "config/lasting.h"
 #include "config/parameters.h"
-#include "observe/config_owner.h"
 #include "observe/observe.h"
 #include "redis/directives.h"
 #include "redis/sensitive.h"
@@ -110,7 +110,7 @@ class RestoreConfig {
             return SettingsRestored{};
         }
         TRY_ASSIGN(const std::vector<std::string> lasting,
-                   lasting_of(context_, seen_, values_of_changes(), options_.rewrite));
+                   notes_on_lasting(context_, seen_, changes_, options_.rewrite));
         notes_.insert(notes_.end(), lasting.begin(), lasting.end());
         for (const std::string& note : notes_) context_.messages().record_plan_note(note);
         TRY_ASSIGN(const auto set,
@@ -202,12 +202,6 @@ class RestoreConfig {
         }
     }
 
-    SettingValues values_of_changes() const {
-        SettingValues values;
-        for (const SettingChange& change : changes_) values.emplace(change.parameter, change.value);
-        return values;
-    }
-
     std::string plan_text() const {
         std::string text = fmt::format("{}: restore settings from backup {} taken at {}\n",
                                        place_text(state().full_name(), context_.kube_context()),
@@ -276,10 +270,12 @@ Result<SettingsRestored> restore_settings(Context& context, const RestoreConfigO
 
 void bind_restore_config(Spec& spec) {
     auto options = std::make_shared<RestoreConfigOptions>();
-    spec.options = {
-        backup_folder_option(options->dir),
-        decrypt_option(options->passphrase_file),
-        {"--rewrite", "", "Also write the settings to the configuration files (CONFIG REWRITE)", &options->rewrite}};
+    spec.options = {backup_folder_option(options->dir),
+                    decrypt_option(options->passphrase_file),
+                    {"--rewrite", "",
+                     "Also write the settings to the configuration files (CONFIG REWRITE); the default when they turn "
+                     "persistence on",
+                     &options->rewrite}};
     spec.positionals = {
         {"BACKUP", "Backup ID or manifest, or 'latest'", &options->backup, true},
         {"PARAMETER", "Parameters to restore (default: all that differ)", &options->parameters, false, true}};

@@ -3,8 +3,8 @@
 #include "base/text.h"
 #include "commands/command.h"
 #include "config/change.h"
+#include "config/lasting.h"
 #include "config/parameters.h"
-#include "observe/config_owner.h"
 #include "observe/observe.h"
 #include "redis/sensitive.h"
 #include "report/console.h"
@@ -46,7 +46,7 @@ class ConfigSet {
         changes::Change change(context_, "config set", console);
         TRY_ASSIGN(seen_, observe::observe(context_, {observe::Depth::members, observe::Scope::one}));
         TRY(find_nodes());
-        TRY_ASSIGN(notes_, lasting_of(context_, seen_, {{parameter_, value_}}, options_.rewrite));
+        TRY_ASSIGN(notes_, notes_on_lasting(context_, seen_, nodes_, options_.rewrite));
         if (parameter_ == "requirepass")
             notes_.emplace_back(
                 "clients, replicas (masterauth), Sentinels (auth-pass) and redisctl will need the new password");
@@ -132,7 +132,7 @@ class ConfigSet {
         item["value"] = shown(value_);
         item["outcome"] = outcome;
         const auto differs = [](const SettingChange& node) { return node.after != node.before; };
-        const bool is_repeated = outcome == "done" && !options_.rewrite && std::ranges::none_of(nodes_, differs);
+        const bool is_repeated = outcome == "done" && set_.rewritten.empty() && std::ranges::none_of(nodes_, differs);
         item["changed"] = outcome != "planned" && !is_repeated;
         item["notes"] = notes_;
         item["nodes"] = Json::array();
@@ -141,8 +141,8 @@ class ConfigSet {
             const auto not_rewritten = set_.not_rewritten.find(node.node->name);
             const bool in_file = not_rewritten == set_.not_rewritten.end();
             const std::optional<Error> error = in_file ? node.error : not_rewritten->second;
-            const std::optional<bool> rewritten =
-                options_.rewrite && outcome == "done" ? std::optional(in_file) : std::nullopt;
+            const bool was_tried = !in_file || set_.rewritten.contains(node.node->name);
+            const std::optional<bool> rewritten = was_tried ? std::optional(in_file) : std::nullopt;
             Json json{{"name", node.node->name}, {"role", redis::role_name(node.role)}};
             json["before"] = shown(node.before);
             json["after"] = node.after ? Json(shown(*node.after)) : Json(nullptr);
@@ -180,7 +180,9 @@ void bind_config_set(Spec& spec) {
     auto options = std::make_shared<ConfigSetOptions>();
     spec.options = {{"--value-stdin", "", "Read the value, such as a password, from stdin", &options->value_stdin},
                     {"--value-file", "FILE", "Read the value from a file", &options->value_file},
-                    {"--rewrite", "", "Also write the value to the server's configuration file (CONFIG REWRITE)",
+                    {"--rewrite", "",
+                     "Also write the value to the server's configuration file (CONFIG REWRITE); the default when it "
+                     "turns persistence on",
                      &options->rewrite}};
     spec.positionals = {{"PARAMETER", "Name of the parameter, as in CONFIG GET", &options->parameter, true},
                         {"VALUE", "New value", &options->value}};

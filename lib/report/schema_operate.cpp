@@ -17,7 +17,7 @@ Json config_change_item() {
          {"nodes", nodes_of({{"role", role()},
                              {"before", text()},
                              {"after", text_or_null("value reported by the node; null if the parameter was not set")},
-                             {"rewritten", boolean_or_null("null if CONFIG REWRITE was not requested")}})}});
+                             {"rewritten", boolean_or_null("null if no CONFIG REWRITE was sent")}})}});
 }
 
 Json flush_item() {

@@ -6,6 +6,7 @@ from api_server import Answer, listing
 from asking import PASSWORD, schema_of
 from cluster import NAME, Cluster, refused
 from looking import Looking
+from program import redisctl
 from servers import Server
 from schema import problems
 
@@ -42,6 +43,34 @@ class Doctor(Looking):
 
     def policy(self, **spec) -> None:
         self.cluster.store("networkpolicies", {"metadata": {"name": "redis"}, "spec": {"podSelector": {}, "policyTypes": ["Ingress"], **spec}})
+
+    def persistence_findings(self, config: str | None, *args: str) -> set:
+        """While the servers run with save points. `config`: the pods' ConfigMap; None if it cannot be read."""
+        def configure(pod):
+            pod["spec"]["containers"][0]["args"] = list(args)
+            pod["spec"]["volumes"][1:] = [{"name": "config", "configMap": {"name": "config"}}]
+
+        for name in self.cluster.servers:
+            self.cluster.change("pods", name, configure)
+        self.cluster.store("configmaps", {"metadata": {"name": "config"}, "data": {"server.conf": config or ""}})
+        if config is None:
+            self.cluster.on("GET", "/configmaps/config", refused(403, "Forbidden"), for_ever=True)
+        findings = redisctl("doctor", "--json", "--kubeconfig", self.cluster.kubeconfig()).document["findings"]
+        return {(finding["code"], finding["node"]) for finding in findings if "PERSIST" in finding["code"]}
+
+    def test_persistence_that_a_restart_would_turn_off(self):
+        lost = {("MASTER_NOT_PERSISTENT", FIRST), *(("PERSISTENCE_NOT_PERMANENT", pod) for pod in (SECOND, THIRD))}
+        self.assertEqual(self.persistence_findings('save ""'), lost)
+        self.assertEqual(self.persistence_findings('save 60 1\nsave ""'), lost)
+        self.assertEqual(self.persistence_findings("save 60 1", "--save", ""), lost)
+        self.assertEqual(self.persistence_findings('save ""', "--save", "60 1"), set())
+        self.assertEqual(self.persistence_findings('save ""', "--save", "$(SAVE)"), set())
+        self.assertEqual(self.persistence_findings(None), set())
+
+    def test_config_set_does_not_rewrite_a_file_that_the_pod_regenerates(self):
+        document = self.look(self.cluster, "save", "3600 1", "--yes", "--json", command="config-set").document
+        self.assertEqual([node["rewritten"] for node in document["items"][0]["nodes"]], [None] * 3)
+        self.assertIn('"save 3600 1"', document["items"][0]["notes"][-1])
 
     def test_all_is_well(self):
         self.assertEqual(self.examined(), {})

@@ -36,11 +36,12 @@ constexpr auto repaired_safely = std::to_array<std::string_view>({
     "GUARD_GONE",          "HELPER_NOT_READY",     "INIT_CONTAINER_FAILED",
     "LAG_UNKNOWN",         "LIMIT_NEARLY_REACHED", "MAXCLIENTS_NEARLY_REACHED",
     "MEMORY_NEARLY_FULL",  "MIXED_VERSIONS",       "NAME_NOT_IN_DNS",
-    "NODE_ERROR",          "OOM_KILLED",           "PODS_MISSING",
-    "POD_COUNT_UNKNOWN",   "POD_NOT_SCHEDULED",    "POD_RESTARTS",
-    "POLICY_FORBIDS_LINK", "PROXY_DOWN",           "REPLICA_LAGS",
-    "REPLICA_RECONNECTS",  "REPLICA_SYNCING",      "SAVE_FAILED",
-    "SERVER_STALLS",       "SLOW_COMMANDS",        "WRITES_TO_REPLICA",
+    "NODE_ERROR",          "OOM_KILLED",           "PERSISTENCE_NOT_PERMANENT",
+    "PODS_MISSING",        "POD_COUNT_UNKNOWN",    "POD_NOT_SCHEDULED",
+    "POD_RESTARTS",        "POLICY_FORBIDS_LINK",  "PROXY_DOWN",
+    "REPLICA_LAGS",        "REPLICA_RECONNECTS",   "REPLICA_SYNCING",
+    "SAVE_FAILED",         "SERVER_STALLS",        "SLOW_COMMANDS",
+    "WRITES_TO_REPLICA",
 });
 
 // A single node of the instance that has the master may be repaired, but `heal` would act on both instances.

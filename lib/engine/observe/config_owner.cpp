@@ -40,7 +40,7 @@ Result<kube::FailoverWishes> read_operator_spec(kube::Client& client, const std:
 Result<std::vector<std::string>> operator_notes(Context& context, const InstanceState& state, SettingValues settings) {
     const std::string name = observe::failover_name(state);
     std::vector<std::string> notes;
-    if (name.empty() || context.client() == nullptr) return notes;
+    if (name.empty() || context.client() == nullptr || settings.empty()) return notes;
     const Result<kube::FailoverWishes> spec = read_operator_spec(*context.client(), state.ns, name);
     if (!spec && spec.error().code == ErrorCode::interrupted) return fail(spec.error());
     if (!spec)
@@ -79,6 +79,7 @@ Result<std::vector<std::string>> lasting_of(Context& context, const Observation&
     if (context.client() != nullptr)
         notes = kube::read_ownership(*context.client(), pods_running(state, state.nodes))
                     .notes("restore its own settings, at the latest when a pod restarts");
+    if (settings.empty()) return notes;
     if (context.in_kubernetes() && rewrite)
         notes.emplace_back(
             "most charts regenerate the configuration file when a pod starts, so the change can be lost");

@@ -72,8 +72,8 @@ Result<ConfigSources> read_config_sources(Context& context, const InstanceState&
         if (!texts) TRY(note_unread(texts.error()));
         for (const auto& [key, text] : texts.value_or(kube::ConfigMapTexts()))
             if (key.ends_with(".conf") && !is_of_sentinel(key))
-                files[name].push_back(
-                    {Kind::file, fmt::format("ConfigMap {}: {}", name, key), redis::directives_of_file(text), name});
+                files[name].push_back({Kind::file, fmt::format("ConfigMap {}: {}", name, key),
+                                       redis::directives_of_file(text), name, key});
     }
     for (const fleet::Node& node : instance.nodes)
         if (const kube::Pod* pod = kube::pod_named(instance.pods, node.pod))

@@ -14,13 +14,14 @@
 namespace redisctl {
 
 struct ConfigSource {
-    // What a later kind says counts: the command line is read behind the file, and the operator sets it again and again.
+    // What a later kind says counts: the command line is read behind the file, and the operator sets it again and
+    // again.
     enum class Kind { file, command_line, by_operator };
 
     Kind kind;
     std::string where;  // "ConfigMap redis-conf: redis.conf", "container redis: its command line"
     redis::Directives directives;
-    std::string config_map = {};  // of a file
+    std::string config_map = {}, key = {};  // of a file
 };
 
 struct ConfigSources {

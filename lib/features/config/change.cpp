@@ -3,10 +3,13 @@
 #include "base/interrupt.h"
 #include "base/reasons.h"
 #include "base/text.h"
+#include "config/lasting.h"
 #include "config/parameters.h"
 #include "config/risks.h"
+#include "observe/persistence_at_start.h"
 #include "redis/info_fields.h"
 #include "redis/reply_error.h"
+#include "rules/condition/lasting_persistence.h"
 #include "session/node_names.h"
 #include "session/unsaved_writes.h"
 
@@ -106,13 +109,15 @@ bool take_back(Context& context, SettingChange& change) {
     return change.undone;
 }
 
-Result<void> rewrite_file(Context& context, const fleet::Node& node) {
+Result<void> rewrite_file(Context& context, const InstanceState& state, const NodeState& node) {
     const auto replies = ask(context, node, {{"CONFIG", "REWRITE"}}).replies;
     if (replies && !replies->front().is_error()) return {};
     Error error = replies ? redis::reply_error(replies->front(), "CONFIG REWRITE") : replies.error();
     error.message = fmt::format("{} uses the value, but could not write it to its configuration file: {}", node.name,
                                 error.message);
     error.reason = "NOT_REWRITTEN";
+    if (error.hint.empty())
+        error.hint = "to keep it after a restart, add it to " + rules::place_of_settings(state, node);
     return fail(std::move(error));
 }
 
@@ -130,16 +135,21 @@ Result<std::string> warning_for(Context& context, const std::vector<SettingChang
     return std::string();
 }
 
-changes::Task task_for(Context& context, std::span<SettingChange> changes, AtStart at_start) {
+changes::Task task_for(Context& context, const InstanceState& state, std::span<SettingChange> changes,
+                       AtStart at_start) {
     const std::string& node = changes.front().node->name;
     changes::Task task{.id = "set-" + node, .why = fmt::format("Set the values on {}.", node), .node = node};
     for (const SettingChange& one : changes)
         task.lines.push_back(fmt::format("CONFIG SET {} {}", one.parameter, shown_value(one.parameter, one.value)));
-    task.run = [&context, changes, at_start](changes::TaskRun& run) -> Result<void> {
+    const std::string run_id = state.view_of(node)->run_id;
+    task.run = [&context, changes, at_start, run_id](changes::TaskRun& run) -> Result<void> {
         const interrupt::Patience until_answered(2);
         run.mark_changed();
-        for (SettingChange& one : changes)
+        for (SettingChange& one : changes) {
+            if (rules::is_persistence_parameter(one.parameter) && run.journal() != nullptr)
+                observe::record_persistence_change(*run.journal(), run_id, one.parameter, one.before);
             if (!apply(context, one) && !(one.only_at_start && at_start == AtStart::passes)) return fail(*one.error);
+        }
         return {};
     };
     task.undo = [&context, changes] {
@@ -155,23 +165,27 @@ changes::Task task_for(Context& context, std::span<SettingChange> changes, AtSta
 
 Result<std::optional<SettingsSet>> set_everywhere(Context& context, changes::Change& change, const Observation& seen,
                                                   std::vector<SettingChange>& changes, AtStart at_start, bool rewrite) {
-    change.examined(seen.state());
+    const InstanceState& state = seen.state();
+    change.examined(state);
     SettingsSet set;
     std::vector<changes::Task> tasks;
-    std::vector<const fleet::Node*> nodes;
     for (auto first = changes.begin(); first != changes.end();) {
         const auto end = std::find_if(first, changes.end(), [&](const auto& one) { return one.node != first->node; });
-        nodes.push_back(first->node);
-        tasks.push_back(task_for(context, {std::exchange(first, end), end}, at_start));
+        tasks.push_back(task_for(context, state, {std::exchange(first, end), end}, at_start));
     }
+    if (std::optional<changes::Task> wait = await_aof_task(context, changes)) tasks.push_back(std::move(*wait));
+    const std::vector<const fleet::Node*> nodes = nodes_to_rewrite(state, changes, rewrite);
     const auto rewrite_files = [&](changes::TaskRun& run) {
         const interrupt::Patience until_answered(2);
-        for (const fleet::Node* node : nodes)
-            if (const Result<void> written = rewrite_file(context, *node); !written)
+        for (const fleet::Node* node : nodes) {
+            if (const Result<void> written = rewrite_file(context, state, *state.node(node->name)))
+                set.rewritten.insert(node->name);
+            else
                 run.add_error(set.not_rewritten.emplace(node->name, written.error()).first->second);
+        }
         return Result<void>{};
     };
-    if (rewrite)
+    if (!nodes.empty())
         tasks.push_back({.id = "rewrite",
                          .why = "Save the configuration files.",
                          .prompt = changes::Task::Prompt::never,
@@ -179,7 +193,7 @@ Result<std::optional<SettingsSet>> set_everywhere(Context& context, changes::Cha
 
     // A new password on all nodes locks this run out on purpose.
     const auto passwords = std::ranges::count(changes, "requirepass", &SettingChange::parameter);
-    changes::Proposal proposal{.lock_is_optional = true, .reconnects = passwords < std::ssize(seen.state().nodes)};
+    changes::Proposal proposal{.lock_is_optional = true, .reconnects = passwords < std::ssize(state.nodes)};
     proposal.may_repair_links = std::ranges::any_of(changes, may_affect_links, &SettingChange::parameter);
     TRY_ASSIGN(proposal.consent.warning, warning_for(context, changes));
     proposal.describe = [&](changes::OperationResult& result) {
@@ -194,6 +208,8 @@ Result<std::optional<SettingsSet>> set_everywhere(Context& context, changes::Cha
     const changes::Report& report = ended->report;
     if (report.outcome == changes::Outcome::refused) return fail(report.errors.front());
     for (const Error& warning : report.warnings) context.messages().warn(warning);
+    if (report.outcome != changes::Outcome::rolled_back)
+        for (const Error& warning : persistence_warnings(state, changes)) context.messages().warn(warning);
     const bool failed = std::ranges::any_of(changes, [](const SettingChange& one) { return one.error.has_value(); });
     set.others = failed || !set.not_rewritten.empty() ? ended->new_findings : report.errors;
     if (report.outcome == changes::Outcome::rolled_back)

@@ -12,6 +12,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -48,6 +49,7 @@ bool same_setting(std::string_view written, std::string_view said);
 
 struct SettingsSet {
     enum class Outcome { done, rolled_back, incomplete } outcome = Outcome::done;
+    std::set<std::string> rewritten = {};  // the nodes that have saved their configuration file
     // By node: the value is in use, and not in its configuration file.
     std::map<std::string, Error> not_rewritten = {};
     std::vector<Error> others = {};  // of no single node: a new critical finding, a signal, a declined step
@@ -55,7 +57,7 @@ struct SettingsSet {
 
 // One node after the other, and not beyond the first that fails: then all are rolled back. A parameter that a server
 // reads only at its start is skipped with AtStart::passes, and its change says so. What goes wrong is in the changes.
-// nullopt: it was a dry run. Errors: why nothing was set.
+// Then the files of nodes_to_rewrite() are saved. nullopt: it was a dry run. Errors: why nothing was set.
 enum class AtStart { fails, passes };
 Result<std::optional<SettingsSet>> set_everywhere(Context& context, changes::Change& change, const Observation& seen,
                                                   std::vector<SettingChange>& changes, AtStart at_start, bool rewrite);

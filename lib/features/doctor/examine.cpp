@@ -6,6 +6,7 @@
 #include "observe/container_logs.h"
 #include "observe/guard_presence.h"
 #include "observe/operators.h"
+#include "observe/persistence_at_start.h"
 #include "rules/condition/findings.h"
 #include "rules/drain_findings.h"
 #include "rules/findings.h"
@@ -125,11 +126,12 @@ void examine_guard(kube::Client& client, InstanceState& state) {
 }
 
 // `pending` is nullptr on plain hosts.
-void examine_instance(Context& context, InstanceState& state, PendingSurroundings* pending) {
+Result<void> examine_instance(Context& context, InstanceState& state, PendingSurroundings* pending) {
     std::vector<Finding>& findings = state.findings;
     add_sentinel_findings(findings, state.sentinel_group.findings);
     Surroundings around = pending != nullptr ? pending->await() : Surroundings();
     around.open_nodes = open_nodes(context, state);
+    TRY_ASSIGN(around.persistence_at_start, observe::read_persistence_at_start(context, state));
     const std::vector<rules::FaultyLink> faulty = rules::faulty_links(state);
     add_new(findings, rules::find_about_condition(state, around));
     health::replace_data_findings(findings, rules::find_about_candidates(state, faulty));
@@ -146,6 +148,7 @@ void examine_instance(Context& context, InstanceState& state, PendingSurrounding
     rules::Findings about_chart(state);
     rules::find_temporary_failovers(about_chart, state);
     add_new(findings, about_chart.take());
+    return {};
 }
 
 }  // namespace
@@ -163,7 +166,7 @@ Result<Observation> examine(Context& context, health::Depth depth) {
         TRY(observe::review_operator_rights(context, seen));
         for (InstanceState& state : seen.instances) {
             if (state.has_no_pods()) continue;
-            examine_instance(context, state, pending[state.full_name()].get());
+            TRY(examine_instance(context, state, pending[state.full_name()].get()));
             critical_first(state.findings);
             rules::judge(state);
         }

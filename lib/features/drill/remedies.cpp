@@ -89,7 +89,7 @@ std::string save_data(Context& context, const Subject& subject) {
                with_target(subject, Hint("doctor"));
     if (setting(context, subject.master, "appendonly") == "yes")
         return "appendonly is already set: start the server with the same configuration file and directory as before";
-    return set_lines(subject, {{"appendonly", "yes"}}, {"--rewrite"});
+    return set_lines(subject, {{"appendonly", "yes"}}, {});
 }
 
 }  // namespace

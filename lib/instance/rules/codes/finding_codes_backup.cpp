@@ -80,7 +80,7 @@ std::vector<FindingCode> backup_finding_codes() {
          "their data too",
          "keep the data on a PersistentVolume and enable persistence on the master; restore the data from the last "
          "backup",
-         {"redisctl config set appendonly yes --rewrite", "redisctl backup list"}},
+         {"redisctl config set appendonly yes", "redisctl backup list"}},
         {"DRILL_TWO_MASTERS",
          warning,
          "the old master came back as a master, and accepted writes until it was demoted; these writes are lost",

@@ -10,6 +10,7 @@
 #include "rules/findings.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -93,20 +94,47 @@ class Examination {
 
     std::string memory_hint(size_t i) const { return more_memory_hint(out_, state_, state_.nodes[i]); }
 
-    void about_persistence(size_t i) {
+    PersistenceAtStart at_start(const NodeState& node) const {
+        const auto found = around_.persistence_at_start.find(node.name);
+        return found != around_.persistence_at_start.end() ? found->second : PersistenceAtStart();
+    }
+
+    void about_unsaved_master(size_t i, const std::vector<std::string>& temporary) {
         // No failover happens during its restart, so all replicas resync from whatever data it returns with.
         const bool comes_back_as_master =
             state_.sentinels.empty() ? !model::decided_elsewhere(state_.system) : slow_to_notice();
-        if (is_master(i) && persists(state_.nodes[i]) == false)
-            out_.add(
-                comes_back_as_master && state_.nodes.size() > 1 ? Severity::critical : Severity::warning,
-                "MASTER_NOT_PERSISTENT", name(i),
-                fmt::format("{} has no persistence (save \"\", appendonly no): after a restart it is empty{}", name(i),
-                            state_.nodes.size() == 1 ? ""
-                            : state_.sentinels.empty() || !comes_back_as_master
-                                ? ", and its replicas lose their data too"
-                                : ", and its replicas lose their data too, before a Sentinel notices the restart"),
-                line_that_saves(i));
+        const bool has_replicas = state_.nodes.size() > 1;
+        std::string message =
+            temporary.empty()
+                ? fmt::format("{} has no persistence (save \"\", appendonly no): after a restart it is empty", name(i))
+                : fmt::format(
+                      "{} has persistence only until it restarts ({} is set only at run time): then it loses "
+                      "data",
+                      name(i), fmt::join(temporary, ", "));
+        if (has_replicas) message += ", and its replicas lose their data too";
+        if (has_replicas && comes_back_as_master && !state_.sentinels.empty())
+            message += ", before a Sentinel notices the restart";
+        out_.add(comes_back_as_master && has_replicas ? Severity::critical : Severity::warning, "MASTER_NOT_PERSISTENT",
+                 name(i), message,
+                 temporary.empty() ? line_that_saves(i) : keep_directives_hint(state_, state_.nodes[i], temporary));
+    }
+
+    void about_lasting_persistence(size_t i) {
+        const NodeState& node = state_.nodes[i];
+        std::vector<std::string> temporary = persistence_lost_at_restart(node, at_start(node));
+        if (is_master(i) && persists_after_restart(node, at_start(node)) == false)
+            return about_unsaved_master(i, temporary);
+        // AOF_NOT_LOADED reports an AOF under the operator.
+        if (around_.wishes) std::erase(temporary, "appendonly yes");
+        if (temporary.empty()) return;
+        out_.add(
+            Severity::warning, "PERSISTENCE_NOT_PERMANENT", name(i),
+            fmt::format("{} has {} only at run time: a restart turns it off", name(i), fmt::join(temporary, " and ")),
+            keep_directives_hint(state_, node, temporary));
+    }
+
+    void about_persistence(size_t i) {
+        about_lasting_persistence(i);
         if (text(i, "rdb_last_bgsave_status") == "err") about_failed_save(i);
         if (text(i, "aof_enabled") == "1" && text(i, "aof_last_write_status") == "err")
             out_.add(Severity::critical, "AOF_WRITE_FAILED", name(i),
@@ -137,15 +165,15 @@ class Examination {
     // A node with persistence can take over. If none has it, enable it on all; a crash before the first save still
     // empties them.
     std::string line_that_saves(size_t i) const {
-        if (std::ranges::any_of(state_.nodes,
-                                [](const NodeState& node) { return node.view && persists(node) != false; }))
-            return out_.command("failover", "--dry-run");
+        const auto may_persist = [&](const NodeState& node) {
+            return node.view && persists_after_restart(node, at_start(node)) != false;
+        };
+        if (std::ranges::any_of(state_.nodes, may_persist)) return out_.command("failover", "--dry-run");
         if (!has_lasting_directory(i))
             return "mount a PersistentVolume at the data directory (dir), and enable save or appendonly in the pod "
                    "template; a cache needs neither";
-        // Once save is set, a snapshot that fails makes the master refuse writes.
-        return fmt::format("{} && {}", out_.command("bgsave", "--until-done"),
-                           out_.command("config set", "save", "3600 1 300 100 60 10000"));
+        return enable_persistence_hint(state_, state_.nodes[i], "save", "3600 1 300 100 60 10000",
+                                       out_.command("config set").arguments());
     }
 
     bool has_lasting_directory(size_t i) const {

@@ -9,6 +9,7 @@
 #include "kube/pod_condition.h"
 #include "model/instance_state.h"
 #include "model/persistence.h"
+#include "rules/condition/lasting_persistence.h"
 #include "rules/findings.h"
 #include "rules/links/links.h"
 
@@ -28,6 +29,7 @@ struct Surroundings {
     std::optional<kube::FailoverWishes> wishes = {};
     // Nodes that answered without a password or a certificate.
     std::vector<std::string> open_nodes = {};
+    std::map<std::string, PersistenceAtStart> persistence_at_start = {};  // by node
 };
 
 // Critical first. What could not be read is a finding too (CONDITION_UNKNOWN), never taken for good.

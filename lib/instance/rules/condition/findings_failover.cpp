@@ -33,10 +33,9 @@ int64_t capacity_of(std::string_view setting, const std::string& value) {
 std::string preferred_value(std::string_view setting, const std::map<std::string, std::vector<std::string>>& values,
                             const std::string& master) {
     const auto rank = [&](const auto& entry) {
-        const bool persists =
-            (setting == "save" && !entry.first.empty()) || (setting == "appendonly" && entry.first == "yes");
         const int64_t capacity = capacity_of(setting, entry.first);
-        return std::tuple(persists, capacity, std::ranges::count(entry.second, master), entry.second.size());
+        return std::tuple(enables_persistence(setting, entry.first), capacity, std::ranges::count(entry.second, master),
+                          entry.second.size());
     };
     return std::ranges::max_element(values, {}, rank)->first;
 }
@@ -48,11 +47,13 @@ bool is_never_promoted(const NodeState& node) {
 std::string alignment_hint(const Findings& out, const InstanceState& state, const std::string& odd_node,
                            const std::string& setting, const std::string& value) {
     if (setting == "databases") return set_in_file(state, odd_node, {"databases " + value});
-    const Hint set = out.command("config set", setting, value);
-    const NodeState* master = state.node(state.masters.current);
-    if (setting != "save" || master == nullptr || master->setting("save") != "") return set;
+    std::string hint = out.command("config set", setting, value);
+    const NodeState *master = state.node(state.masters.current), &odd = *state.node(odd_node);
     // Once save is set, a snapshot that fails makes the master refuse writes.
-    return fmt::format("{} && {}", out.command("bgsave", "--node", master->name, "--until-done"), set);
+    if (setting == "save" && master != nullptr && master->setting("save") == "")
+        hint = fmt::format("{} && {}", out.command("bgsave", "--node", master->name, "--until-done"), hint);
+    if (!enables_persistence(setting, value) || has_lasting_config(state, odd)) return hint;
+    return fmt::format("{}\n{}", hint, keep_directives_hint(state, odd, {setting + " " + value}));
 }
 
 void about_different_settings(Findings& out, const InstanceState& state) {
