@@ -83,6 +83,9 @@ def ordinary_system(seed: int) -> Outcome:
         instance.replica_count = case.pick("replicas", 1, 2, 2, 3)
         for _ in range(instance.replica_count):
             nodes.append(instance.start_server(*PERSISTENCE[case.pick("replica", *PERSISTENCE)], replica_of=instance.master).wait_linked())
+        if not any(node.info("persistence")["aof_enabled"] == "1" or node.command("CONFIG", "GET", "save")[1]
+                   for node in nodes[1:]):
+            flags += ["--override", "persistence"]
         upstream = nodes[-1]
         chained = instance.start_server(replica_of=upstream).wait_linked() if case.pick("chain", False, False, True) else None
         if sentinels != "none":

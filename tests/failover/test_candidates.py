@@ -83,7 +83,7 @@ class Candidates(unittest.TestCase):
         self.replica.command("CONFIG", "SET", "save", "")
         self.assertEqual(chosen(), second.address)
         self.assertEqual(chosen("--override", "persistence"), self.replica.address)
-        self.run_on("failover", "--dry-run", "--promote", self.replica.address, code=0)
+        self.run_on("failover", "--dry-run", "--promote", self.replica.address, code=6)
         self.run_on("failover", "--yes", code=0)
         self.assertEqual(second.info()["role"], "master")
 

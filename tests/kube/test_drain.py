@@ -138,6 +138,24 @@ class Guard(Draining):
         self.finished(guard)
         self.assertIsNone(held_pods(self.cluster))
 
+    def drain_a_master_that_persists(self, *persisting_replicas) -> tuple[str, list]:
+        for pod in FIRST, *persisting_replicas:
+            self.server(pod).command("CONFIG", "SET", "save", "3600 1")
+        guard = self.guard()
+        set_node(self.cluster, "machine-0", unschedulable=True)
+        master = guard.until_event("evacuate", "done")["node"]
+        return master, [event["reason"] for event in self.cluster.all("events")]
+
+    def test_a_replica_that_persists_is_preferred(self):
+        self.server(SECOND).command("CONFIG", "SET", "replica-priority", 1)
+        master, events = self.drain_a_master_that_persists(THIRD)
+        self.assertEqual(master, THIRD)
+        self.assertNotIn("RedisctlMasterNotPersistent", events)
+
+    def test_a_replica_that_saves_nothing_takes_over_with_a_warning(self):
+        _, events = self.drain_a_master_that_persists()
+        self.assertIn("RedisctlMasterNotPersistent", events)
+
     def test_doctor_says_that_the_own_budget_can_stop_aks(self):
         self.guard()
         self.assertEqual(held_pods(self.cluster), [FIRST])

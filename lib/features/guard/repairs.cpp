@@ -10,6 +10,7 @@
 #include "changes/executor/clients/late_clients.h"
 #include "changes/executor/clients/rerouting.h"
 #include "changes/plan/steps.h"
+#include "checks/check_names.h"
 #include "guard/drain_response.h"
 #include "guard/outage.h"
 #include "guard/unattended.h"
@@ -50,6 +51,24 @@ void describe_discarded_writes(changes::OperationResult& result) {
 // The target fell silent at that step. It may be a master, so it must be stopped before another node is promoted.
 bool is_promotion_unconfirmed(const changes::Report& report) {
     return report.outcome == changes::Outcome::unknown && !report.steps.empty() && report.steps.back().id == "promote";
+}
+
+// For a master that cannot stay: if only a replica that saves nothing can take over, it does, with a warning. The first
+// attempt is made without that override, which would also end the preference for replicas that persist.
+Result<changes::Ended> move_despite_persistence(GuardIo& io, const NodeState& master, Unattended& observer,
+                                                std::vector<std::string> overrides, const auto& move) {
+    const char* const persistence = failover::check_names::persistence;
+    Result<changes::Ended> ended = move(overrides);
+    if (!observer.was_refused_by(persistence)) return ended;
+    overrides.emplace_back(persistence);
+    ended = move(overrides);
+    if (!ended || !*ended || !(*ended)->report.committed) return ended;
+    const std::string warning =
+        fmt::format("the new master {} saves nothing to disk, so its restart would erase the data", (*ended)->to);
+    io.messages().warn({ErrorCode::conflict, warning, fmt::format("{} could not remain the master", master.name),
+                        Hint("doctor"), "MASTER_NOT_PERSISTENT"});
+    io.publish_warning(master, "RedisctlMasterNotPersistent", warning);
+    return ended;
 }
 
 }  // namespace
@@ -286,7 +305,6 @@ Result<void> Repairs::run(const Situation& situation, const action::MoveMaster& 
     const InstanceState& state = situation.state;
     failover::SwitchOptions options;
     options.from = record_.master;
-    options.overrides = {"drift"};
     bool has_target = false;
     for (const NodeState& node : state.nodes) {
         if (!node.is_replica()) continue;
@@ -301,7 +319,15 @@ Result<void> Repairs::run(const Situation& situation, const action::MoveMaster& 
     log_.notify({"move-master", record_.master, StepStatus::started, {}, {}},
                 fmt::format("{} {}; moving the master", record_.master, cause));
     Unattended observer(io_, log_, situation);
-    Result<void> moved = take_result(state, switch_master(situation, std::move(options), observer), observer);
+    const auto attempt = [&](const std::vector<std::string>& overrides) {
+        options.overrides = overrides;
+        return switch_master(situation, options, observer);
+    };
+    // A master that cannot save refuses all writes, whereas a better placement can wait.
+    const Result<changes::Ended> ended =
+        cannot_save ? move_despite_persistence(io_, *state.node(record_.master), observer, {"drift"}, attempt)
+                    : attempt({"drift"});
+    Result<void> moved = take_result(state, ended, observer);
     if (moved || is_outdated_decision(moved.error())) return moved;
     io_.messages().note(fmt::format("the master was not moved: {} ({})", moved.error().message, moved.error().cause));
     return {};
@@ -316,10 +342,11 @@ Result<void> Repairs::run(const Situation& situation, const action::Evacuate& ev
     const interrupt::Deferral until_it_has_ended;
     Unattended observer(io_, log_, situation);
     observer.is_quiet = true;
-    const Result<changes::Ended> ended =
-        evacuate.is_hand_over
-            ? switch_master(situation, drain::hand_over_options(evacuate, options_.overrides), observer)
-            : io_.evacuate(drain::evacuation_options(master, options_.overrides), observer);
+    const auto move = [&](const std::vector<std::string>& overrides) {
+        if (!evacuate.is_hand_over) return io_.evacuate(drain::evacuation_options(master, overrides), observer);
+        return switch_master(situation, drain::hand_over_options(evacuate, overrides), observer);
+    };
+    const Result<changes::Ended> ended = move_despite_persistence(io_, master, observer, options_.overrides, move);
     Result<void> moved = take_result(situation.state, ended, observer);
     if (moved) {
         evacuation_failure_.clear();

@@ -4,6 +4,8 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+
 namespace redisctl::guard {
 
 Error master_responds_error(const std::string& master) {
@@ -13,6 +15,17 @@ Error master_responds_error(const std::string& master) {
 
 Unattended::Unattended(GuardIo& io, GuardLog& log, const Situation& situation, Millis fenced_in)
     : PartObserver(log.observer()), io_(io), log_(log), situation_(situation), fenced_at_(Deadline::after(fenced_in)) {}
+
+Result<void> Unattended::planned(const changes::ShownPlan& shown) {
+    failed_checks_.clear();
+    for (const changes::Check& check : shown.plan.checks)
+        if (changes::refuses(check)) failed_checks_.push_back(check.name);
+    return {};
+}
+
+bool Unattended::was_refused_by(std::string_view check) const {
+    return std::ranges::contains(failed_checks_, check);
+}
 
 void Unattended::step(const std::string& operation, int seq, const changes::StepReport& report,
                       const std::string& what) {

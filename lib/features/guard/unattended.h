@@ -7,6 +7,8 @@
 #include "runner/observer.h"
 
 #include <string>
+#include <string_view>
+#include <vector>
 
 namespace redisctl::guard {
 
@@ -21,12 +23,15 @@ class Unattended final : public changes::PartObserver {
 
     bool keeps_watching() const override { return true; }
     bool needs_journal() const override { return false; }
-    Result<void> planned(const changes::ShownPlan&) override { return {}; }
+    Result<void> planned(const changes::ShownPlan& shown) override;
     void step(const std::string& operation, int seq, const changes::StepReport& report,
               const std::string& what) override;
     Result<void> part_ended(const changes::OperationResult& part) override;
     Result<void> agree(const std::string& instance, const changes::Consent& consent) override;
     Result<void> may_continue(const changes::StepQuestion& question) override;
+
+    // Whether this check failed in the latest plan.
+    bool was_refused_by(std::string_view check) const;
 
     bool is_quiet = false;  // the guard logs the whole change as one event
 
@@ -37,6 +42,7 @@ class Unattended final : public changes::PartObserver {
     GuardLog& log_;
     const Situation& situation_;
     const Deadline fenced_at_;
+    std::vector<std::string> failed_checks_;
 };
 
 }  // namespace redisctl::guard

@@ -12,6 +12,7 @@
 #include "promotion/switch_steps.h"
 #include "redis/info_fields.h"
 #include "redis/rdb_version.h"
+#include "rules/condition/lasting_persistence.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -225,13 +226,15 @@ bool has_any_name(const Check& check, std::initializer_list<std::string_view> na
     return std::ranges::count(names, check.name) > 0;
 }
 
-// The instances may differ on purpose, so these differences are reported but do not block.
+// The instances may differ on purpose, so these differences are reported but do not block. A target that saves nothing
+// is no such difference.
 void make_warnings(Checks& checks) {
     namespace names = failover::check_names;
-    for (Check& check : checks)
-        if (has_any_name(check, {names::maxmemory_policy, names::persistence, names::features, names::users}) &&
-            refuses(check))
-            check.verdict = Verdict::warn;
+    for (Check& check : checks) {
+        const bool is_difference = has_any_name(check, {names::maxmemory_policy, names::features, names::users});
+        const bool is_unread_persistence = check.name == names::persistence && check.verdict == Verdict::unknown;
+        if ((is_difference && refuses(check)) || is_unread_persistence) check.verdict = Verdict::warn;
+    }
 }
 
 }  // namespace
@@ -274,6 +277,11 @@ std::vector<Check> start_checks(const StartFacts& start) {
     make_warnings(pair);
     for (Check& check : pair) {
         namespace names = failover::check_names;
+        // The source remains the master until the switch, which is refused.
+        if (check.name == names::persistence && refuses(check)) {
+            check.verdict = Verdict::warn;
+            check.hint = "before the switch, turn on appendonly or save on the new instance";
+        }
         if (has_any_name(check, {names::maxmemory_policy, names::settings}))
             check.hint = fmt::format(
                 "the target's settings will apply after the switch{}",
@@ -323,7 +331,7 @@ void check_way_back(const InstanceState& state, const Sides& sides, std::vector<
 
 Result<std::vector<Check>> switch_checks(const InstanceState& state, const std::string& target,
                                          const failover::SwitchOptions& options, MasterauthChange masterauth_change,
-                                         const std::string& way_out) {
+                                         const std::string& way_out, const Hint::Words& target_flags) {
     TRY_ASSIGN(std::vector<Check> checks, failover::pre_checks(state, options, target, failover::Needs::all_nodes));
     // Working replication is better evidence than the version and pod checks. The migration itself set the target's
     // priority to 0.
@@ -343,6 +351,9 @@ Result<std::vector<Check>> switch_checks(const InstanceState& state, const std::
             check.hint = "make sure that no client uses these modules; the commands in use: " + Hint("stats");
     const NodeState *next = state.node(target), *master = state.node(state.masters.current);
     if (next == nullptr || !next->view || master == nullptr || !master->view) return checks;
+    for (Check& check : checks)
+        if (check.name == failover::check_names::persistence && (refuses(check) || check.overridden))
+            check.hint = rules::persist_like_master_hint(state, *master, *next, target_flags);
     const auto refused = refused_commands(next->info);
     Verdicts stream(checks, "refused-commands", target, "none in the replication stream", way_out);
     if (refused.value_or(0) == 0 && failover::drops_expiring_keys(next->view->version, master->view->version))

@@ -37,10 +37,11 @@ std::vector<changes::Check> start_checks(const StartFacts& start);
 Result<void> override_start_checks(std::vector<changes::Check>& checks, const std::vector<std::string>& overrides);
 
 // A switch to `target`, which follows masters.current. `way_out`: the command to suggest if its data has diverged.
-// Errors: usage, for --override.
+// `target_flags` select the target's instance in hints. Errors: usage, for --override.
 Result<std::vector<changes::Check>> switch_checks(const InstanceState& state, const std::string& target,
                                                   const failover::SwitchOptions& options,
-                                                  MasterauthChange masterauth_change, const std::string& way_out);
+                                                  MasterauthChange masterauth_change, const std::string& way_out,
+                                                  const Hint::Words& target_flags = {});
 
 // Warns of commands in use that the old system could not replicate from the new one.
 void check_way_back(const InstanceState& state, const Sides& sides, std::vector<changes::Check>& out);

@@ -1,10 +1,12 @@
 #include "checks/check_names.h"
+#include "model/persistence.h"
 #include "model/replication.h"
 #include "model/replication_login.h"
 #include "promotion/checks/pre_checks_parts.h"
 #include "promotion/switch_steps.h"
 #include "rules/broken_replicas.h"
 #include "rules/comparison.h"
+#include "rules/condition/lasting_persistence.h"
 #include "rules/fixes.h"
 
 #include <fmt/format.h>
@@ -127,6 +129,11 @@ void check_eviction(const Pair& pair, Checks& out) {
 }
 
 void check_persistence(const Pair& pair, Checks& out) {
+    // After one restart of such a master, the old one would resync from it and overwrite its own files.
+    if (model::persists(pair.master) == true && model::persists(pair.target) == false)
+        return Verdicts(out, check_names::persistence, pair.target_name, "an AOF or save points, as on the master",
+                        rules::persist_like_master_hint(pair.state, pair.master, pair.target))
+            .block(fmt::format("{} saves nothing to disk, so its restart would erase the data", pair.target_name));
     Verdicts same(out, check_names::persistence, pair.target_name, "same as on the master",
                   "to keep writes as durable as they are now, set `appendonly` and `save` on the target");
     const auto found = differences(pair, {"appendonly", "save"});
