@@ -97,12 +97,15 @@ ExitCode failed(const Error& error, const Command& command, std::string_view con
     return exit_code(printed.error(), interrupt::signal_number());
 }
 
-// heal only shows its plan without --apply, and guard --print-values starts no guard.
+// heal only shows its plan without --apply, and guard --print-values starts no guard. harden --remove is a change.
 bool only_prints(const Spec& spec) {
-    return std::ranges::any_of(spec.options, [](const Option& option) {
-        if (option.names == "--print-values") return *std::get<bool*>(option.target);
-        return option.names == "--apply" && !*std::get<bool*>(option.target);
-    });
+    const auto flag = [&](std::string_view name) -> std::optional<bool> {
+        const auto option = std::ranges::find(spec.options, name, &Option::names);
+        if (option == spec.options.end()) return std::nullopt;
+        const auto* target = std::get_if<bool*>(&option->target);
+        return target == nullptr ? std::nullopt : std::optional(**target);
+    };
+    return flag("--print-values") == true || (flag("--apply") == false && flag("--remove") != true);
 }
 
 bool only_plans(const Invocation& invocation) {

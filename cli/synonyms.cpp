@@ -199,7 +199,7 @@ std::optional<Error> guessed_subcommand(std::string_view command, std::string_vi
     if (is_among(word, "status,state,show,list,ls,get,info,describe,check,health,alarms,alerts,ps,test,verify"))
         hint = "to see how an instance is protected: " + Hint("status");
     else if (is_among(word, "stop,remove,delete,rm,disable,off,down,kill,undo,revert"))
-        hint = "follow remove.md of the manual; to see what is installed: " + Hint("status");
+        hint = "follow remove.md of the manual; to see its next step: " + Hint("harden", "--remove", "--dry-run");
     else if (command == "guard" && is_among(word, "log,logs,events"))
         hint = Hint::kubectl("logs", "-l", "app.kubernetes.io/component=guard", "--tail=-1", "-n", "NAMESPACE");
     else if (command == "guard" && is_among(word, "values,config,start,run,enable,on,up,deploy,create,add,setup"))

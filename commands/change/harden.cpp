@@ -7,6 +7,7 @@
 #include "harden/instructions.h"
 #include "harden/preconditions.h"
 #include "harden/release.h"
+#include "harden/removal.h"
 #include "harden/script_check.h"
 #include "harden/self_fence.h"
 #include "harden/service_tasks.h"
@@ -35,7 +36,7 @@ namespace redisctl {
 namespace {
 
 struct HardenOptions {
-    bool apply = false, kustomize = false, self_fence = false;
+    bool apply = false, remove = false, kustomize = false, self_fence = false;
     std::string deployed_by, on_crash, verify;
     std::vector<std::string> overrides;
 
@@ -79,7 +80,7 @@ void hook_script_fields(Fields& out, const model::HookScript& script) {
 
 Result<ExitCode> verify_values_file(Context& context, const HardenOptions& options) {
     constexpr size_t largest_values_file = 1 << 20;
-    if (options.apply || options.kustomize || !options.flags().empty())
+    if (options.apply || options.remove || options.kustomize || !options.flags().empty())
         return fail(ErrorCode::usage, "--verify cannot be used with the other options of harden",
                     "it only reads a file", Hint("harden", "--verify", options.verify));
     TRY_ASSIGN(const std::string yaml, kube::read_local_text(options.verify, largest_values_file));
@@ -241,8 +242,18 @@ Result<ExitCode> prepare_services(Context& context, Console& console, changes::C
     return console.ended(change.run(std::move(plan), proposal, tasks));
 }
 
+Result<ExitCode> remove_protection(Context& context, const HardenOptions& options) {
+    if (options.kustomize || !options.flags().empty())
+        return fail(ErrorCode::usage, "--remove cannot be used with the other options of harden", "it prints no values",
+                    Hint("harden", "--remove"));
+    Console console(context);
+    changes::Change change(context, "harden", console);
+    return console.ended(harden::remove_leftovers(context, change));
+}
+
 Result<ExitCode> run(Context& context, const HardenOptions& options) {
     if (!options.verify.empty()) return verify_values_file(context, options);
+    if (options.remove) return remove_protection(context, options);
     if (options.kustomize && !options.deployed_by.empty() && options.deployed_by != "manifests")
         return fail(ErrorCode::usage, "--kustomize cannot be used with --deployed-by " + options.deployed_by,
                     "that tool needs only the values", Hint("harden", "--deployed-by", options.deployed_by));
@@ -288,7 +299,7 @@ void bind_harden(Spec& spec) {
     auto options = std::make_shared<HardenOptions>();
     spec.options = {
         {"--apply", "", "Prepare the live Services (default: print the values and change nothing)", &options->apply},
-        {"--self-fence", "", "Make a master without a replica refuse writes", &options->self_fence},
+        {"--self-fence", "", "Make a master without a replica refuse writes; a guard needs it", &options->self_fence},
         {"--on-crash",
          "POLICY",
          "What a restarted master does if a replica has newer data (default: recover)",
@@ -301,6 +312,7 @@ void bind_harden(Spec& spec) {
          {"helm", "argo-cd", "manifests"}},
         {"--kustomize", "", "Print the kustomization for kubectl apply instead", &options->kustomize},
         {"--verify", "FILE", "Confirm that the hooks' scripts in a values file are unchanged", &options->verify},
+        {"--remove", "", "Delete what a removed hardening or guard has left behind", &options->remove},
         override_option(options->overrides)};
     spec.description =
         "Save the values, run harden --apply, and deploy them as you always do. Restarted pods then follow the current "
@@ -308,8 +320,12 @@ void bind_harden(Spec& spec) {
         "It supports sb-helm-charts, and Bitnami's chart without Sentinel. It first checks that the pods' hooks will "
         "work, and refuses otherwise. Under Argo CD, first let the Application ignore the selector of the master's "
         "Service.";
-    spec.examples = {"redisctl harden", "redisctl harden --apply", "redisctl harden --self-fence --on-crash wait",
-                     "redisctl harden --kustomize", "redisctl harden --verify harden.yaml"};
+    spec.examples = {"redisctl harden",
+                     "redisctl harden --apply",
+                     "redisctl harden --self-fence --on-crash wait",
+                     "redisctl harden --kustomize",
+                     "redisctl harden --verify harden.yaml",
+                     "redisctl harden --remove"};
     spec.documents = {{"Hardening", {schema_of<hardening_fields>}}, {"HookScripts", {schema_of<hook_script_fields>}}};
     spec.run = [options](Context& context) { return run(context, *options); };
 }

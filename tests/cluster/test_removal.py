@@ -144,12 +144,10 @@ class Removal(unittest.TestCase):
             client.command("AUTH", real_charts.PASSWORD)
             self.assertEqual(client.command("EXISTS", *keys), len(keys))
 
-    def remove(self, own_patch, initial_master):
+    def remove(self, initial_master):
         self.start_application()
-        for step in ("1.", "2.", "3."):
+        for step in ("1.", "2.", "3.", "4."):
             self.type(*commands_of("remove.md", step))
-        *patches, annotations, files, leases = commands_of("remove.md", "4.")
-        self.type(patches[own_patch], annotations, files, leases)
         self.assert_nothing_is_lost(initial_master)
         self.assertEqual(contents_of(self.namespace), contents_of(self.twin))
         self.assertEqual(self.protection(), (False, "none", None))
@@ -181,12 +179,12 @@ class Removal(unittest.TestCase):
         self.protect("sb-helm-charts")
         self.check_that_the_guard_keeps_its_lease()
         self.check_scale_warning()
-        self.remove(0, "redis-0")
+        self.remove("redis-0")
 
     def test_bitnami_with_helm_4(self):
         self.install("remove", "bitnami-redis", real_charts.BITNAMI | real_charts.TWO_REPLICAS, helm_version=4)
         self.protect("Bitnami without Sentinel")
-        self.remove(1, "redis-master-0")
+        self.remove("redis-master-0")
 
     def test_a_protected_release_is_uninstalled(self):
         self.install("uninstall", "sb-redis", real_charts.SB, helm_version=3)

@@ -1,6 +1,5 @@
 #include "rules/hardening_findings.h"
 
-#include "base/json_values.h"
 #include "base/text.h"
 #include "fleet/grouping.h"
 #include "fleet/process.h"
@@ -134,21 +133,13 @@ void find_prepared_services(Findings& out, const InstanceState& state) {
     for (const kube::Service& service : state.services)
         if (service.meta.annotations.contains(model::prepared_annotation)) names.push_back(service.meta.name);
     if (names.empty()) return;
-    const Json patch{
-        {"metadata", {{"annotations", {{"helm.sh/resource-policy", nullptr}, {model::prepared_annotation, nullptr}}}}},
-        {"spec", {{"publishNotReadyAddresses", false}}}};
-    std::string cleanup = out.kubectl("patch service", names, "-p", patch.dump());
-    const kube::Service* headless =
-        state.pods.empty() ? nullptr : model::service_named(state, state.pods.front()->subdomain);
-    if (headless != nullptr && headless->meta.annotations.contains("helm.sh/resource-policy"))
-        cleanup += "\nand then: " + out.kubectl("annotate service", headless->meta.name, "helm.sh/resource-policy-");
     add_incomplete_hardening(
         out, Severity::warning,
         fmt::format("Service {} is prepared, but no pod has the start hook, so a restart undoes a failover",
                     names.front()),
         fmt::format("{}\nin a subchart, they belong under the name of that dependency\n"
                     "if you have removed them on purpose: {}",
-                    deploy_values_hint(out), cleanup));
+                    deploy_values_hint(out), out.command("harden", "--remove")));
 }
 
 // Until the first new pod exists, only the prepared Services tell this rollout from any other.
