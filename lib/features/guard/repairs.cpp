@@ -305,6 +305,7 @@ Result<void> Repairs::run(const Situation& situation, const action::MoveMaster& 
     const InstanceState& state = situation.state;
     failover::SwitchOptions options;
     options.from = record_.master;
+    options.overrides = {"drift"};
     bool has_target = false;
     for (const NodeState& node : state.nodes) {
         if (!node.is_replica()) continue;
@@ -319,15 +320,7 @@ Result<void> Repairs::run(const Situation& situation, const action::MoveMaster& 
     log_.notify({"move-master", record_.master, StepStatus::started, {}, {}},
                 fmt::format("{} {}; moving the master", record_.master, cause));
     Unattended observer(io_, log_, situation);
-    const auto attempt = [&](const std::vector<std::string>& overrides) {
-        options.overrides = overrides;
-        return switch_master(situation, options, observer);
-    };
-    // A master that cannot save refuses all writes, whereas a better placement can wait.
-    const Result<changes::Ended> ended =
-        cannot_save ? move_despite_persistence(io_, *state.node(record_.master), observer, {"drift"}, attempt)
-                    : attempt({"drift"});
-    Result<void> moved = take_result(state, ended, observer);
+    Result<void> moved = take_result(state, switch_master(situation, std::move(options), observer), observer);
     if (moved || is_outdated_decision(moved.error())) return moved;
     io_.messages().note(fmt::format("the master was not moved: {} ({})", moved.error().message, moved.error().cause));
     return {};

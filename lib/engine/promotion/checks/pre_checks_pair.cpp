@@ -130,10 +130,16 @@ void check_eviction(const Pair& pair, Checks& out) {
 
 void check_persistence(const Pair& pair, Checks& out) {
     // After one restart of such a master, the old one would resync from it and overwrite its own files.
-    if (model::persists(pair.master) == true && model::persists(pair.target) == false)
-        return Verdicts(out, check_names::persistence, pair.target_name, "an AOF or save points, as on the master",
-                        rules::persist_like_master_hint(pair.state, pair.master, pair.target))
-            .block(fmt::format("{} saves nothing to disk, so its restart would erase the data", pair.target_name));
+    if (model::persists(pair.master) == true && model::persists(pair.target) == false) {
+        const Verdicts persists(out, check_names::persistence, pair.target_name,
+                                "an AOF or save points, as on the master",
+                                rules::persist_like_master_hint(pair.state, pair.master, pair.target));
+        const std::string risk =
+            fmt::format("{} saves nothing to disk, so its restart would erase the data", pair.target_name);
+        // A master that cannot save, and therefore refuses all writes, is an emergency.
+        const bool is_outage = pair.master.view && pair.master.view->refuses_writes.contains("MISCONF");
+        return is_outage ? persists.warn(risk) : persists.block(risk);
+    }
     Verdicts same(out, check_names::persistence, pair.target_name, "same as on the master",
                   "to keep writes as durable as they are now, set `appendonly` and `save` on the target");
     const auto found = differences(pair, {"appendonly", "save"});
