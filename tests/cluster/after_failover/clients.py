@@ -7,9 +7,9 @@ import itertools
 import threading
 import time
 
-from resp import Client, ReplyError
+from resp import ReplyError
 from servers import wait_until
-from world.application import Target
+from world.application import TIMEOUT_SECONDS, Target, connect_to_server
 from world.writers import Write
 
 from .observation import info_of
@@ -20,9 +20,14 @@ INTERVAL_SECONDS = 0.25
 class Connection:
     """Knows which server process acknowledges its writes."""
 
-    def __init__(self, client: Client):
-        self.client = client
-        self.run_id = info_of(client, "server")["run_id"]
+    def __init__(self, target: Target):
+        self.client = connect_to_server(target.service_ip, target.ca_file, TIMEOUT_SECONDS)
+        try:
+            self.client.command("AUTH", target.password)
+            self.run_id = info_of(self.client, "server")["run_id"]
+        except BaseException:
+            self.client.close()
+            raise
 
 
 class Writer:
@@ -35,7 +40,7 @@ class Writer:
         key = f"<n{self.number}:0:{len(self.attempts)}>"  # as world.writers.keys_in finds it
         server = failure = ""
         try:
-            self.connection = self.connection or Connection(self.target.connect())
+            self.connection = self.connection or Connection(self.target)
             server = self.connection.run_id
             self.connection.client.command("SET", key, 1)
         except (OSError, ReplyError) as error:

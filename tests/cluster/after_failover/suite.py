@@ -16,11 +16,11 @@ from .observation import INTERRUPTED
 
 WORDS = os.environ.get("REDISCTL_AFTER_FAILOVER", "")
 SEED = os.environ.get("REDISCTL_AFTER_FAILOVER_SEED", "1")
-CONCURRENCY = int(os.environ.get("REDISCTL_AFTER_FAILOVER_JOBS", "6"))
+CONCURRENCY = int(os.environ.get("REDISCTL_AFTER_FAILOVER_JOBS", "8"))  # a trial mostly waits for probes
 TRANSCRIPTS = (results.directory() or ROOT / "build" / "results") / "after-failover"
 COLUMNS = ("chart", "failover", "events", "acknowledged", "lost", "saved", "first finding", "first hint", "seconds",
            "verdict")
-TARGET_FLAGS = re.compile(r"^redisctl | (-n|--instance|--context) \S+")
+TARGET_FLAGS = re.compile(r"^redisctl | (-n|--namespace|--instance|--context) \S+")
 
 
 def row(outcome: trial.Outcome) -> str:
